@@ -56,7 +56,7 @@ async function recordSetBack(given: string, { as, json = false }: Options): Prom
   // A time without its zone could hide hours of the gap.
   const timeMs = z.iso.datetime({ offset: true }).safeParse(given).success ? Date.parse(given) : NaN;
   if (!(timeMs <= Date.now())) {
-    const message = `--set-back-to needs a past time with its zone, such as 2026-01-31T02:00:00Z; given "${given}".`;
+    const message = `--set-back-to needs a past time with a time zone, such as 2026-01-31T02:00:00Z, but got "${given}".`;
     throw usageError(message, { field: 'setBackTo' });
   }
   const time = new Date(timeMs).toISOString();
@@ -68,9 +68,9 @@ async function recordSetBack(given: string, { as, json = false }: Options): Prom
   );
   printAnswer(json, { held }, () =>
     [
-      `Everything is stopped, because the database lacks what happened after ${time}.`,
-      `Open runs: ${held.runs}. Open actions that need a confirmation: ${held.actions}.`,
-      'Start Mandate, and then store the results that Temporal still knows with: mandate restored --accept',
+      `Everything is stopped, because the database has no record of what happened after ${time}.`,
+      `Open runs: ${held.runs}. Open actions to confirm: ${held.actions}.`,
+      'Start Mandate, then recover the missing results from Temporal with: mandate restored --accept',
     ].join('\n'),
   );
 }
@@ -121,9 +121,9 @@ function missingResultsText(
   isAccepted: boolean,
   gap: Gap | undefined,
 ): string {
-  if (missingResults.length === 0 && gap !== undefined) return 'Temporal has no results that the database lacks.';
+  if (missingResults.length === 0 && gap !== undefined) return 'There are no results to recover from Temporal.';
   if (missingResults.length === 0)
-    return 'No results are missing: the database has the results of all workflows in Temporal.';
+    return 'No results are missing: the database is up to date with Temporal.';
   const lines = missingResults.map(({ id, closedAt, error }) => {
     const why = error === undefined ? '' : `  NOT STORED: ${error}`;
     return fitText(`${formatLocalTime(closedAt)}  `, escapeControls(`${id}${why}`));
@@ -141,9 +141,9 @@ function listRestrictionLines(restrictions: RestoredRestrictions | undefined): s
     return fitText(`${formatLocalTime(madeAt)}  `, escapeControls(`${restriction} (${by ?? 'mandate'}${why})`));
   });
   return [
-    ...(lines.length === 0 ? [] : ['These restrictions have come back from Temporal:', ...lines]),
-    `Restrictions made after ${restrictions.unknownSince} are missing if Temporal has no copy of them.`,
-    'Before you resume, repeat those pauses, revocations, withdrawals, changes to people and applied rules.',
+    ...(lines.length === 0 ? [] : ['Recovered these access and rule changes from Temporal:', ...lines]),
+    `Access and rule changes made after ${restrictions.unknownSince} may be missing.`,
+    'Before you resume, redo any missing pauses, revocations, withdrawals, changes to people and applied rules.',
   ];
 }
 
@@ -151,8 +151,8 @@ function listGapLines(gap: Gap | undefined, closed: Gap | undefined, wasToClose:
   if (gap !== undefined) {
     return [
       `${describeGap(gap)}.`,
-      'Anything may have happened in that time, so all calls and actions ask, and budgets lack its uses.',
-      `Check what agents did then, for example at their receivers. Then close the gap with: ${CLOSE_GAP}`,
+      "Until you close this gap, all calls and actions need approval. Budgets don't include what was used during it.",
+      `Check what your agents did during the gap, for example in the systems that they call. Then close the gap with: ${CLOSE_GAP}`,
     ];
   }
   if (closed !== undefined)

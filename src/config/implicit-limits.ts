@@ -18,5 +18,5 @@ export function findImplicitLimits({ hasImplicitLimits, hardening, configFile }:
 /** Warns at the start of a server. Other commands stay silent, because they run often. */
 export function warnAboutLimits(config: Config, say: (line: string) => void): void {
   const warning = findImplicitLimits(config);
-  if (warning !== undefined) say(`Allowed calls may wait. ${warning.detail}; ${warning.todo}.`);
+  if (warning !== undefined) say(`Allowed calls may be delayed: ${warning.detail}; ${warning.todo}.`);
 }

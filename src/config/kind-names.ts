@@ -33,11 +33,11 @@ export function validateKindNames({ kinds, approvals, hardening, trust }: Sectio
   for (const [index, name] of names.entries()) {
     const path = ['kinds', index, 'name'];
     if (BuiltInKind.safeParse(name).success && !REPLACEABLE_KINDS.includes(name))
-      addIssueAtPath(path, `${name} is the name of a built-in kind of action; choose another name`);
+      addIssueAtPath(path, `${name} is a built-in action kind; choose another name`);
     else if (RESERVED.includes(name))
       addIssueAtPath(
         path,
-        `${name} is a reserved name, which Mandate uses itself; choose a name other than ${RESERVED.join(', ')}`,
+        `${name} is a reserved name; choose a name other than ${RESERVED.join(', ')}`,
       );
     else if (names.indexOf(name) < index)
       addIssueAtPath(path, `${name} is already the name of another kind in this list; choose another name`);
@@ -49,7 +49,7 @@ export function validateKindNames({ kinds, approvals, hardening, trust }: Sectio
     if (!allowed.includes(name) && !isToolPattern(name))
       addIssueAtPath(
         ['approvals', 'rules', name],
-        `${name} is not a kind of action; allowed: ${allowed.join(', ')}, ${TOOLS}`,
+        `${name} is not an action kind; allowed: ${allowed.join(', ')}, ${TOOLS}`,
       );
   }
   const cooldowns = [
@@ -61,7 +61,7 @@ export function validateKindNames({ kinds, approvals, hardening, trust }: Sectio
       if (!known.includes(tool) && !isToolPattern(tool))
         addIssueAtPath(
           [...path, 'byTool', tool],
-          `${tool} is not a kind of action; allowed: ${known.join(', ')}, ${TOOLS}`,
+          `${tool} is not an action kind; allowed: ${known.join(', ')}, ${TOOLS}`,
         );
     }
   }
@@ -71,7 +71,7 @@ export function validateKindNames({ kinds, approvals, hardening, trust }: Sectio
       if (!allowed.includes(kind)) {
         addIssueAtPath(
           ['trust', 'tiers', tier, 'kinds', index],
-          `${kind} is not a kind of action; allowed: ${allowed.join(', ')}`,
+          `${kind} is not an action kind; allowed: ${allowed.join(', ')}`,
         );
       }
     }

@@ -27,7 +27,7 @@ export interface IncomingMail {
 export function readOutgoingMailSettings({ smtpUrl, from, secret, oauth }: MailSettings): OutgoingMail | undefined {
   if (smtpUrl === undefined && from === undefined) return undefined;
   if (smtpUrl !== undefined && from !== undefined && secret !== undefined) return { smtpUrl, from, secret, oauth };
-  throw incompleteMailError('Mail to people', {
+  throw incompleteMailError('Outgoing email', {
     MANDATE_SMTP_URL: smtpUrl,
     MANDATE_MAIL_FROM: from,
     MANDATE_MAIL_SECRET: secret,
@@ -46,7 +46,7 @@ export function readIncomingMailSettings({
 }: MailSettings): IncomingMail | undefined {
   if (url === undefined && authservId === undefined) return undefined;
   if (url !== undefined && authservId !== undefined && secret !== undefined) return { url, authservId, secret, oauth };
-  throw incompleteMailError('The role mail', {
+  throw incompleteMailError('Incoming email', {
     MANDATE_IMAP_URL: url,
     MANDATE_MAIL_AUTHSERV_ID: authservId,
     MANDATE_MAIL_SECRET: secret,
@@ -71,14 +71,14 @@ const Oauth = z
 /** Environment variables for mail. The functions above check which of them are required together. */
 export const MAIL_VARIABLES = {
   MANDATE_SMTP_URL: z
-    .url({ protocol: /^smtps?$/, error: 'the address of the mail server must be smtp://... or smtps://...' })
+    .url({ protocol: /^smtps?$/, error: 'the mail server URL must be smtp://... or smtps://...' })
     .optional(),
   MANDATE_MAIL_FROM: EmailAddress.optional(),
   MANDATE_MAIL_SECRET: Secret.optional(),
   MANDATE_IMAP_URL: z
     .url({
       protocol: /^imaps?$/,
-      error: 'the address of the mailbox must be imap://user:password@host:port/MAILBOX, or imaps://...',
+      error: 'the mailbox URL must be imap://user:password@host:port/MAILBOX, or imaps://...',
     })
     .optional(),
   MANDATE_MAIL_OAUTH: Oauth.optional(),

@@ -37,7 +37,7 @@ interface GivenSettings {
 const DEFAULT_MODE: Mode = {
   startCommand: 'mandate dev',
   createCommand: 'mandate dev',
-  stopAdvice: 'Stop all of its processes first; if they run on this machine, with: mandate dev --stop',
+  stopAdvice: 'Stop all of its processes first. For a local server, run: mandate dev --stop',
   startsOnDemand: true,
   hostsAgents: true,
   acceptsAgentStages: true,
@@ -66,7 +66,7 @@ export function decideMode(dataFolder: string, server: ServerFile | undefined, g
 function requireServerSettings(dataFolder: string, server: ServerFile, given: GivenSettings): void {
   if (given.trustsNamespace) {
     throw new BadConfiguration(
-      'MANDATE_TRUST_NAMESPACE=yes doesn\'t work with "mandate start", which always requires a proof of identity. Unset the variable.',
+      'MANDATE_TRUST_NAMESPACE=yes doesn\'t work with "mandate start", which always requires authentication. Unset the variable.',
     );
   }
   if (given.usesApi) return;
@@ -77,6 +77,6 @@ function requireServerSettings(dataFolder: string, server: ServerFile, given: Gi
   ];
   if (missing.length === 0) return;
   throw new BadConfiguration(
-    `The server in ${dataFolder} uses ${missing.join(' and ')}, which this environment lacks. Set the same variables as for the server's last start.`,
+    `The server in ${dataFolder} uses ${missing.join(' and ')}, which you haven't set here. Set the same variables as for the server's last start.`,
   );
 }

@@ -21,11 +21,11 @@ const SignIn = z.strictObject({
     .url({
       protocol: /^https?$/,
       abort: true,
-      error: 'the address of the sign-in provider must be an https:// address',
+      error: 'the issuer must be an https:// URL',
     })
     .refine(
       isSecureUrl,
-      'the address of the sign-in provider must begin with https://; http:// is allowed only for this machine',
+      'the issuer must begin with https://; http:// is allowed only for this machine',
     ),
   clientId: Text.min(1).max(500),
   /** Label of the button. Default: the host of the issuer. */
@@ -51,11 +51,11 @@ export const PageSettings = z
       .url({
         protocol: /^https?$/,
         abort: true,
-        error: 'the address of the page must be an http:// or https:// address',
+        error: 'the web UI needs an http:// or https:// URL',
       })
       .refine(
         (text) => ['', '/'].includes(text.replace(new URL(text).origin, '')),
-        'the address of the page must be only scheme, host and port, such as https://mandate.example.org',
+        'the URL must only have a scheme, host and port, such as https://mandate.example.org',
       )
       .transform((text) => new URL(text).origin)
       .optional(),
@@ -69,7 +69,7 @@ export const PageSettings = z
   })
   .refine(({ url, signIn }) => signIn === undefined || url !== undefined, {
     path: ['url'],
-    message: 'signIn needs page.url, the address to which the provider redirects people',
+    message: 'signIn needs page.url, so that the provider can redirect users back to Mandate',
   });
 export type PageSettings = z.infer<typeof PageSettings>;
 

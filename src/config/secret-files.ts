@@ -24,7 +24,7 @@ export function readSecretFile(name: string, file: string): string {
     return readUserFile(file).toString().trim();
   } catch (cause) {
     throw new BadConfiguration(
-      `${name}_FILE names ${file}, which ${describeReadError(cause)}. Correct the path or the permissions of the file.`,
+      `${name}_FILE points to ${file}, which ${describeReadError(cause)}. Check the path and its permissions.`,
       { cause },
     );
   }

@@ -110,7 +110,7 @@ export async function startEmbedded(options: EnvironmentOptions, binary: Tempora
     if (retentionDays !== undefined) await raiseRetention(workers.connection, workers.namespace, retentionDays);
     const { serverVersion } = await workers.connection.workflowService.getSystemInfo({});
     onProgress(
-      `Temporal ${serverVersion} (${binary.source}) runs at ${address}, with its data in ${config.dataFolder}`,
+      `Temporal ${serverVersion} (${binary.source}) is running at ${address}, with its data in ${config.dataFolder}`,
     );
     const serverInfo = omitUndefined({ address, uiAddress, pid: process.pid });
     saveDevServer(config, {
@@ -142,11 +142,11 @@ export async function startEmbedded(options: EnvironmentOptions, binary: Tempora
 
 function describeProofs(env: NodeJS.ProcessEnv, isTrusted: boolean): string {
   if (isTrusted)
-    return 'Decisions on this server need no proof of identity, so every program on this machine can decide under any name. To require proofs, set MANDATE_TRUST_NAMESPACE=no.';
-  const needed = 'Decisions on this server need a proof of identity, such as a personal token';
+    return "Approvers aren't authenticated, so any program on this machine can approve under any name. To require authentication, set MANDATE_TRUST_NAMESPACE=no.";
+  const needed = 'Approvers must authenticate';
   return env['MANDATE_TRUST_NAMESPACE'] === 'no'
     ? `${needed}, because MANDATE_TRUST_NAMESPACE=no is set. Create a token with: mandate tokens create PERSON`
-    : `${needed}, because they have before. To stop requiring proofs, restart it with: MANDATE_TRUST_NAMESPACE=yes mandate dev`;
+    : `${needed}, because this server has required it before. To turn that off, restart with: MANDATE_TRUST_NAMESPACE=yes mandate dev`;
 }
 
 /** Uses a new connection, because the workers' connection retries a failed call for a long time. */

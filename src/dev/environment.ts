@@ -58,7 +58,7 @@ export async function findEnvironment(
   if (found !== undefined || config.mode.startsOnDemand) return found;
   throw new NoServer(
     (await isFolderClaimed(config))
-      ? `The server in ${config.dataFolder} doesn't answer. If it's starting, try again. If it runs in a container, run this command in that container.`
+      ? `The server in ${config.dataFolder} isn't responding. If it's starting, try again. If it runs in a container, run this command in that container.`
       : `The server in ${config.dataFolder} isn't running. Start its service, or run: ${config.mode.startCommand}`,
   );
 }
@@ -98,7 +98,7 @@ async function connectToConfiguredServer(config: Config, env: NodeJS.ProcessEnv)
     throw new NoServer(
       explainRefusal(cause, address) ??
         (await explainTlsRefusal(address, connectionOptions.tls)) ??
-        `The Temporal server at ${address} does not answer. Check TEMPORAL_ADDRESS${orLocal}.`,
+        `The Temporal server at ${address} isn't responding. Check TEMPORAL_ADDRESS${orLocal}.`,
       { cause },
     );
   }

@@ -20,10 +20,10 @@ export async function restartWhenEnded(server: TemporalServer, { check, onProgre
     if (failures === 0) await server.waitForEnd();
     await sleep(PAUSE_MS, undefined, { ref: false });
     if (!(await server.restart())) return;
-    if (failures === 0) onProgress('The Temporal server has ended. Starting it again ...');
+    if (failures === 0) onProgress('The Temporal server exited. Restarting it ...');
     try {
       await server.connectWhenReady(check);
-      onProgress('The Temporal server runs again.');
+      onProgress('The Temporal server is running again.');
       failures = 0;
     } catch (error) {
       if (++failures === ATTEMPTS) throw error;

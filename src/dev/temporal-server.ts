@@ -107,7 +107,7 @@ export async function connectWhenReady<Connected>(
   const giveUpAt = Date.now() + START_TIMEOUT_MS;
   let cause: unknown;
   while (Date.now() < giveUpAt) {
-    if (server.hasEnded()) throw await createStartError(`${subject} ended before it answered`, server, cause);
+    if (server.hasEnded()) throw await createStartError(`${subject} exited during startup`, server, cause);
     if (await acceptsConnections(address)) {
       try {
         return await connect();
@@ -119,7 +119,7 @@ export async function connectWhenReady<Connected>(
     await sleep(POLL_MS);
   }
   throw await createStartError(
-    `${subject} did not answer at ${address} within ${START_TIMEOUT_MS / 1000} s`,
+    `${subject} didn't respond at ${address} within ${START_TIMEOUT_MS / 1000} s`,
     server,
     cause,
   );
@@ -140,7 +140,7 @@ async function acceptsConnections(address: string): Promise<boolean> {
 
 async function createStartError(fact: string, server: ServerProcess, cause: unknown): Promise<Error> {
   return new Error(
-    `${fact}. Correct the cause that the server's log shows, then try again. The last lines of the log:\n${await server.lastLines()}`,
+    `${fact}. Its log ends with:\n${await server.lastLines()}`,
     { cause },
   );
 }

@@ -6,14 +6,14 @@ const NATIVE_STATUS = [
   [GRPC.PERMISSION_DENIED, /\bcode: (?:PermissionDenied|'The caller does not have permission)/],
 ] as const;
 
-/** Returns what to do if Temporal has answered, but refuses the credentials. Returns undefined for other errors. */
+/** Returns what to do if Temporal has answered, but rejected the credentials. Returns undefined for other errors. */
 export function explainRefusal(error: unknown, address?: string): string | undefined {
   const server = address === undefined ? 'The Temporal server' : `The Temporal server at ${address}`;
   const code = getGrpcCode(error) ?? findNativeCode(error);
   if (code === GRPC.UNAUTHENTICATED)
-    return `${server} refuses the credentials. Set a valid key in TEMPORAL_API_KEY or TEMPORAL_API_KEY_FILE; yours may have expired.`;
+    return `${server} rejected the credentials. Set a valid key in TEMPORAL_API_KEY or TEMPORAL_API_KEY_FILE; yours may have expired.`;
   if (code === GRPC.PERMISSION_DENIED)
-    return `${server} refuses access. Check TEMPORAL_NAMESPACE, and that your API key or certificate is valid and may write to that namespace.`;
+    return `${server} denied access. Check TEMPORAL_NAMESPACE, and that your API key or certificate is valid and may write to that namespace.`;
   return undefined;
 }
 

@@ -111,7 +111,7 @@ function createRegistrationError(
   const own = missing.map(([name, type]) => `--name ${name} --type ${type}`).join(' ');
   return new BadConfiguration(
     [
-      `Namespace ${namespace} lacks search attributes, and its server refuses to add them. Run one of these commands, then try again.`,
+      `Namespace ${namespace} is missing search attributes, and the server refused to add them. Run one of these commands, then try again.`,
       `On Temporal Cloud: tcld namespace search-attributes add --namespace ${namespace} ${cloud}`,
       `On a self-hosted server: temporal operator search-attribute create --namespace ${namespace} ${own}`,
     ].join('\n'),

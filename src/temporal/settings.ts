@@ -18,8 +18,8 @@ export function readTemporalSettings(env: NodeJS.ProcessEnv): ClientConnectConfi
   // The library treats a missing file as an empty one.
   if (file !== '')
     throwBadConfigurationOnError(
-      `TEMPORAL_CONFIG_FILE names ${file}, which cannot be read`,
-      'Correct the path or the permissions of the file.',
+      `TEMPORAL_CONFIG_FILE points to ${file}, which cannot be read`,
+      'Check the path and its permissions.',
       () => requireReadableFile(file),
     );
   const { profiles } = throwBadConfigurationOnError(

@@ -24,11 +24,11 @@ export async function explainTlsRefusal(
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException;
     if (socket?.authorizationError)
-      return `${server} has a certificate that this machine does not accept (${message}). Set TEMPORAL_TLS_SERVER_CA_CERT_PATH to its authority, or TEMPORAL_TLS_SERVER_NAME to the name in it.`;
+      return `${server} has a certificate that this machine does not accept (${message}). Set TEMPORAL_TLS_SERVER_CA_CERT_PATH to its CA certificate, or TEMPORAL_TLS_SERVER_NAME to the name on the certificate.`;
     if (/ALERT_.*(?:CERTIFICATE|UNKNOWN_CA)/.test(code))
-      return `${server} refuses the certificate. Set a valid one in TEMPORAL_TLS_CLIENT_CERT_PATH and TEMPORAL_TLS_CLIENT_KEY_PATH; yours may have expired.`;
+      return `${server} rejected the client certificate. Set a valid one in TEMPORAL_TLS_CLIENT_CERT_PATH and TEMPORAL_TLS_CLIENT_KEY_PATH; yours may have expired.`;
     if (/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/.test(code))
-      return `${server} answers without TLS. Check TEMPORAL_ADDRESS, or set TEMPORAL_TLS=false.`;
+      return `${server} doesn't use TLS. Check TEMPORAL_ADDRESS, or set TEMPORAL_TLS=false.`;
     return undefined;
   } finally {
     socket?.destroy();

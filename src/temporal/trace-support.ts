@@ -20,8 +20,8 @@ export function findTraceProblem({ isTraced }: Pick<Config, 'isTraced'>): TraceP
   } catch {
     const { version } = require('@temporalio/common/package.json') as { version: string };
     return {
-      detail: "OpenTelemetry's variables name a collector, but Temporal's interceptors are not installed",
-      todo: `install them beside Mandate: npm install ${PACKAGE}@${version}`,
+      detail: "an OpenTelemetry collector is configured, but Temporal's interceptors are not installed",
+      todo: `install them alongside Mandate: npm install ${PACKAGE}@${version}`,
     };
   }
 }
@@ -29,5 +29,5 @@ export function findTraceProblem({ isTraced }: Pick<Config, 'isTraced'>): TraceP
 /** Warns at the start of a server. Other commands stay silent, because they run often. */
 export function warnAboutTraces(config: Pick<Config, 'isTraced'>, say: (line: string) => void): void {
   const problem = findTraceProblem(config);
-  if (problem !== undefined) say(`Mandate sends no traces. ${problem.detail}. For traces, ${problem.todo}`);
+  if (problem !== undefined) say(`Tracing is off: ${problem.detail}. To turn it on, ${problem.todo}`);
 }

@@ -35,7 +35,7 @@ async function tryRecordEnd({ id, runId, type }: LostWorkflow, deps: RecoveryDep
   try {
     return (await tryRecordingWorkflowEnd(id, deps, runId))
       ? undefined
-      : 'the history of this workflow in Temporal does not contain its outcome';
+      : "its Temporal history doesn't contain an outcome";
   } catch (error) {
     if (error instanceof WorkflowNotFoundError) return 'Temporal has deleted the history of this workflow';
     throw error;

@@ -5,7 +5,7 @@ import { BadConfiguration } from '../config/configuration-errors.ts';
 import { errorMessage } from '../contract/text.ts';
 
 const CAUSES: Readonly<Record<string, string>> = {
-  EADDRINUSE: 'another process uses the port. Give each process its own port',
+  EADDRINUSE: 'the port is already in use. Give each process its own port',
   EACCES: 'this user may not use the port. Choose a port above 1023',
   EADDRNOTAVAIL: 'the host is not an address of this machine. Use 127.0.0.1 or 0.0.0.0',
   ENOTFOUND: 'the host is unknown. Use 127.0.0.1 or 0.0.0.0',

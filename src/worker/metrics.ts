@@ -36,7 +36,7 @@ interface ProcessFacts {
 /** Counts what this process records, and refreshes its gauges until it is stopped. */
 export function startMetrics(meter: MetricMeter, { roles, store, readReadiness }: ProcessFacts): BackgroundTask {
   const ready = meter.createGauge('mandate_ready', 'int', undefined, 'Whether this process is ready, by role');
-  const passed = meter.createGauge('mandate_check_passed', 'int', undefined, 'Whether this check of readiness passes');
+  const passed = meter.createGauge('mandate_check_passed', 'int', undefined, 'Whether this readiness check passes');
   const stopped = meter.createGauge('mandate_stopped_itself', 'int', undefined, 'Whether Mandate has stopped itself');
   const publishStatus = roles.includes('worker') ? createStatusGauges(meter) : undefined;
   if (store !== undefined) countEntries(meter, store);
@@ -64,9 +64,9 @@ export function createStatusGauges(meter: MetricMeter): (status: Status) => void
       oldest.set(value.oldestSeconds, tags);
     };
   };
-  const requests = backlog('requests_open', 'Requests that wait for a decision');
+  const requests = backlog('requests_open', 'Requests waiting for a decision');
   const waiting = backlog('effects_waiting', 'Approved actions that have not started');
-  const unused = backlog('approvals_unused', 'Approved tool calls that no program has run for ten minutes');
+  const unused = backlog('approvals_unused', 'Approved tool calls that no application has run for ten minutes');
   const unknown = backlog('effects_unknown', 'Actions with an unknown outcome');
   const runs = backlog('runs_open', 'Runs that have not ended');
   const undelivered = backlog('notifications_undelivered', 'Notifications with a failed delivery that is retried');
@@ -86,8 +86,8 @@ export function createStatusGauges(meter: MetricMeter): (status: Status) => void
 
 /** Returns a function that counts a request of the page or the API. */
 export function createHttpMetrics(meter: MetricMeter): (request: ServedRequest) => void {
-  const total = meter.createCounter('mandate_http_requests_total', undefined, 'Requests of the page and the API');
-  const time = meter.createHistogram('mandate_http_seconds', 'float', undefined, 'Time until the answer begins');
+  const total = meter.createCounter('mandate_http_requests_total', undefined, 'HTTP requests to the web UI and the API');
+  const time = meter.createHistogram('mandate_http_seconds', 'float', undefined, 'Time until the response starts');
   return ({ route, status, seconds }) => {
     total.add(1, { route, status });
     time.record(seconds, { route });

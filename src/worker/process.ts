@@ -47,17 +47,17 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
   const host = describeHost(process.env, process.cwd());
   const dropped = removeCredentialsOfOtherRoles(process.env, roles);
   if (dropped.length > 0) {
-    const [these, them] = dropped.length === 1 ? ['this secret', 'it'] : ['these secrets', 'them'];
+    const them = dropped.length === 1 ? 'it' : 'them';
     say(
-      `${dropped.join(', ')}: ignored, because workers with --roles ${roles.join(',')} do not need ${these}. Remove ${them} from the environment of this worker.`,
+      `Ignoring ${dropped.join(', ')}, which a worker with --roles ${roles.join(',')} doesn't need. Remove ${them} from this worker's environment.`,
     );
   }
   for (const name of removePersonalToken(process.env))
-    say(`${name}: ignored, because workers use no personal token. Remove ${name} from the environment of this worker.`);
+    say(`Ignoring ${name}, because workers don't use personal tokens. Remove it from this worker's environment.`);
   const config = readConfig(process.env);
   if (process.env['MANDATE_TRUST_NAMESPACE'] === 'yes' && config.trustNamespace === false) {
     throw new NotReady(
-      `The data folder ${config.dataFolder} requires proofs. To waive them, first run: MANDATE_TRUST_NAMESPACE=yes mandate dev`,
+      `The data folder ${config.dataFolder} requires approvers to authenticate. To turn that off, first run: MANDATE_TRUST_NAMESPACE=yes mandate dev`,
     );
   }
   if (roles.includes('agents') && !config.mode.hostsAgents && config.agentUser === undefined)
@@ -125,7 +125,7 @@ export async function withWorkers(
       };
       try {
         await use({
-          description: `Working as ${working.join(', ')} in namespace ${namespace} of ${address}.`,
+          description: `Worker ready: running ${working.join(', ')} in namespace ${namespace} at ${address}.`,
           ended,
           stop,
         });
@@ -166,7 +166,7 @@ async function openStoreForRoles(
 function resolveRoles(roles: readonly WorkerRole[], { mail }: Config): readonly WorkerRole[] {
   if (!roles.includes('mail') || readIncomingMailSettings(mail) !== undefined) return roles;
   if (roles.length === 1) {
-    throw new NotReady('The role mail has no mailbox to read. Set MANDATE_IMAP_URL; see docs/guides/notifications.md.');
+    throw new NotReady('The mail role has no mailbox to read. Set MANDATE_IMAP_URL; see docs/guides/notifications.md.');
   }
   return roles.filter((role) => role !== 'mail');
 }
@@ -206,8 +206,8 @@ export async function runAllRolesAsProgram(): Promise<void> {
 
 function describeNamespaceTrust(trustsNamespace: boolean): string {
   return trustsNamespace
-    ? 'Decisions need no proof of identity: everyone who can send signals in the Temporal namespace can decide under any name (MANDATE_TRUST_NAMESPACE=yes).'
-    : 'Decisions need a proof of identity: a personal token, or an answer by e-mail (MANDATE_TRUST_NAMESPACE=no).';
+    ? "Approvers aren't authenticated, so anyone who can send signals in the Temporal namespace can approve under any name (MANDATE_TRUST_NAMESPACE=yes)."
+    : 'Approvers must authenticate, for example with a personal token (MANDATE_TRUST_NAMESPACE=no).';
 }
 
 async function connectToTemporal(options: NativeConnectionOptions): Promise<NativeConnection> {
@@ -218,7 +218,7 @@ async function connectToTemporal(options: NativeConnectionOptions): Promise<Nati
     throw new NotReady(
       explainRefusal(cause, address) ??
         (await explainTlsRefusal(address, options.tls)) ??
-        `The Temporal server at ${address} does not answer; check your TEMPORAL_* settings.`,
+        `The Temporal server at ${address} isn't responding. Check your TEMPORAL_* settings.`,
       { cause },
     );
   }
@@ -227,7 +227,7 @@ async function connectToTemporal(options: NativeConnectionOptions): Promise<Nati
 async function requireStandaloneActivities(connection: NativeConnection, namespace: string): Promise<void> {
   if (await supportsStandaloneActivities(connection, namespace)) return;
   throw new NotReady(
-    `Standalone activities are disabled in namespace ${namespace}, but Mandate needs them for lists and notifications. Set ${STANDALONE_ACTIVITIES_SETTING} in the dynamic configuration of the Temporal server (1.31 or newer).`,
+    `Standalone activities are disabled in namespace ${namespace}, but Mandate needs them for lists and notifications. Set ${STANDALONE_ACTIVITIES_SETTING} in the server's dynamic configuration (Temporal 1.31 or newer).`,
   );
 }
 
@@ -235,5 +235,5 @@ async function requireSearchAttributes(connection: NativeConnection, namespace: 
   const missing = await findMissingSearchAttributes(connection, namespace, REQUIRED_SEARCH_ATTRIBUTES);
   if (missing.length === 0) return;
   const names = missing.map(([name]) => name).join(', ');
-  throw new NotReady(`Namespace ${namespace} lacks the search attributes ${names}. Run: mandate migrate`);
+  throw new NotReady(`Namespace ${namespace} is missing the search attributes ${names}. Run: mandate migrate`);
 }

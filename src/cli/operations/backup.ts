@@ -80,9 +80,9 @@ export function addRestoreCommand(program: Command): void {
             'gap',
             gap === undefined
               ? "none, because Temporal's data has survived"
-              : `${gap.from} to ${gap.until}, unless Temporal knows that time`,
+              : `${gap.from} to ${gap.until}, unless Temporal has a record of that period`,
           ],
-          ['restrictions', `as of ${createdAt}; later ones come back only if Temporal has their copies`],
+          ['access and rules', `as of ${createdAt}; later changes are only recovered if Temporal has a copy`],
           ['existing files kept', describeKeptFiles(kept)],
         ]),
       );
@@ -99,7 +99,7 @@ function readLocalConfig(): Config {
 }
 
 function resolveFolder(given: string): string {
-  if (given === '') throw usageError('The name of the folder is empty.', { field: 'folder' });
+  if (given === '') throw usageError('The folder name is empty.', { field: 'folder' });
   return path.resolve(expandHome(given));
 }
 
@@ -117,17 +117,17 @@ function listNextSteps({ temporal, gap }: Restored, { dataFolder }: Config): str
   const usualStart = isLocal ? 'mandate dev' : 'mandate worker, and mandate serve';
   // The restore has only just added this file.
   const start = readServerFile(dataFolder) === undefined ? usualStart : 'mandate start';
-  const other = 'Open runs and requests that this Temporal server does not know will be cancelled.';
+  const other = 'Open runs and requests that are missing from this one will be cancelled.';
   return [
     ...(temporal === isLocal ? [] : [`The backup was made with another Temporal server. ${other}`]),
-    'Everything is stopped, because the backup lacks what happened after it. Next:',
+    'Everything is stopped, because anything that happened after the backup is missing. Next:',
     `  1. Start Mandate: ${start}`,
-    '  2. Store the results that Temporal still knows: mandate restored --accept',
-    '     It also says from which moment pauses, revocations and applied rules may be missing. Repeat those now.',
+    '  2. Recover the missing results from Temporal: mandate restored --accept',
+    '     Redo any missing pauses, revocations and applied rules from after the time that it prints.',
     '  3. Resume, in three steps: mandate start-again --reason restored',
     '  4. Confirm the actions that Mandate cannot look up: mandate inbox --unknown',
     ...(gap === undefined
       ? []
-      : [`  5. If step 2 names a gap, all calls and actions ask until you have checked it and run: ${CLOSE_GAP}`]),
+      : [`  5. If step 2 reports a gap, all calls and actions need approval until you have checked it and run: ${CLOSE_GAP}`]),
   ];
 }

@@ -40,17 +40,17 @@ async function serveCodec({ listen, origin, json = false }: CodecOptions): Promi
   const urls = origin.length > 0 ? origin : [(await findDevServer(config))?.uiAddress ?? COMPOSE_INTERFACE];
   const origins = urls.map(toOrigin);
   if (config.payloadKeys === undefined)
-    throw new BadConfiguration('The codec has no keys. Set MANDATE_PAYLOAD_KEYS as for the workers.');
+    throw new BadConfiguration('The codec has no keys. Set MANDATE_PAYLOAD_KEYS to the value that the workers use.');
   const { createCodec } = await import('../../temporal/encryption.ts');
   const { createCodecApp } = await import('../../server/codec.ts');
   const { listenOnPort } = await import('../../server/server.ts');
   const app = createCodecApp(createCodec(parsePayloadKeys(config.payloadKeys)), origins);
   const server = await listenOnPort(app, address.host, address.port).catch((cause: unknown) => {
     const hint = 'Choose another address with --listen.';
-    throw new CommandError('Failed', `The codec cannot listen on ${listen}: ${errorMessage(cause)}.`, { hint, cause });
+    throw new CommandError('Failed', `Can't start the codec server on ${listen}: ${errorMessage(cause)}.`, { hint, cause });
   });
   const codec = server.localUrl;
-  printAnswer(json, { codec, origins }, () => `The codec is at ${codec}, for the interface at ${origins.join(', ')}.`);
+  printAnswer(json, { codec, origins }, () => `The codec server is running at ${codec}, for the Temporal UI at ${origins.join(', ')}.`);
   await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
   await server.close();
 }

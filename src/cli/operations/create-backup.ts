@@ -74,7 +74,7 @@ async function prepareFolder(folder: string, dataFolder: string): Promise<string
     throw backupFailed(folder, getErrorCode(cause) === 'EEXIST' ? new Error('it is a file') : cause);
   });
   if ((await readdir(folder)).some((name) => name !== 'lost+found'))
-    throw usageError(`${folder} is not empty, and a backup replaces nothing. Choose a new folder.`);
+    throw usageError(`${folder} is not empty, and a backup never overwrites files. Choose a new folder.`);
   // Fails for the second of two simultaneous backups, before it could remove anything.
   await mkdir(path.join(folder, DATA), { mode: 0o700 }).catch((cause: unknown) => {
     throw backupFailed(folder, cause);

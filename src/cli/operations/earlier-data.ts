@@ -26,7 +26,7 @@ export async function describeEarlierData(
   ).filter(([part, , count]) => retention[part] === undefined && count > 0);
   if (parts.length === 0) return undefined;
   return {
-    detail: `Data of an earlier release is kept: ${parts.map(([, , , text]) => text).join(', ')}`,
+    detail: `Data from an earlier release isn't being pruned: ${parts.map(([, , , text]) => text).join(', ')}`,
     todo: `to prune it, add to the configuration file: retention: { ${parts.map(([part, time]) => `${part}: ${time}`).join(', ')} }`,
   };
 }

@@ -8,9 +8,9 @@ const ANSWER_WITHIN_MS = 5_000;
 export async function fetchReadiness(base: string): Promise<Readiness> {
   const url = new URL('/ready', base);
   const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_WITHIN_MS) }).catch((cause: unknown) => {
-    throw new CommandError('NoServer', `No process answers at ${url.origin}.`, {
+    throw new CommandError('NoServer', `Nothing is responding at ${url.origin}.`, {
       cause,
-      hint: 'Workers answer at the address in their MANDATE_HEALTH, and the page at its own.',
+      hint: 'For a worker, use the address in its MANDATE_HEALTH. For the web UI, use its URL.',
     });
   });
   const answer = ((await response.json().catch(() => undefined)) ?? {}) as Partial<Readiness>;
@@ -19,6 +19,6 @@ export async function fetchReadiness(base: string): Promise<Readiness> {
     return { ready, checks, ...(stoppedItself === true && { stoppedItself }) };
   throw new CommandError(
     'NoServer',
-    `${url.origin} is not a health address of Mandate: it answers ${response.status}.`,
+    `${url.origin} isn't a Mandate health endpoint: it returned ${response.status}.`,
   );
 }

@@ -67,9 +67,9 @@ async function readManifest(folder: string): Promise<Manifest> {
   const file = path.join(folder, MANIFEST);
   if (!existsSync(file)) {
     if (existsSync(path.join(folder, DATA)))
-      throw damagedBackup(folder, `it was cut off before ${MANIFEST} was written`);
+      throw damagedBackup(folder, `it was interrupted before ${MANIFEST} was written`);
     throw new CommandError('NothingHere', `No backup found in ${folder}.`, {
-      hint: `Name the folder that contains ${MANIFEST}.`,
+      hint: `Pass the folder that contains ${MANIFEST}.`,
     });
   }
   const given = tryParseJson(await readFile(file, 'utf8'));
@@ -84,12 +84,12 @@ async function readManifest(folder: string): Promise<Manifest> {
       },
     );
   }
-  if (data === undefined) throw damagedBackup(folder, `${MANIFEST} is cut off or invalid`);
+  if (data === undefined) throw damagedBackup(folder, `${MANIFEST} is truncated or invalid`);
   return data;
 }
 
 async function requireDigest(folder: string, name: string, digest: string): Promise<void> {
   const file = path.join(folder, name);
   if (!existsSync(file)) throw damagedBackup(folder, `${name} is missing`);
-  if ((await digestFile(file)) !== digest) throw damagedBackup(folder, `${name} is cut off or changed`);
+  if ((await digestFile(file)) !== digest) throw damagedBackup(folder, `${name} is truncated or modified`);
 }

@@ -29,11 +29,11 @@ const READ_LOG = "read the server's log";
 // By the name of the check in `/ready`.
 const NOT_READY: Readonly<Record<string, Omit<Outage, 'check'>>> = {
   database: { detail: 'the server cannot read its database', todo: READ_LOG },
-  schema: { detail: "the schema of the server's database is outdated or unreadable", todo: 'run: mandate migrate' },
+  schema: { detail: "the server's database schema is outdated or unreadable", todo: 'run: mandate migrate' },
   writes: { detail: "the server's database is locked or read-only", todo: READ_LOG },
-  disk: { detail: "the disk of the server's database is full", todo: 'free some space' },
+  disk: { detail: "the server's database disk is full", todo: 'free some space' },
   temporal: { detail: 'the server cannot reach Temporal', todo: READ_LOG },
-  calls: { detail: 'the latest calls of agents have failed in the server', todo: READ_LOG },
+  calls: { detail: 'the server failed to handle the latest calls from agents', todo: READ_LOG },
 };
 
 /** Lists the outages that `status` and `doctor` show. Only the running server knows some of them. */
@@ -51,11 +51,11 @@ export async function listOutages(config: Config, { page, globalStop, gap }: Kno
 function* checkOwnMachine({ dataFolder, url }: Config): Generator<Outage> {
   if (url !== undefined) return;
   if (isDiskFull(dataFolder))
-    yield { check: 'disk', detail: `the disk of ${dataFolder} is full`, todo: 'free some space' };
+    yield { check: 'disk', detail: `the disk that contains ${dataFolder} is full`, todo: 'free some space' };
   const cause = findFailedStart(join(dataFolder, HOOK_FOLDER))?.replaceAll(/\s*\n\s*/g, ' ');
   if (cause === undefined) return;
   const detail = `Mandate could not start in the background: ${cause}`;
-  yield { check: 'start', detail, todo: 'correct the cause, then run: mandate dev --detach' };
+  yield { check: 'start', detail, todo: 'fix the error, then run: mandate dev --detach' };
 }
 
 async function checkService(config: Config): Promise<Outage[]> {
@@ -75,18 +75,18 @@ async function askServer(address: string | undefined): Promise<Outage[]> {
     .filter(([, isPassed]) => !isPassed)
     .map(([check]) => ({
       check,
-      ...(ownValue(NOT_READY, check) ?? { detail: `the server fails its check "${check}"`, todo: READ_LOG }),
+      ...(ownValue(NOT_READY, check) ?? { detail: `the server's "${check}" health check is failing`, todo: READ_LOG }),
     }));
 }
 
 function checkGlobalStop(stop: GlobalStop | undefined): Outage[] {
   if (stop?.by !== SET_BACK_BY) return [];
-  const detail = `Mandate has stopped ${stop.still.join(', ')} by itself at ${stop.since}: ${stop.reason}`;
+  const detail = `Mandate automatically stopped ${stop.still.join(', ')} at ${stop.since}: ${stop.reason}`;
   return [{ check: 'stop', detail, todo: 'review "mandate restored", then resume with: mandate start-again' }];
 }
 
 function checkGap(gap: Gap | undefined): Outage[] {
   if (gap === undefined) return [];
-  const detail = `${describeGap(gap)}, so all calls and actions ask`;
+  const detail = `${describeGap(gap)}, so all calls and actions need approval`;
   return [{ check: 'gap', detail, todo: `check what agents did in that time, then run: ${CLOSE_GAP}` }];
 }

@@ -59,7 +59,7 @@ function describePruned({ counts, bytes, kept, errors }: Pruned, isDryRun: boole
     return count === 0 ? [] : [[name, String(count), size === undefined ? '' : formatBytes(size)]];
   });
   const table = formatTable([isDryRun ? 'would remove' : 'removed', 'count', 'size'], rows, 'Nothing to remove.');
-  const why = `Workspaces with undelivered work or an open action stay (${kept.count}). Delete those that you do not need:`;
+  const why = `Workspaces with undelivered work or an open action are kept (${kept.count}). Delete those that you do not need:`;
   const notes = [
     ...(kept.count === 0 ? [] : [why, ...kept.folders]),
     ...errors.map((error) => `Not removed: ${error}`),

@@ -68,7 +68,7 @@ export async function restoreBackup(config: Config, folder: string, by: string):
         const restored = await install({ folder, manifest, staging, dataFolder, target, by, created });
         await stopHooks(config).catch((error: unknown) =>
           printToStderr(
-            `The hooks do not know that everything is stopped until Mandate starts: ${errorMessage(error)}`,
+            `Hooks won't enforce the stop until Mandate starts: ${errorMessage(error)}`,
           ),
         );
         return restored;
@@ -80,7 +80,7 @@ export async function restoreBackup(config: Config, folder: string, by: string):
         const message = `The restore of ${folder} failed: ${describeCopyError(cause)}. Existing data is unchanged.`;
         throw new CommandError('RestoreFailed', message, {
           cause,
-          hint: 'Correct the cause, then repeat the command.',
+          hint: 'Fix the error, then try again.',
         });
       } finally {
         await rm(staging, { recursive: true, force: true });
@@ -155,14 +155,14 @@ async function requireUnused(config: Config, target: Database | undefined): Prom
   const obstacle = target && (await findLoadObstacle(target));
   await requireStopped(config, obstacle);
   if (obstacle === 'filled') {
-    throw new CommandError('NotEmpty', 'The database in DATABASE_URL has data, and a restore replaces nothing.', {
-      hint: 'Create a new database, and name it in DATABASE_URL.',
+    throw new CommandError('NotEmpty', 'The database in DATABASE_URL already has data, and a restore never overwrites it.', {
+      hint: 'Create a new database, and point DATABASE_URL to it.',
     });
   }
   if (target === undefined && existsSync(path.join(dataFolder, DATABASE))) {
     throw new CommandError(
       'NotEmpty',
-      `The data folder ${dataFolder} has a database, and a restore replaces nothing.`,
+      `The data folder ${dataFolder} already has a database, and a restore never overwrites it.`,
       {
         hint: 'Move the mandate.db* files away, and leave temporal.db in place. To restore into PostgreSQL, set DATABASE_URL.',
       },

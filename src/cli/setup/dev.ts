@@ -87,8 +87,8 @@ async function stopDevServer({ json = false }: DevOptions): Promise<void> {
   const stopped = await stopRunningServer(config.dataFolder);
   printAnswer(json, { stopped }, () =>
     stopped
-      ? 'Mandate is stopped. Rules for coding agents still apply, but calls that need an approval are denied. Start Mandate again with: mandate dev'
-      : 'Mandate is not running, so nothing was stopped.',
+      ? 'Mandate is stopped. Rules for coding agents still apply, but calls that need approval are denied.\nStart it again with: mandate dev'
+      : "Mandate isn't running.",
   );
 }
 
@@ -120,9 +120,9 @@ async function runDevServer(options: DevOptions): Promise<void> {
       if (await reportRunningServer(config, options)) return;
       throw new CommandError(
         'AlreadyRunning',
-        `The Temporal server of the data folder ${config.dataFolder} is already running at ${environment.address}.`,
+        `Another process is already running Temporal for ${config.dataFolder}, at ${environment.address}.`,
         {
-          hint: 'End the process that started the server, such as "mandate run", or set MANDATE_DATA to another folder.',
+          hint: 'Stop that process (for example "mandate run"), or set MANDATE_DATA to another folder.',
         },
       );
     }
@@ -141,14 +141,14 @@ async function runDevServer(options: DevOptions): Promise<void> {
       const stopped = Promise.race([...signals, ...idle, environment.keepRunning?.()]);
       if (projectEnv === undefined) {
         printToStderr(
-          'Ready. Stop with Ctrl-C. The next "mandate dev" continues all runs, but command agents that you interrupt fail, unless they have repeatable: true in the pipeline.',
+          'Ready. Stop with Ctrl-C.\nRuns resume when you restart, but an interrupted command agent fails unless it has "repeatable: true".',
         );
         await stopped;
       } else {
         const { runProject } = await import('../project/run-project.ts');
         await runProject({ worker, client, projectEnv, config, environment, mandate }, stopped);
       }
-      printToStderr('Completing running actions ...');
+      printToStderr('Waiting for running actions to finish ...');
     } finally {
       await page.close();
     }
@@ -169,7 +169,7 @@ async function detachServer(config: Config, options: DevOptions): Promise<void> 
   // A hook may have been starting it at the same time.
   endOnDemand(config.dataFolder);
   await printRunningAddresses(config, options);
-  printToStderr('Mandate runs in the background. Open the page with "mandate open". Stop it with: mandate dev --stop');
+  printToStderr('Mandate is running in the background.\nOpen the web UI with: mandate open\nStop Mandate with: mandate dev --stop');
 }
 
 function parseIdleTimeoutMs(text: string): number {
@@ -222,7 +222,7 @@ async function printAddresses(
   if (listen !== undefined) await requireSharing(config, pid);
   const { url: shared, error } = readSharingState(dataFolder, pid) ?? {};
   const rows = [
-    ['page', detach ? page : (signIn ?? page)],
+    ['web UI', detach ? page : (signIn ?? page)],
     ['for colleagues', shared],
   ] as const;
   const details = [
@@ -241,10 +241,10 @@ async function printAddresses(
   const serverRows = detach ? rows : [...rows, ...details];
   printAnswer(json, shown, () => formatFields(project ? projectRows : serverRows));
   if (error !== undefined) printToStderr(error);
-  if (listen === false) printToStderr('Other machines cannot reach the page.');
+  if (listen === false) printToStderr('Mandate is now only reachable from this machine.');
   if (shared === undefined) return;
   if (!isSecureUrl(shared)) printToStderr(TLS_ADVICE);
   printToStderr(
-    'Invite a colleague with "mandate people invite NAME". Stop serving others with: mandate dev --no-listen',
+    'Invite a colleague with "mandate people invite NAME". Stop sharing with: mandate dev --no-listen',
   );
 }

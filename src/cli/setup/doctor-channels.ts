@@ -12,9 +12,9 @@ import { failureWithFix, passedCheck, unusedFeature, warningWithFix, type CheckO
 export async function listLinkedPhones(config: Config): Promise<CheckOutcome> {
   const linked =
     (await withOptionalStore(config, ({ addresses }) => addresses.listForActivePeople(PHONE_CHANNEL))) ?? [];
-  if (linked.length === 0) return unusedFeature('no phone is linked; link a phone with: mandate people phone PERSON');
+  if (linked.length === 0) return unusedFeature('no phones are linked; link one with: mandate people phone PERSON');
   const servers = new Set(linked.map(({ address }) => new URL(parsePhoneAddress(address).server).hostname));
-  return passedCheck(`${abbreviateNameList(linked.map(({ person }) => person))} over ${[...servers].join(', ')}`);
+  return passedCheck(`${abbreviateNameList(linked.map(({ person }) => person))} via ${[...servers].join(', ')}`);
 }
 
 /** Checks the bot token, and finds the accounts of people. */
@@ -45,7 +45,7 @@ export async function checkSlack(config: Config): Promise<CheckOutcome> {
     );
   }
   if (missing.length === 0) return passedCheck(detail);
-  const todo = 'set the e-mail address that each person uses in Slack: mandate people change PERSON --email ADDRESS';
+  const todo = 'set the email address that each person uses in Slack: mandate people change PERSON --email ADDRESS';
   return warningWithFix(`${detail}; no account for ${abbreviateNameList(missing)}`, todo);
 }
 
@@ -53,10 +53,10 @@ export async function checkSlack(config: Config): Promise<CheckOutcome> {
 export async function checkPendingRetries(config: Config): Promise<CheckOutcome> {
   const failing =
     (await withOptionalStore(config, ({ notifications }) => notifications.listDeliveriesAwaitingRetry())) ?? [];
-  if (failing.length === 0) return passedCheck('no notification waits for a retry');
+  if (failing.length === 0) return passedCheck('no notifications are waiting to be retried');
   const reasons = [...new Set(failing.map(({ channel, error }) => `${channel}: ${error}`))];
   const detail = `${failing.length} failed ${failing.length === 1 ? 'delivery' : 'deliveries'} will be retried: ${reasons.slice(0, 3).join(' ')}`;
-  return warningWithFix(detail, 'repair the channel; see each attempt with: mandate calls');
+  return warningWithFix(detail, 'check the channel, and see the failed attempts with: mandate calls');
 }
 
 async function listActivePeople({

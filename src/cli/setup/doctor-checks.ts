@@ -46,9 +46,9 @@ import { describeEarlierData } from '../operations/earlier-data.ts';
 
 const WORKING_ROLES = ['worker', 'executor', 'agents'] as const;
 const WAITING = {
-  worker: 'runs and requests do not continue',
-  executor: 'approved actions do not start',
-  agents: 'agents do not start',
+  worker: 'runs and requests are stalled',
+  executor: "approved actions won't run",
+  agents: "agents won't start",
 } as const;
 
 /** Checks everything that a run needs, without changing or starting anything. */
@@ -93,7 +93,7 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
 }
 
 async function checkExistingFolder({ dataFolder, agentUser }: Config): Promise<CheckOutcome> {
-  if (!existsSync(dataFolder)) return passedCheck(`${dataFolder} does not exist yet; the first run creates the folder`);
+  if (!existsSync(dataFolder)) return passedCheck(`${dataFolder} will be created when Mandate first starts`);
   const { todo } = await checkDataFolderIsPrivate(dataFolder, agentUser !== undefined);
   if (todo !== undefined) return warningWithFix(dataFolder, todo);
   await access(dataFolder, constants.R_OK | constants.W_OK | constants.X_OK);
@@ -104,7 +104,7 @@ async function checkTemporalCliPath(env: NodeJS.ProcessEnv): Promise<CheckOutcom
   const { TEMPORAL_CLI_PATH: given } = env;
   if (!given)
     return passedCheck(
-      'the first start finds or installs the Temporal program; to use your own program, set TEMPORAL_CLI_PATH',
+      'found or installed automatically; to use your own, set TEMPORAL_CLI_PATH',
     );
   const { path: file, server } = await requireTemporalBinary(given);
   return passedCheck(`${file}, server ${server}`);
@@ -118,7 +118,7 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
     return [{ check: 'server', status: 'fail', detail: errorMessage(error) }];
   }
   if (environment === undefined) {
-    const detail = 'no Temporal server is running; "mandate run" and "mandate dev" start an embedded server';
+    const detail = 'not running; "mandate dev" and "mandate run" start Temporal for you';
     return [{ check: 'server', ...passedCheck(detail) }];
   }
   const { connection, namespace, address, source } = environment;
@@ -138,7 +138,7 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
         if (await supportsStandaloneActivities(connection, namespace)) return passedCheck('on');
         return failureWithFix(
           'standalone activities are disabled, but lists and notifications need them',
-          `set ${STANDALONE_ACTIVITIES_SETTING} in the dynamic configuration of the Temporal server`,
+          `set ${STANDALONE_ACTIVITIES_SETTING} in the Temporal server's dynamic configuration`,
         );
       }),
       await runCheck('search attributes', async () => {
@@ -170,8 +170,8 @@ async function checkOutages(config: Config): Promise<Diagnosis[]> {
 
 function checkTraces(config: Config): CheckOutcome {
   const problem = findTraceProblem(config);
-  if (problem === undefined) return passedCheck("sent to the collector that OpenTelemetry's variables name");
-  return warningWithFix(`no traces are sent: ${problem.detail}`, `for traces, ${problem.todo}`);
+  if (problem === undefined) return passedCheck('sent to the configured OpenTelemetry collector');
+  return warningWithFix(`tracing is off: ${problem.detail}`, problem.todo);
 }
 
 /** Checks that a process with this role is running. */
@@ -186,18 +186,18 @@ async function checkRoleIsRunning(
     return unusedFeature("this server doesn't start agents' programs or checks");
   const todo =
     source === 'given' ? `run: mandate worker --roles ${role}` : `restart Mandate with: ${mode.startCommand}`;
-  return warningWithFix(`no process has the role ${role}: ${WAITING[role]}`, todo);
+  return warningWithFix(`no process is running the ${role} role, so ${WAITING[role]}`, todo);
 }
 
 async function checkDatabase(config: Config): Promise<CheckOutcome> {
   const kind = await withOptionalStore(config, (store) => Promise.resolve(store.kind));
-  if (kind !== undefined) return passedCheck(`${kind}; the schema of the database is up to date`);
-  if (!hasTemporalDatabase(config)) return passedCheck('no database yet; the first run creates the database');
+  if (kind !== undefined) return passedCheck(`${kind}; the schema is up to date`);
+  if (!hasTemporalDatabase(config)) return passedCheck('will be created when Mandate first starts');
   // The first start creates the draft key and the artifacts after the database, so they show that a database existed.
   const hasWorked = [getDraftKeyPath(config.dataFolder), path.join(config.dataFolder, 'artifacts')].some(existsSync);
   return hasWorked
     ? failureWithFix(
-        `the database ${findMissingStorePath(config)} is missing, but the data of the Temporal server exists`,
+        `the database ${findMissingStorePath(config)} is missing, although Temporal's data is still there`,
         'restore the database from a backup',
       )
     : warningWithFix(
@@ -214,21 +214,21 @@ async function checkRetention(config: Config): Promise<CheckOutcome> {
   if (existsSync(backup))
     return warningWithFix(
       `retention doesn't apply to the backup in ${backup}`,
-      'delete it once the upgrade has proven to work',
+      "delete it once you're sure that the upgrade works",
     );
-  return passedCheck('workers prune each hour; show what is due with: mandate prune --dry-run');
+  return passedCheck('workers prune old data every hour; preview it with: mandate prune --dry-run');
 }
 
 async function checkExecutorAvailability(config: Config, env: NodeJS.ProcessEnv): Promise<CheckOutcome> {
   const status = await withOptionalStore(config, ({ executors }) => executors.readStatus(new Date().toISOString()));
-  if (status === undefined) return passedCheck('no executor yet; the first run starts an executor');
+  if (status === undefined) return passedCheck('not running; it starts with Mandate');
   const { alive, pause } = status;
   if (pause !== null) return warningWithFix(`paused by ${pause.by}: ${pause.reason}`, `resume with: ${pause.resume}`);
-  if (alive.length > 0) return passedCheck(`${alive.length} alive`);
-  if (!config.mode.startsOnDemand) return unusedFeature('no executor is running; it starts with the server');
+  if (alive.length > 0) return passedCheck(`${alive.length} running`);
+  if (!config.mode.startsOnDemand) return unusedFeature('not running; it starts with the server');
   if (!isTemporalConfigured(env))
-    return passedCheck('no executor is running; "mandate run" and "mandate dev" start an executor');
-  return warningWithFix('no executor is running, so approved actions wait', 'run: mandate worker --roles executor');
+    return passedCheck('not running; "mandate dev" and "mandate run" start one for you');
+  return warningWithFix("no executor is running, so approved actions won't run", 'run: mandate worker --roles executor');
 }
 
 async function checkDraftSigningKey(
@@ -238,23 +238,23 @@ async function checkDraftSigningKey(
 ): Promise<CheckOutcome> {
   if (config.draftKeys !== undefined) {
     const { current, byId } = parseDraftKeys(config.draftKeys);
-    return passedCheck(`MANDATE_DRAFT_KEYS: ${current} signs, ${Object.keys(byId).length} verify`);
+    return passedCheck(`MANDATE_DRAFT_KEYS: signing with key "${current}" (${Object.keys(byId).length} in total)`);
   }
   // Unlike `mandate worker`, `mandate start` uses the key in its folder.
   if (isTemporalConfigured(env) && config.mode.startsOnDemand) {
     const status = await withOptionalStore(config, ({ executors }) => executors.readStatus(new Date().toISOString()));
     // Only the executor has the keys, and it may be another process.
     if (status !== undefined && status.alive.length > 0)
-      return passedCheck('the running executors have the draft keys, which sign actions');
+      return passedCheck('the running executors have their signing keys');
     // No executor can start without Temporal, whatever keys it has.
     if (!isTemporalReached) return unusedFeature('not checked, because executors cannot start without Temporal');
-    const todo = 'for the role executor, set: MANDATE_DRAFT_KEYS=first:$(openssl rand -hex 32)';
+    const todo = 'on each executor, set: MANDATE_DRAFT_KEYS=first:$(openssl rand -hex 32)';
     return failureWithFix('MANDATE_DRAFT_KEYS is not set, but executors need these keys to sign actions', todo);
   }
   const file = getDraftKeyPath(config.dataFolder);
-  if (!existsSync(file)) return passedCheck('no draft key yet; the first run on this machine creates the key');
+  if (!existsSync(file)) return passedCheck('will be created when Mandate first starts');
   const { current, byId } = await readKeyFile(file);
-  return passedCheck(`${file}: ${current} signs, ${Object.keys(byId).length} verify`);
+  return passedCheck(`${file}: signing with key "${current}" (${Object.keys(byId).length} in total)`);
 }
 
 function listNotificationChannels(config: Config): CheckOutcome {
@@ -263,7 +263,7 @@ function listNotificationChannels(config: Config): CheckOutcome {
   for (const { name, url, format } of notifications.webhooks) {
     const todo = format?.explainRetired?.(new URL(url));
     if (todo !== undefined)
-      return warningWithFix(`the channel ${name} has an address that its service has retired`, todo);
+      return warningWithFix(`channel ${name} uses a type of URL that its provider has retired`, todo);
   }
   const limits = findImplicitLimits(config);
   if (limits !== undefined) return warningWithFix(limits.detail, limits.todo);
@@ -273,7 +273,7 @@ function listNotificationChannels(config: Config): CheckOutcome {
 /** Does not read the credentials, because this process executes no actions. */
 async function checkConfiguredActionKinds(config: Config): Promise<CheckOutcome> {
   if (config.kinds.length === 0)
-    return unusedFeature('only the built-in kinds of action; add other kinds to the configuration file');
+    return unusedFeature('built-in action kinds only; add your own in the configuration file');
   const credentials = await loadConfiguredKinds(config);
   const needed = credentials.length === 0 ? '' : `; the executor needs ${credentials.join(', ')}`;
   return passedCheck(`${config.kinds.map(({ name, module }) => `${name} from ${module}`).join(', ')}${needed}`);
@@ -283,12 +283,12 @@ function checkWebhooks({ webhookUrls, webhookSecret }: Config): CheckOutcome {
   if (webhookUrls.length === 0) return unusedFeature('none allowed (MANDATE_WEBHOOK_URLS)');
   if (webhookSecret === undefined) {
     return failureWithFix(
-      'MANDATE_WEBHOOK_URLS is set without MANDATE_WEBHOOK_SECRET, which signs the calls to these addresses',
+      'MANDATE_WEBHOOK_URLS is set without MANDATE_WEBHOOK_SECRET, which is needed to sign webhooks',
       'set MANDATE_WEBHOOK_SECRET to the output of: echo whsec_$(openssl rand -base64 32)',
     );
   }
   const bare = webhookUrls.filter((url) => !isSecureUrl(url));
-  if (bare.length > 0) return warningWithFix(`unencrypted addresses: ${bare.join(', ')}`, 'use https://');
+  if (bare.length > 0) return warningWithFix(`unencrypted URLs: ${bare.join(', ')}`, 'use https://');
   return passedCheck(webhookUrls.join(', '));
 }
 

@@ -31,7 +31,7 @@ export async function checkSmtpLogin(settings: MailSettings): Promise<CheckOutco
     await createMailer(outgoing).verifyConnection();
   } catch (error) {
     return createMailFailure(
-      `login failed at the mail server ${host}`,
+      `can't log in to the mail server ${host}`,
       error,
       adviseOnLogin('MANDATE_SMTP_URL', settings),
     );
@@ -56,7 +56,7 @@ export async function checkImapLogin(settings: MailSettings): Promise<CheckOutco
   // With outgoing mail, its check has already said so.
   if (hasMicrosoftToken(settings) && settings.smtpUrl === undefined) caveats.push(EXPIRING_TOKEN);
   return reportLogin(
-    `Mandate reads the mailbox at ${host}; the mail server ${incoming.authservId} authenticates the senders`,
+    `reads replies from ${host}, and trusts ${incoming.authservId} to authenticate senders`,
     caveats,
   );
 }

@@ -20,24 +20,24 @@ export async function checkTokens(config: Config, env: NodeJS.ProcessEnv): Promi
   // The worker's setting counts, and its environment may differ from this one.
   if (isTemporalConfigured(env) && config.mode.startsOnDemand)
     return passedCheck(
-      `MANDATE_TRUST_NAMESPACE of the worker decides whether decisions need a proof of identity, such as a personal token; ${people}`,
+      `approvers must authenticate unless the worker has MANDATE_TRUST_NAMESPACE=yes; ${people}`,
     );
   const ofWorkers = await withOptionalStore(config, (store) => store.accessSettings.get());
   if (ofWorkers?.trustNamespace !== false && readSharing(config.dataFolder) !== undefined) {
     return warningWithFix(
       'this server is shared with colleagues, but any user or program on this machine can approve under any name',
-      'for a team, use "mandate start" on a machine of its own',
+      'for a team, use "mandate start" on a dedicated machine',
     );
   }
   if (isTrustedNamespace(config, env, ofWorkers)) {
     const why =
-      trustNamespace === undefined ? 'an embedded server trusts all its users' : 'MANDATE_TRUST_NAMESPACE=yes';
-    return passedCheck(`decisions need no proof of identity (${why}); ${people}`);
+      trustNamespace === undefined ? 'the default for a local server' : 'MANDATE_TRUST_NAMESPACE=yes';
+    return passedCheck(`approvers aren't authenticated (${why}); ${people}`);
   }
-  if (holders.withToken > 0) return passedCheck(`decisions need a proof of identity; ${people}`);
+  if (holders.withToken > 0) return passedCheck(`approvers must authenticate; ${people}`);
   const add = 'run "mandate people add PERSON", then: mandate tokens create PERSON';
   return warningWithFix(
-    'decisions need a proof of identity, but no person has a valid token',
+    'approvers must authenticate, but nobody has a valid token',
     findMissingStorePath(config) === undefined
       ? add
       : `create the database with "${getStoreCreationCommand(config, env)}", then ${add}`,
@@ -60,7 +60,7 @@ export async function checkRequiredApprovers(config: Config): Promise<Diagnosis[
       check: 'approval rule',
       ...warningWithFix(
         `approvals.rules.${rule} names ${id}, who is unknown or deactivated`,
-        'compare the name with: mandate people',
+        'check the name with: mandate people',
       ),
     }));
 }
@@ -72,12 +72,12 @@ const OPEN_TO_ALL =
 /** Checks single sign-on with the configured provider. */
 export async function checkSignIn({ page: { url, signIn }, signInSecret }: Config): Promise<CheckOutcome> {
   if (signIn === undefined || url === undefined)
-    return unusedFeature('people sign in to the page with personal tokens');
+    return unusedFeature('users sign in to the web UI with personal tokens');
   if (signIn.newPeople && Object.keys(signIn.requiredClaims).length === 0 && OPEN_TO_ALL.test(signIn.issuer)) {
     const todo =
       'set page.signIn.requiredClaims, for example { hd: example.org }, or set page.signIn.newPeople to false';
     return warningWithFix(
-      `all accounts of ${signIn.issuer} can sign in, because page.signIn.newPeople adds everyone`,
+      `anyone with an account at ${signIn.issuer} can sign in, because page.signIn.newPeople is on`,
       todo,
     );
   }
@@ -86,21 +86,21 @@ export async function checkSignIn({ page: { url, signIn }, signInSecret }: Confi
     await createSignInProvider(signIn, signInSecret, url).createSignInUrl(createPendingSignIn('/'));
     const how = signInSecret === undefined ? ' (as a public client, because MANDATE_SIGN_IN_SECRET is not set)' : '';
     return passedCheck(
-      `people sign in to the page with ${signIn.issuer}${how}; the redirect address to register at the provider is ${url}/sign-in/callback`,
+      `users sign in to the web UI with ${signIn.issuer}${how}; register this redirect URI with the provider: ${url}/sign-in/callback`,
     );
   } catch {
-    const todo = 'set page.signIn.issuer in the configuration file to the exact issuer of the provider';
-    return failureWithFix(`${signIn.issuer} does not return its OpenID configuration`, todo);
+    const todo = "check that page.signIn.issuer in the configuration file exactly matches your provider's issuer URL";
+    return failureWithFix(`can't load the OpenID configuration from ${signIn.issuer}`, todo);
   }
 }
 
 /** Checks MANDATE_TOKEN. */
 export async function checkToken(config: Config): Promise<CheckOutcome> {
   const { id, known } = await findConfiguredToken(config);
-  if (known?.state === 'valid') return passedCheck(`MANDATE_TOKEN is ${id} of ${known.owner}`);
+  if (known?.state === 'valid') return passedCheck(`MANDATE_TOKEN (${id}) belongs to ${known.owner}`);
   return warningWithFix(
-    `MANDATE_TOKEN is ${id}, which this database ${known === undefined ? 'does not know' : `lists as ${known.state}`}`,
-    'create another token with: mandate tokens create PERSON',
+    `MANDATE_TOKEN (${id}) ${known === undefined ? "isn't in this database" : `is no longer valid: ${known.state}`}`,
+    'create a new token with: mandate tokens create PERSON',
   );
 }
 

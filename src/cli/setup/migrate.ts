@@ -19,7 +19,7 @@ export function addMigrateCommand(program: Command): void {
         [
           migrations.length === 0 ? 'The database is up to date.' : `Applied migrations: ${migrations.join(', ')}.`,
           namespace === undefined
-            ? 'No Temporal server is running, so the search attributes that Mandate needs in Temporal were not registered. An embedded server registers the attributes itself; for another server, set TEMPORAL_ADDRESS and repeat: mandate migrate'
+            ? 'No Temporal server is running, so no search attributes were registered. The embedded server registers them automatically. For your own server, set TEMPORAL_ADDRESS and run: mandate migrate'
             : `Namespace ${namespace} has the search attributes that Mandate needs.`,
         ].join('\n'),
       );

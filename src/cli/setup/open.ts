@@ -29,8 +29,8 @@ async function openPage({ json = false }: { json?: boolean }): Promise<void> {
   (await open(link).catch(() => undefined))?.on('error', () => undefined);
   printToStderr(
     shown.signIn === undefined
-      ? 'Sign in there with your personal token or your single sign-on.'
-      : 'If no browser opens, paste this link into one. It works once, for ten minutes.',
+      ? 'Sign in with your personal token or single sign-on.'
+      : 'If no browser opens, paste this link into one. It works once, and expires in ten minutes.',
   );
 }
 
@@ -42,8 +42,8 @@ async function findPage(config: Config): Promise<PageLink> {
   const remote = config.isLocal ? findTeamServer(join(dataFolder, HOOK_FOLDER)) : config.page;
   if (remote?.url !== undefined) return { page: remote.url };
   if (!config.isLocal) {
-    throw new CommandError('NoServer', 'The address of the page is not known.', {
-      hint: 'Set MANDATE_URL to it, or start the page with: mandate serve',
+    throw new CommandError('NoServer', "Can't find the web UI.", {
+      hint: 'Set MANDATE_URL to its URL, or start it with: mandate serve',
     });
   }
   printToStderr('Starting Mandate in the background. Stop it with: mandate dev --stop');

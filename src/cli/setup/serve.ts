@@ -57,13 +57,13 @@ async function servePage({ listen, json = false }: ServeOptions): Promise<void> 
   warnAboutLimits(config, printToStderr);
   const environment = await findEnvironment(config, process.env);
   if (environment === undefined) {
-    throw new CommandError('NoServer', 'The page cannot start, because no Temporal server is running.', {
-      hint: 'Set TEMPORAL_ADDRESS, or start a Temporal server together with the page: mandate dev',
+    throw new CommandError('NoServer', "Can't start the web UI: no Temporal server is running.", {
+      hint: 'Set TEMPORAL_ADDRESS, or start both with: mandate dev',
     });
   }
   const page = await startApproverPage(environment, config, address);
   try {
-    printAnswer(json, page.shown, () => formatFields(Object.entries(page.shown)));
+    printAnswer(json, page.shown, () => formatFields([['web UI', page.shown.page], ['sign in', page.shown.signIn]]));
     exitWhenNpmEnds();
     await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
   } finally {
@@ -166,7 +166,7 @@ export async function startApproverPage(
     const logTrouble = (trouble: unknown): void =>
       log({
         level: 'WARN',
-        message: `changes of rules and people have not reached all open requests, and are tried again: ${errorMessage(trouble)}`,
+        message: `cannot update all open requests with the latest rules and people; retrying: ${errorMessage(trouble)}`,
       });
     // Temporal may be down by the time of the first call. `recheck` retries this, and logs its errors.
     const checking = runInBackground(calls.checkRestore, () => undefined);
@@ -206,8 +206,8 @@ export async function startApproverPage(
     };
     const server = await startPageServer(options, host, port).catch((cause: NodeJS.ErrnoException) => {
       if (cause.code !== 'EADDRINUSE') throw cause;
-      const hint = 'End that process, or choose another address with --listen HOST:PORT.';
-      const message = `The page cannot listen on ${host}:${port}: another process uses the port.`;
+      const hint = 'Stop the process that is using it, or choose another address with --listen HOST:PORT.';
+      const message = `Can't start the web UI on ${host}:${port}: the port is already in use.`;
       throw new CommandError('Failed', message, { hint, cause });
     });
     cleanUps.push(

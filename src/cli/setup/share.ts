@@ -21,7 +21,7 @@ import { printToStderr } from '../output.ts';
 export const DEFAULT_LISTEN = '0.0.0.0:8320';
 
 export const TLS_ADVICE =
-  'This address has no encryption, so use it only in a network that you trust. Other networks need TLS: put a proxy or a tunnel in front, and set page.url.';
+  "The shared address isn't encrypted, so only use it on a network that you trust. For TLS, put a proxy or a tunnel in front of it, and set page.url.";
 
 const FOLLOW_EVERY_MS = 1_000;
 const POLL_MS = 50;
@@ -48,14 +48,14 @@ export async function requireSharing({ dataFolder }: Config, pid: number): Promi
     if (state?.id === id) {
       if (state?.error === undefined) return;
       saveSharing(dataFolder, former);
-      const kept = former === undefined ? '' : ` It keeps ${formatAddress(former)}.`;
+      const kept = former === undefined ? '' : ` Mandate will keep using ${formatAddress(former)}.`;
       throw new CommandError('Failed', state.error + kept, {
         hint: 'Choose another address: mandate dev --listen HOST:PORT',
       });
     }
     await sleep(POLL_MS);
   }
-  throw new CommandError('Failed', `The running Mandate (process ${pid}) has not changed its address.`, {
+  throw new CommandError('Failed', `The running server (process ${pid}) didn't pick up the address change.`, {
     hint: 'Restart it: mandate dev --stop && mandate dev --detach',
   });
 }
@@ -76,8 +76,8 @@ export async function followSharing(dataFolder: string, server: PageServer): Pro
       current ??= { id, listener: await server.share(host, port) };
     } catch (error) {
       const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
-      const why = isTaken ? 'another process uses the port' : errorMessage(error);
-      return { error: `Mandate cannot listen on ${formatAddress(wanted)}: ${why}.` };
+      const why = isTaken ? 'the port is already in use' : errorMessage(error);
+      return { error: `Can't listen on ${formatAddress(wanted)}: ${why}.` };
     }
     // Colleagues' bookmarks must outlast a restart.
     if (port === 0) saveSharing(dataFolder, { ...wanted, port: current.listener.port });

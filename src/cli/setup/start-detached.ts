@@ -40,7 +40,7 @@ export async function startDetached({ dataFolder }: Config, variables: NodeJS.Pr
     if ((await findRunningPageServer(dataFolder)) !== undefined) return;
     if (isStarting) continue;
     throw new CommandError('NoServer', `Mandate could not start in the background.\n${readStartError(dataFolder)}`, {
-      hint: `Its log is ${getBackgroundLogPath(dataFolder)}. To watch a start, run: mandate dev`,
+      hint: `See ${getBackgroundLogPath(dataFolder)}, or start it in the foreground with: mandate dev`,
     });
   }
 }

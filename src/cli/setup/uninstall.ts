@@ -61,7 +61,7 @@ async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
   const steps = [
     ...hooks.map((hook) => describeHookStep(hook, dataFolder)),
     ...wrapped.map(describeUnwrapStep),
-    ...(isRunning ? [['stop Mandate', 'working tasks are interrupted'] as const] : []),
+    ...(isRunning ? [['stop Mandate', 'interrupts any running tasks'] as const] : []),
   ];
   if (steps.length === 0) print('Nothing to undo: Mandate is not running, and has no hooks or wrapped settings here.');
   else {
@@ -106,19 +106,19 @@ function printRemains(dataFolder: string, projects: readonly SetupFolders[], los
     ['data: ledger, requests, tasks', dataFolder] as const,
     ...listWorkspaceFolders(dataFolder)
       .slice(1)
-      .map((folder) => ['clones of tasks', folder] as const),
-    ['cache: Temporal, tools of tasks', getCacheFolder(process.env)] as const,
+      .map((folder) => ['task clones', folder] as const),
+    ['cache: Temporal, task tools', getCacheFolder(process.env)] as const,
     ...projects.map(({ project }) => ['rules', join(project, RULES_FILE)] as const),
   ];
   const hooks = listFilesWithHooks(projects);
-  print('\nThis remains:');
+  print('\nLeft in place:');
   printRows([
     ...hooks.map(({ file }) => ['hook', file] as const),
     ...places.filter(([, place]) => existsSync(place)),
-    ['the program', 'remove it with: npm uninstall --global mandate'],
+    ['the CLI', 'remove it with: npm uninstall --global mandate'],
   ]);
-  if (hooks.length > 0) print('Without the data folder, these hooks deny every call. Edit their files first.');
-  for (const project of lost) print(`${project} was not found. If it has moved, run there: mandate uninstall`);
+  if (hooks.length > 0) print('Remove these hooks before you delete the data folder, or they will deny every call.');
+  for (const project of lost) print(`${project} was not found. If it has moved, run this in its new location: mandate uninstall`);
 }
 
 function printRows(rows: readonly Row[]): void {

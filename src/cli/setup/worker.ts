@@ -23,9 +23,9 @@ const EXAMPLE = `
 Example:
   TEMPORAL_ADDRESS=temporal:7233 DATABASE_URL=postgres://... mandate worker --roles worker,agents
 
-The TEMPORAL_* settings select the server. Decisions need a proof of identity, such as a personal
-token (mandate tokens --help). With MANDATE_TRUST_NAMESPACE=yes, everyone who can send signals in the
-namespace can decide under any name.`;
+The TEMPORAL_* settings select the server. Approvers must authenticate, for example with a personal
+token (mandate tokens --help). With MANDATE_TRUST_NAMESPACE=yes, anyone who can send signals in the
+namespace can approve under any name.`;
 
 function parseRoles(text: string): WorkerRole[] {
   const names = new Set(text.split(',').map((name) => name.trim()));

@@ -44,7 +44,7 @@ export async function prepareServerData(
     const isOtherTemporal =
       temporalVersion !== undefined && (server.temporalVersion ?? temporalVersion) !== temporalVersion;
     if (isOtherTemporal)
-      printToStderr(`The embedded Temporal changes from ${server.temporalVersion} to ${temporalVersion}.`);
+      printToStderr(`The embedded Temporal is changing from ${server.temporalVersion} to ${temporalVersion}.`);
     // After a failed upgrade, a supervisor's restart must not replace the good backup with half-migrated data.
     if (!isNew && (isOutdated || isOtherTemporal) && options.backup && !server.isUpgrading) await backUp(config);
 
@@ -78,7 +78,7 @@ async function isOtherDatabase(database: Database, { dataFolder }: Config, serve
 function createLostDataError({ dataFolder, databaseUrl }: Config): CommandError {
   const place = databaseUrl === undefined ? DATABASE : 'the database in DATABASE_URL';
   return new CommandError('NothingHere', `Mandate has run in ${dataFolder} before, but its data isn't in ${place}.`, {
-    hint: 'Bring the data there with "mandate restore BACKUP". To start over instead, set MANDATE_DATA to a new folder.',
+    hint: 'Restore the data with "mandate restore BACKUP". To start over instead, set MANDATE_DATA to a new folder.',
   });
 }
 
