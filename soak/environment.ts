@@ -120,7 +120,7 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
         program,
         logFile,
         commands: Array.from({ length: CREW }, () => ['worker', '--roles', role]),
-        ready: 'Working as',
+        ready: 'Worker ready: running',
         env: () => ({ ...env(), ...secrets, MANDATE_CONFIG: environment.limited ? limiting : lax }),
       });
     const createServers = (listening: readonly string[]): Pool => {

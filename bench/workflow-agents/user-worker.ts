@@ -16,5 +16,5 @@ const activities: ModelActivities = {
 Runtime.install({ logger: new DefaultLogger('WARN') });
 const connection = await NativeConnection.connect({ address });
 const worker = await Worker.create({ connection, taskQueue, workflowBundle: { codePath }, activities });
-console.error(`Working as the user's worker on ${taskQueue}.`);
+console.error(`Worker ready: running the user's worker on ${taskQueue}.`);
 await worker.run();

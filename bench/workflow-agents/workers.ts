@@ -80,7 +80,7 @@ function startProcess(name: string, args: readonly string[], env: Readonly<Recor
     createInterface(child.all).on('line', (line) => {
       if (isReady) return console.error(`${name}: ${line}`);
       startUp.push(line);
-      isReady = line.startsWith('Working as ');
+      isReady = line.startsWith('Worker ready: running ');
       if (isReady) resolve();
     });
     void child.then(() => reject(new Error(`${name} didn't start:\n${startUp.join('\n')}`)));

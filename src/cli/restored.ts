@@ -105,10 +105,15 @@ async function reportLostResults(options: Options): Promise<void> {
     });
     printAnswer(json, { accepted: accept, workflows: found, restrictions, gap, closedGap }, () =>
       [
-        missingResultsText(found, accept, gap ?? closedGap),
-        ...listRestrictionLines(restrictions),
-        ...listGapLines(gap, closedGap, closeGap),
-      ].join('\n'),
+        [missingResultsText(found, accept, gap ?? closedGap)],
+        listRestrictionLines(restrictions),
+        listGapLines(gap, closedGap, closeGap),
+        listNextStep(found, accept),
+        listFailureLines(found),
+      ]
+        .filter((lines) => lines.length > 0)
+        .map((lines) => lines.join('\n'))
+        .join('\n\n'),
     );
     process.exitCode = accept || closeGap || (found.length === 0 && gap === undefined) ? EXIT.ok : EXIT.denied;
   } finally {
@@ -122,16 +127,29 @@ function missingResultsText(
   gap: Gap | undefined,
 ): string {
   if (missingResults.length === 0 && gap !== undefined) return 'There are no results to recover from Temporal.';
-  if (missingResults.length === 0)
-    return 'No results are missing: the database is up to date with Temporal.';
-  const lines = missingResults.map(({ id, closedAt, error }) => {
-    const why = error === undefined ? '' : `  NOT STORED: ${error}`;
-    return fitText(`${formatLocalTime(closedAt)}  `, escapeControls(`${id}${why}`));
-  });
-  const next = isAccepted
-    ? 'The database now has the results of these workflows, except those marked NOT STORED, which Temporal does not have. Resume decisions, effects and runs step by step with: mandate start-again'
-    : 'The database lacks the results of the workflows listed above. Store the results with: mandate restored --accept';
-  return [...lines, next].join('\n');
+  if (missingResults.length === 0) return 'No results are missing: the database is up to date with Temporal.';
+  const lines = missingResults.filter(({ error }) => error === undefined).map(formatResult);
+  if (lines.length === 0) return 'No results were recovered.';
+  const heading = isAccepted
+    ? 'Recovered these results from Temporal:'
+    : 'These results are missing from the database:';
+  return [heading, ...lines].join('\n');
+}
+
+function formatResult({ id, closedAt, error }: AcceptedWorkflow): string {
+  return fitText(`${formatLocalTime(closedAt)}  `, escapeControls(error === undefined ? id : `${id}: ${error}`));
+}
+
+function listNextStep(results: readonly AcceptedWorkflow[], isAccepted: boolean): string[] {
+  if (results.length === 0) return [];
+  return isAccepted
+    ? ['Resume decisions, effects and runs, one step at a time, with: mandate start-again']
+    : ['Recover the missing results with: mandate restored --accept'];
+}
+
+function listFailureLines(results: readonly AcceptedWorkflow[]): string[] {
+  const lines = results.filter(({ error }) => error !== undefined).map(formatResult);
+  return lines.length === 0 ? [] : ["These results couldn't be recovered:", ...lines];
 }
 
 function listRestrictionLines(restrictions: RestoredRestrictions | undefined): string[] {

@@ -8,10 +8,7 @@ export const CHANNEL_VARIABLES = {
   MANDATE_NTFY_URL: BaseUrl.optional(),
   MANDATE_NTFY_TOKEN: AccessToken.optional(),
   MANDATE_SLACK_BOT_TOKEN: z.string().startsWith('xoxb-', 'a Slack bot token must begin with xoxb-').optional(),
-  MANDATE_SLACK_APP_TOKEN: z
-    .string()
-    .startsWith('xapp-', 'a Slack app-level token must begin with xapp-')
-    .optional(),
+  MANDATE_SLACK_APP_TOKEN: z.string().startsWith('xapp-', 'a Slack app-level token must begin with xapp-').optional(),
   MANDATE_SLACK_SIGNING_SECRET: z.string().min(16).optional(),
   MANDATE_SLACK_CHANNEL: z
     .string()

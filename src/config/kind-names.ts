@@ -35,10 +35,7 @@ export function validateKindNames({ kinds, approvals, hardening, trust }: Sectio
     if (BuiltInKind.safeParse(name).success && !REPLACEABLE_KINDS.includes(name))
       addIssueAtPath(path, `${name} is a built-in action kind; choose another name`);
     else if (RESERVED.includes(name))
-      addIssueAtPath(
-        path,
-        `${name} is a reserved name; choose a name other than ${RESERVED.join(', ')}`,
-      );
+      addIssueAtPath(path, `${name} is a reserved name; choose a name other than ${RESERVED.join(', ')}`);
     else if (names.indexOf(name) < index)
       addIssueAtPath(path, `${name} is already the name of another kind in this list; choose another name`);
   }

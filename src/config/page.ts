@@ -23,10 +23,7 @@ const SignIn = z.strictObject({
       abort: true,
       error: 'the issuer must be an https:// URL',
     })
-    .refine(
-      isSecureUrl,
-      'the issuer must begin with https://; http:// is allowed only for this machine',
-    ),
+    .refine(isSecureUrl, 'the issuer must begin with https://; http:// is allowed only for this machine'),
   clientId: Text.min(1).max(500),
   /** Label of the button. Default: the host of the issuer. */
   name: Title.optional(),

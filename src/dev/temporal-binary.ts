@@ -84,15 +84,14 @@ export async function requireTemporalBinary(
   configuredPath: string,
 ): Promise<{ readonly path: string; readonly server: string }> {
   const file = path.resolve(expandHome(configuredPath));
-  try {
-    return { path: file, server: await requireSupportedServerVersion(file) };
-  } catch (cause) {
+  const server = await requireSupportedServerVersion(file).catch((error: unknown) => {
+    // No `cause`, because the CLI would print it a second time.
     throw new Error(
-      `TEMPORAL_CLI_PATH is "${configuredPath}", which cannot be used: ${errorMessage(cause)}. ` +
-        'Set TEMPORAL_CLI_PATH to a `temporal` program, or unset TEMPORAL_CLI_PATH to use the default.',
-      { cause },
+      `Can't use TEMPORAL_CLI_PATH "${configuredPath}": ${errorMessage(error)}. ` +
+        'Point it to the `temporal` executable, or unset it to let Mandate find or install one.',
     );
-  }
+  });
+  return { path: file, server };
 }
 
 /**

@@ -139,10 +139,7 @@ async function acceptsConnections(address: string): Promise<boolean> {
 }
 
 async function createStartError(fact: string, server: ServerProcess, cause: unknown): Promise<Error> {
-  return new Error(
-    `${fact}. Its log ends with:\n${await server.lastLines()}`,
-    { cause },
-  );
+  return new Error(`${fact}. Its log ends with:\n${await server.lastLines()}`, { cause });
 }
 
 /**

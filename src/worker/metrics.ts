@@ -86,7 +86,11 @@ export function createStatusGauges(meter: MetricMeter): (status: Status) => void
 
 /** Returns a function that counts a request of the page or the API. */
 export function createHttpMetrics(meter: MetricMeter): (request: ServedRequest) => void {
-  const total = meter.createCounter('mandate_http_requests_total', undefined, 'HTTP requests to the web UI and the API');
+  const total = meter.createCounter(
+    'mandate_http_requests_total',
+    undefined,
+    'HTTP requests to the web UI and the API',
+  );
   const time = meter.createHistogram('mandate_http_seconds', 'float', undefined, 'Time until the response starts');
   return ({ route, status, seconds }) => {
     total.add(1, { route, status });

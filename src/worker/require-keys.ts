@@ -29,7 +29,9 @@ export async function requirePayloadKeys(workflows: WorkflowClient, warn: (messa
   }
   for (const { workflowId, ofWorkers, ofClient = ofWorkers } of checks) {
     if (ofClient === undefined) continue;
-    warn(`The workflow ${workflowId} cannot be read, so it's stuck until you fix that or terminate it. ${ofClient.message}`);
+    warn(
+      `The workflow ${workflowId} cannot be read, so it's stuck until you fix that or terminate it. ${ofClient.message}`,
+    );
   }
 }
 

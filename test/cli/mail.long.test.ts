@@ -37,9 +37,9 @@ describe.skipIf(inject('dovecotTrouble') !== '')('mail, from the command line', 
       MANDATE_DRAFT_KEYS: 'not a key',
     });
     await reader.sees(
-      /DATABASE_URL, MANDATE_DRAFT_KEYS, MANDATE_SMTP_URL: ignored, because workers with --roles mail do not need these secrets/,
+      /DATABASE_URL, MANDATE_DRAFT_KEYS, MANDATE_SMTP_URL, which a worker with --roles mail doesn't need/,
     );
-    await reader.sees(/Working as mail in namespace/);
+    await reader.sees(/Worker ready: running mail in namespace/);
 
     await world.send({ as: 'ana@example.org', text: 'APPROVE' });
     await until('the mail to be seen', async () => (await world.dovecot.unseen()) === 0);
@@ -58,10 +58,10 @@ describe.skipIf(inject('dovecotTrouble') !== '')('mail, from the command line', 
 
     expect(alone).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringContaining('The role mail has no mailbox to read') as string,
+      stderr: expect.stringContaining('The mail role has no mailbox to read') as string,
     });
-    expect(half.stderr).toContain('The role mail is only partly configured; missing: MANDATE_MAIL_AUTHSERV_ID.');
-    expect(noSecret.stderr).toContain('Mail to people is only partly configured; missing: MANDATE_MAIL_SECRET.');
+    expect(half.stderr).toContain('Incoming email is only partly configured; missing: MANDATE_MAIL_AUTHSERV_ID.');
+    expect(noSecret.stderr).toContain('Outgoing email is only partly configured; missing: MANDATE_MAIL_SECRET.');
   });
 
   it('is checked by doctor, without showing passwords', async () => {
@@ -82,11 +82,11 @@ describe.skipIf(inject('dovecotTrouble') !== '')('mail, from the command line', 
       {
         check: 'mail in',
         status: 'ok',
-        detail: expect.stringContaining('the mail server mx.mandate.example authenticates the senders'),
+        detail: expect.stringContaining('trusts mx.mandate.example to authenticate senders'),
       },
     ]);
-    expect(stdout).toMatch(/mail out.*login/);
-    expect(stdout).toMatch(/mail in.*(cannot be opened|cannot open)/);
+    expect(stdout).toMatch(/outgoing email.*can't log in/);
+    expect(stdout).toMatch(/incoming email.*(cannot be opened|cannot open)/);
     expect(stdout).not.toContain('hunter2');
   });
 });

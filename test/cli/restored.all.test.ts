@@ -52,7 +52,7 @@ describe('mandate restored', () => {
     expect(await cli.run(['restored'])).toEqual({
       exitCode: 0,
       stderr: '',
-      stdout: 'No results are missing: the database has the results of all workflows in Temporal.',
+      stdout: 'No results are missing: the database is up to date with Temporal.',
     });
     expect(await mandate.store.globalStops.getGlobalStop()).toBeUndefined();
   });
@@ -60,7 +60,10 @@ describe('mandate restored', () => {
   it.each(['yesterday', '2020-01-31T02:00:00', '9999-01-31T02:00:00Z'])('refuses --set-back-to %s', async (time) => {
     const { exitCode, stderr } = await cli.run(['restored', '--set-back-to', time]);
 
-    expect({ exitCode, stderr }).toEqual({ exitCode: 2, stderr: expect.stringContaining('a past time with its zone') });
+    expect({ exitCode, stderr }).toEqual({
+      exitCode: 2,
+      stderr: expect.stringContaining('a past time with a time zone'),
+    });
     expect(await mandate.store.globalStops.getGlobalStop()).toBeUndefined();
   });
 
@@ -87,11 +90,12 @@ describe('mandate restored', () => {
 
     expect(effect).toMatchObject({ status: 'completed', mandate: once.id });
     expect(listed).toMatchObject({ exitCode: 3, stderr: '' });
-    expect(listed.stdout.split('\n').map((line) => line.split('  ')[1] ?? line)).toEqual([
+    expect(listed.stdout.split(/\n+/).map((line) => line.split('  ')[1] ?? line)).toEqual([
+      'These results are missing from the database:',
       ...lost,
-      'The database lacks the results of the workflows listed above. Store the results with: mandate restored --accept',
-      expect.stringMatching(/^Restrictions made after \d/),
+      expect.stringMatching(/^Access and rule changes made after \d/),
       expect.stringMatching(/^Before you resume/),
+      'Recover the missing results with: mandate restored --accept',
     ]);
     for (const { stdout } of [paused, stillStopped]) {
       expect(stdout).toMatch(

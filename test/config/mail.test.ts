@@ -60,9 +60,9 @@ describe('the settings of mail', () => {
   });
 
   it.each([
-    ['MANDATE_SMTP_URL', 'https://user:hunter2@mail.example', 'the address of the mail server must be smtp://'],
+    ['MANDATE_SMTP_URL', 'https://user:hunter2@mail.example', 'the mail server URL must be smtp://'],
     ['MANDATE_MAIL_SECRET', 'hunter2', 'the mail secret must be at least 32 bytes in base64'],
-    ['MANDATE_IMAP_URL', 'hunter2', 'the address of the mailbox must be imap://'],
+    ['MANDATE_IMAP_URL', 'hunter2', 'the mailbox URL must be imap://'],
   ])('are refused without being repeated where they may hold a secret: %s', (name, value, rule) => {
     expect(() => settings({ [name]: value })).toThrow(new RegExp(`^(?!.*hunter2).*${name}: ${rule}`));
   });

@@ -20,5 +20,5 @@ it('refuses devices, pipes, folders and huge files', () => {
 });
 
 it.each(['MANDATE_CONFIG', 'MANDATE_TOKEN_FILE'])('names a device in %s', (name) => {
-  expect(() => readConfig({ [name]: '/dev/zero' })).toThrow(`${name} names /dev/zero, which is not a regular file`);
+  expect(() => readConfig({ [name]: '/dev/zero' })).toThrow(`${name} points to /dev/zero, which is not a regular file`);
 });

@@ -3,6 +3,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { formatErrorForOutput } from '../../src/cli/errors.ts';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { ensureTemporal, type TemporalBinary } from '../../src/dev/temporal-binary.ts';
 import { readCachedPin } from '../../src/dev/temporal-pin.ts';
@@ -48,8 +49,10 @@ test('rejects an invalid TEMPORAL_CLI_PATH although other programs are installed
   await fakeTemporal(bin);
   const silent = await fakeTemporal(join(folder, 'mine'), 'hello');
 
-  await expect(resolveHere({ TEMPORAL_CLI_PATH: join(folder, 'nothing') })).rejects.toThrow(
-    /TEMPORAL_CLI_PATH is ".*nothing", which cannot be used: the program does not exist\. Set TEMPORAL_CLI_PATH to/,
+  const missing = await resolveHere({ TEMPORAL_CLI_PATH: join(folder, 'nothing') }).catch((error: unknown) => error);
+
+  expect(formatErrorForOutput(missing, false).text).toMatch(
+    /^mandate: Can't use TEMPORAL_CLI_PATH ".*nothing": the program does not exist\. Point it .* install one\.$/,
   );
   await expect(resolveHere({ TEMPORAL_CLI_PATH: silent })).rejects.toThrow(/does not print the version of its server/);
 });

@@ -123,9 +123,7 @@ test('a server that ends at once is reported with its last lines', async () => {
   const dataFile = join(folder, 'not-a-database');
   await writeFile(dataFile, 'plain text, and long enough to be looked at by a database engine'.repeat(100));
 
-  await expect(start({ dataFile })).rejects.toThrow(
-    /ended before it answered\. Correct the cause that the server's log shows, then try again\. The last lines of the log:\n.*not a database/s,
-  );
+  await expect(start({ dataFile })).rejects.toThrow(/exited during startup\. Its log ends with:\n.*not a database/s);
 });
 
 test('an occupied port that the caller requested is an error', async () => {
@@ -174,7 +172,7 @@ test('a parent that has nothing more to do is not kept by the server', async () 
 test('the output goes to the log file that is asked for, and stays there', async () => {
   const logFile = join(folder, 'logs', 'temporal.log');
 
-  await expect(start({ binary: 'echo', logFile })).rejects.toThrow('ended before it answered');
+  await expect(start({ binary: 'echo', logFile })).rejects.toThrow('exited during startup');
 
   expect(await readFile(logFile, 'utf8')).toContain('server start-dev');
 });

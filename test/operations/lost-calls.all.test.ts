@@ -157,7 +157,7 @@ it('lets no agent pay that was denied or paused after the backup, and names what
   await run('pause', '--tool', 'mail');
   for (const name of await readdir(cli.folder)) if (name.startsWith('mandate.db')) await rm(join(cli.folder, name));
 
-  expect(await run('restore', join(elsewhere, 'backup'))).toMatch(/^restrictions +as of \d/m);
+  expect(await run('restore', join(elsewhere, 'backup'))).toMatch(/^access and rules +as of \d/m);
   dev = cli.start(['dev']);
   await dev.sees(/Ready\. Stop with Ctrl-C/);
   const { url } = await cli.json<typeof access>(['keys', 'create', 'free']);
@@ -167,7 +167,9 @@ it('lets no agent pay that was denied or paused after the backup, and names what
   });
   for (const line of ['applied for support', 'pause of tool:pay by agent billing', 'ben is disabled'])
     expect(listed).toContain(line);
-  expect(/^Restrictions made after (\S+) are missing/m.exec(listed)?.[1]?.localeCompare(stoppedAt)).toBe(-1);
+  expect(/^Access and rule changes made after (\S+) may be missing/m.exec(listed)?.[1]?.localeCompare(stoppedAt)).toBe(
+    -1,
+  );
   await resume();
 
   access = { ...denied, url };

@@ -72,7 +72,7 @@ describeOnPostgresql('a process for each role', (fresh) => {
     const client = new Client({ connection, namespace: NAMESPACE });
 
     for (const { role, health, running } of processes) {
-      if (role !== 'page') await running.sees(/Working as/);
+      if (role !== 'page') await running.sees(/Worker ready: running/);
       await shows(`mandate_ready{role="${role}"} == 1`);
       await until(`${role} to be ready`, async () => (await cli.run(['health', health])).exitCode === 0);
       expect((await fetch(`http://${health}/live`)).status).toBe(200);
@@ -104,12 +104,12 @@ describeOnPostgresql('a process for each role', (fresh) => {
     for (const setting of ['MANDATE_METRICS', 'MANDATE_HEALTH']) {
       const second = await cli.run(['worker', '--roles', 'agents'], { env: { [setting]: worker?.metrics ?? '' } });
       expect(second.exitCode).not.toBe(0);
-      expect(second.stderr).toContain(`${setting}=${worker?.metrics} cannot be used: another process uses the port`);
+      expect(second.stderr).toContain(`${setting}=${worker?.metrics} cannot be used: the port is already in use`);
     }
 
     expect(await cli.run(['serve', '--listen', page?.health ?? ''])).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringContaining('another process uses the port'),
+      stderr: expect.stringContaining('the port is already in use'),
     });
 
     for (const each of [executor, page]) {

@@ -66,17 +66,17 @@ describeOnPostgresql('pods with a read-only root, an arbitrary user and no home'
 
     await start(['migrate']).output();
     const page = start(['serve', '--listen', '127.0.0.1:0']);
-    const served = await page.sees(/^page +http/m);
-    await start(['worker', '--roles', 'worker']).sees(/Working as worker /);
+    const served = await page.sees(/^web UI +http/m);
+    await start(['worker', '--roles', 'worker']).sees(/Worker ready: running worker /);
     const keys = { MANDATE_DRAFT_KEYS: `test:${'ab'.repeat(32)}` };
-    await start(['worker', '--roles', 'executor'], { ...volumes, ...keys }).sees(/Working as executor /);
-    await start(['worker', '--roles', 'agents'], volumes).sees(/Working as agents /);
+    await start(['worker', '--roles', 'executor'], { ...volumes, ...keys }).sees(/Worker ready: running executor /);
+    await start(['worker', '--roles', 'agents'], volumes).sees(/Worker ready: running agents /);
     const mail = {
       MANDATE_IMAP_URL: `imap://ana:secret@${mailbox.address}`,
       MANDATE_MAIL_AUTHSERV_ID: 'mx.example',
       MANDATE_MAIL_SECRET: 'ab'.repeat(32),
     };
-    await start(['worker', '--roles', 'mail'], mail).sees(/Working as mail /);
+    await start(['worker', '--roles', 'mail'], mail).sees(/Worker ready: running mail /);
 
     const [url = ''] = /http:\/\/127\.0\.0\.1:\d+/.exec(served) ?? [];
     expect(served).toContain('without local hooks');
@@ -99,6 +99,8 @@ describeOnPostgresql('pods with a read-only root, an arbitrary user and no home'
     const run = ['run', join(pipeline, 'pipeline.yaml'), '-i', `source=${pipeline}`, '--as', 'ana'];
     await start(run, {}, 'approve\n').output();
 
-    await start(['worker', '--roles', 'agents']).sees(/Tasks and pipelines will fail.* Set MANDATE_DATA[^]*Working as/);
+    await start(['worker', '--roles', 'agents']).sees(
+      /Tasks and pipelines will fail.* Set MANDATE_DATA[^]*Worker ready: running/,
+    );
   });
 });

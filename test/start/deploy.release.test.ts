@@ -170,7 +170,7 @@ describe.skipIf(NGINX === undefined || inject('chromium') === '')('a team server
       expect(pollers).toEqual([]);
       expect(existsSync(starts)).toBe(false);
 
-      const worker = await account.start('mandate worker --roles agents', /Working as agents/);
+      const worker = await account.start('mandate worker --roles agents', /Worker ready: running agents/);
       onTestFinished(() => worker.stop());
       expect(await waitForReport('by-command')).toMatchObject({ status: 'completed' });
       expect(await readFile(starts, 'utf8')).toBe('started\n');

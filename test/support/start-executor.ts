@@ -52,7 +52,7 @@ export async function startExecutor(mandate: Mandate, env: Record<string, string
       if (ended) throw new Error(`The executor ended: ${said}`);
       return undefined;
     });
-  await says(/^Working as executor/m);
+  await says(/^Worker ready: running executor/m);
   return {
     pid: child.pid ?? 0,
     kill: (signal) => void child.kill(signal),

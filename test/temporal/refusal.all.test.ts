@@ -38,8 +38,8 @@ async function startRefusing(status: number) {
 }
 
 describe.each([
-  [GRPC.UNAUTHENTICATED, 'refuses the credentials'],
-  [GRPC.PERMISSION_DENIED, 'refuses access'],
+  [GRPC.UNAUTHENTICATED, 'rejected the credentials'],
+  [GRPC.PERMISSION_DENIED, 'denied access'],
 ])('a server that answers with the status %i', (status, words) => {
   it('gets the key of a command from its file, and is named as refusing', async () => {
     const { env, keys } = await startRefusing(status);
@@ -71,8 +71,8 @@ describe('a server with TLS', () => {
 
   it.each([
     ['has a name of its own', {}, { ...TRUSTED, TEMPORAL_TLS_SERVER_NAME: 'other.example' }, 'does not accept'],
-    ['wants a certificate', { requestCert: true }, TRUSTED, 'refuses the certificate'],
-    ['turns out to have none', undefined, TRUSTED, 'answers without TLS'],
+    ['wants a certificate', { requestCert: true }, TRUSTED, 'rejected the client certificate'],
+    ['turns out to have none', undefined, TRUSTED, "doesn't use TLS"],
     ['accepts the settings', {}, TRUSTED, 'no refusal'],
   ])('that %s is told apart', async (_, options, settings, words) => {
     const env = await start(options, settings);
@@ -91,6 +91,6 @@ describe('a server with TLS', () => {
 it('refuses a key that is given twice, or whose file is missing', () => {
   const env = { TEMPORAL_API_KEY_FILE: '/nonexistent/key' };
 
-  expect(() => readTemporalSettings(env)).toThrow('TEMPORAL_API_KEY_FILE names /nonexistent/key');
+  expect(() => readTemporalSettings(env)).toThrow('TEMPORAL_API_KEY_FILE points to /nonexistent/key');
   expect(() => readTemporalSettings({ ...env, TEMPORAL_API_KEY: 'key' })).toThrow('Both TEMPORAL_API_KEY and');
 });

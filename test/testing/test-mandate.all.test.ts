@@ -218,7 +218,7 @@ describe.concurrent("a test's Mandate", () => {
   it.each([
     [{ env: { DATABASE_URL: 'postgres://real' } }, 'cannot set DATABASE_URL'],
     [{ kinds: { webhook: createRefundKind('north', []) } }, 'built-in kind'],
-    [{ config: { approvals: { rules: { refnud: {} } } } }, 'refnud is not a kind'],
+    [{ config: { approvals: { rules: { refnud: {} } } } }, 'refnud is not an action kind'],
     [{ group: {} }, 'group'],
   ])('refuses mistaken options: %#', async (options, message) => {
     await expect(start(options as TestMandateOptions)).rejects.toThrow(message);

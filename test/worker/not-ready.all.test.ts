@@ -27,7 +27,7 @@ afterAll(async () => {
 it('a worker does not start where the server has no standalone activities, and says which setting is missing', async () => {
   await expect(runWorkerProcess(['worker'], () => undefined)).rejects.toMatchObject({
     name: 'NotReady',
-    message: expect.stringContaining('Set activity.enableStandalone: true in the dynamic configuration') as string,
+    message: expect.stringContaining('Set activity.enableStandalone: true') as string,
   });
 });
 
@@ -36,6 +36,6 @@ it('doctor says so too', async () => {
 
   expect(findings.find(({ check }) => check === 'standalone activities')).toMatchObject({
     status: 'fail',
-    todo: 'set activity.enableStandalone: true in the dynamic configuration of the Temporal server',
+    todo: "set activity.enableStandalone: true in the Temporal server's dynamic configuration",
   });
 });

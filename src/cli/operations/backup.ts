@@ -128,6 +128,8 @@ function listNextSteps({ temporal, gap }: Restored, { dataFolder }: Config): str
     '  4. Confirm the actions that Mandate cannot look up: mandate inbox --unknown',
     ...(gap === undefined
       ? []
-      : [`  5. If step 2 reports a gap, all calls and actions need approval until you have checked it and run: ${CLOSE_GAP}`]),
+      : [
+          `  5. If step 2 reports a gap, all calls and actions need approval until you have checked it and run: ${CLOSE_GAP}`,
+        ]),
   ];
 }

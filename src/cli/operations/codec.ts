@@ -47,10 +47,17 @@ async function serveCodec({ listen, origin, json = false }: CodecOptions): Promi
   const app = createCodecApp(createCodec(parsePayloadKeys(config.payloadKeys)), origins);
   const server = await listenOnPort(app, address.host, address.port).catch((cause: unknown) => {
     const hint = 'Choose another address with --listen.';
-    throw new CommandError('Failed', `Can't start the codec server on ${listen}: ${errorMessage(cause)}.`, { hint, cause });
+    throw new CommandError('Failed', `Can't start the codec server on ${listen}: ${errorMessage(cause)}.`, {
+      hint,
+      cause,
+    });
   });
   const codec = server.localUrl;
-  printAnswer(json, { codec, origins }, () => `The codec server is running at ${codec}, for the Temporal UI at ${origins.join(', ')}.`);
+  printAnswer(
+    json,
+    { codec, origins },
+    () => `The codec server is running at ${codec}, for the Temporal UI at ${origins.join(', ')}.`,
+  );
   await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
   await server.close();
 }

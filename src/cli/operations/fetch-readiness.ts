@@ -17,8 +17,5 @@ export async function fetchReadiness(base: string): Promise<Readiness> {
   const { ready, checks, stoppedItself } = answer;
   if (typeof ready === 'boolean' && typeof checks === 'object')
     return { ready, checks, ...(stoppedItself === true && { stoppedItself }) };
-  throw new CommandError(
-    'NoServer',
-    `${url.origin} isn't a Mandate health endpoint: it returned ${response.status}.`,
-  );
+  throw new CommandError('NoServer', `${url.origin} isn't a Mandate health endpoint: it returned ${response.status}.`);
 }

@@ -67,9 +67,7 @@ export async function restoreBackup(config: Config, folder: string, by: string):
       try {
         const restored = await install({ folder, manifest, staging, dataFolder, target, by, created });
         await stopHooks(config).catch((error: unknown) =>
-          printToStderr(
-            `Hooks won't enforce the stop until Mandate starts: ${errorMessage(error)}`,
-          ),
+          printToStderr(`Hooks won't enforce the stop until Mandate starts: ${errorMessage(error)}`),
         );
         return restored;
       } catch (cause) {
@@ -155,9 +153,13 @@ async function requireUnused(config: Config, target: Database | undefined): Prom
   const obstacle = target && (await findLoadObstacle(target));
   await requireStopped(config, obstacle);
   if (obstacle === 'filled') {
-    throw new CommandError('NotEmpty', 'The database in DATABASE_URL already has data, and a restore never overwrites it.', {
-      hint: 'Create a new database, and point DATABASE_URL to it.',
-    });
+    throw new CommandError(
+      'NotEmpty',
+      'The database in DATABASE_URL already has data, and a restore never overwrites it.',
+      {
+        hint: 'Create a new database, and point DATABASE_URL to it.',
+      },
+    );
   }
   if (target === undefined && existsSync(path.join(dataFolder, DATABASE))) {
     throw new CommandError(

@@ -169,7 +169,9 @@ async function detachServer(config: Config, options: DevOptions): Promise<void> 
   // A hook may have been starting it at the same time.
   endOnDemand(config.dataFolder);
   await printRunningAddresses(config, options);
-  printToStderr('Mandate is running in the background.\nOpen the web UI with: mandate open\nStop Mandate with: mandate dev --stop');
+  printToStderr(
+    'Mandate is running in the background.\nOpen the web UI with: mandate open\nStop Mandate with: mandate dev --stop',
+  );
 }
 
 function parseIdleTimeoutMs(text: string): number {
@@ -221,11 +223,9 @@ async function printAddresses(
   const { dataFolder } = config;
   if (listen !== undefined) await requireSharing(config, pid);
   const { url: shared, error } = readSharingState(dataFolder, pid) ?? {};
-  const rows = [
+  const serverRows = [
     ['web UI', detach ? page : (signIn ?? page)],
     ['for colleagues', shared],
-  ] as const;
-  const details = [
     ['Temporal', `export TEMPORAL_ADDRESS=${address}`],
     ['API', `export MANDATE_URL=${page}  # with a MANDATE_TOKEN`],
     ['Temporal UI', uiAddress],
@@ -238,13 +238,10 @@ async function printAddresses(
     ['other terminals', `export MANDATE_DATA=${quoteForShell(dataFolder)} TEMPORAL_ADDRESS=${address}`],
   ] as const;
   const shown = { address, ...omitUndefined({ uiAddress }), dataFolder, page, ...omitUndefined({ signIn, shared }) };
-  const serverRows = detach ? rows : [...rows, ...details];
   printAnswer(json, shown, () => formatFields(project ? projectRows : serverRows));
   if (error !== undefined) printToStderr(error);
   if (listen === false) printToStderr('Mandate is now only reachable from this machine.');
   if (shared === undefined) return;
   if (!isSecureUrl(shared)) printToStderr(TLS_ADVICE);
-  printToStderr(
-    'Invite a colleague with "mandate people invite NAME". Stop sharing with: mandate dev --no-listen',
-  );
+  printToStderr('Invite a colleague with "mandate people invite NAME". Stop sharing with: mandate dev --no-listen');
 }

@@ -1,3 +1,5 @@
+import { errorMessage } from '../../contract/text.ts';
+
 /** The result of one check of `mandate doctor`. */
 export interface Diagnosis {
   readonly check: string;
@@ -5,8 +7,10 @@ export interface Diagnosis {
   readonly detail: string;
   /** The command or setting that fixes it. */
   readonly todo?: string;
-  /** Set if there is nothing to check, because the feature is not set up. */
+  /** Set if there is nothing to check, because the feature is not set up or the check was skipped. */
   readonly unused?: true;
+  /** Set if the check depends on another one, which has failed. */
+  readonly skipped?: true;
 }
 
 /** A result without the name of its check. */
@@ -20,10 +24,25 @@ export function unusedFeature(detail: string): CheckOutcome {
   return { status: 'ok', detail, unused: true };
 }
 
+export function skippedCheck(reason: string): CheckOutcome {
+  return { ...unusedFeature(`not checked, because ${reason}`), skipped: true };
+}
+
 export function warningWithFix(detail: string, todo: string): CheckOutcome {
   return { status: 'warn', detail, todo };
 }
 
 export function failureWithFix(detail: string, todo: string): CheckOutcome {
   return { status: 'fail', detail, todo };
+}
+
+export async function runCheck(
+  checkName: string,
+  performCheck: () => CheckOutcome | Promise<CheckOutcome>,
+): Promise<Diagnosis> {
+  try {
+    return { check: checkName, ...(await performCheck()) };
+  } catch (error) {
+    return { check: checkName, status: 'fail', detail: errorMessage(error) };
+  }
 }

@@ -9,19 +9,8 @@ import { findImplicitLimits } from '../../config/implicit-limits.ts';
 import { checkDataFolderIsPrivate } from '../../config/data-folder.ts';
 import { loadConfiguredKinds } from '../../config/kinds.ts';
 import { isSecureUrl } from '../../config/page.ts';
-import {
-  findEnvironment,
-  hasTemporalDatabase,
-  isServiceStopped,
-  type TemporalEnvironment,
-} from '../../dev/environment.ts';
-import { requireTemporalBinary } from '../../dev/temporal-binary.ts';
-import { requireNamespace } from '../../temporal/namespace.ts';
-import { areAttributesUsable, findMissingSearchAttributes } from '../../temporal/registration.ts';
-import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../../temporal/standalone-activities.ts';
-import { countPollers } from '../../temporal/pollers.ts';
+import { hasTemporalDatabase, isServiceStopped } from '../../dev/environment.ts';
 import { findTraceProblem } from '../../temporal/trace-support.ts';
-import { REQUIRED_SEARCH_ATTRIBUTES, STATUS_SEARCH_ATTRIBUTE } from '../../contract/ids.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { withOptionalStore, findMissingStorePath } from '../access/store.ts';
@@ -34,9 +23,12 @@ import { checkPendingRetries, listLinkedPhones, checkSlack } from './doctor-chan
 import { checkGithubEvents, usesGithubEvents } from './doctor-github.ts';
 import { checkImapLogin, checkSmtpLogin } from './doctor-mail.ts';
 import { checkRequiredApprovers, checkSignIn, checkToken, checkTokens } from './doctor-people.ts';
+import { checkTemporalCliPath, checkTemporalServer } from './doctor-temporal.ts';
 import {
   failureWithFix,
   passedCheck,
+  runCheck,
+  skippedCheck,
   unusedFeature,
   warningWithFix,
   type Diagnosis,
@@ -44,12 +36,12 @@ import {
 } from './diagnosis.ts';
 import { describeEarlierData } from '../operations/earlier-data.ts';
 
-const WORKING_ROLES = ['worker', 'executor', 'agents'] as const;
-const WAITING = {
-  worker: 'runs and requests are stalled',
-  executor: "approved actions won't run",
-  agents: "agents won't start",
-} as const;
+const NEEDS_DATABASE = skippedCheck('the database is unavailable');
+
+interface Availability {
+  readonly isTemporalUp: boolean;
+  readonly isDatabaseUp: boolean;
+}
 
 /** Checks everything that a run needs, without changing or starting anything. */
 export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
@@ -61,33 +53,42 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   }
   requireDirectDatabaseAccess(config);
   // The outages report a stopped server.
-  const server = (await isServiceStopped(config)) ? [] : await checkTemporalServer(config, env);
-  const isReached = !server.some(({ check, status }) => ['server', 'namespace'].includes(check) && status === 'fail');
+  const isStopped = await isServiceStopped(config);
+  const [server, database] = await Promise.all([
+    isStopped ? [] : checkTemporalServer(config, env),
+    runCheck('database', () => checkDatabase(config)),
+  ]);
+  const isTemporalUp = !server.some(
+    ({ check, status }) => ['server', 'namespace'].includes(check) && status === 'fail',
+  );
+  const isDatabaseUp = database.status !== 'fail';
+  // Each of these checks would wait for the database again, and then repeat its error.
+  const runWithDatabase: typeof runCheck = (name, check) => runCheck(name, isDatabaseUp ? check : () => NEEDS_DATABASE);
   return [
     { check: 'settings', ...passedCheck(`data folder ${config.dataFolder}`) },
     await runCheck('data folder', () => checkExistingFolder(config)),
-    ...(await checkOutages(config)),
+    ...(await checkOutages(config, isDatabaseUp)),
     ...server,
     await runCheck('temporal program', () => checkTemporalCliPath(env)),
-    await runCheck('database', () => checkDatabase(config)),
+    database,
     ...(config.isTraced ? [await runCheck('traces', () => checkTraces(config))] : []),
-    await runCheck('retention', () => checkRetention(config)),
-    await runCheck('executor', () => checkExecutorAvailability(config, env)),
-    await runCheck('draft key', () => checkDraftSigningKey(config, env, isReached)),
+    await runWithDatabase('retention', () => checkRetention(config)),
+    await runWithDatabase('executor', () => checkExecutorAvailability(config, env)),
+    await runCheck('draft key', () => checkDraftSigningKey(config, env, { isTemporalUp, isDatabaseUp })),
     await runCheck('kinds', () => checkConfiguredActionKinds(config)),
     await runCheck('web hooks', () => checkWebhooks(config)),
     await runCheck('channels', () => listNotificationChannels(config)),
-    await runCheck('phones', () => listLinkedPhones(config)),
-    await runCheck('slack', () => checkSlack(config)),
-    ...(usesGithubEvents(config) ? [await runCheck('github', () => checkGithubEvents(config))] : []),
-    await runCheck('deliveries', () => checkPendingRetries(config)),
+    await runWithDatabase('phones', () => listLinkedPhones(config)),
+    await runWithDatabase('slack', () => checkSlack(config)),
+    ...(usesGithubEvents(config) ? [await runWithDatabase('github', () => checkGithubEvents(config))] : []),
+    await runWithDatabase('deliveries', () => checkPendingRetries(config)),
     await runCheck('mail out', () => checkSmtpLogin(config.mail)),
     await runCheck('mail in', () => checkImapLogin(config.mail)),
     await runCheck('sign-in', () => checkSignIn(config)),
-    await runCheck('trust', () => checkTokens(config, env)),
-    ...(config.token === undefined ? [] : [await runCheck('token', () => checkToken(config))]),
-    ...(await checkRequiredApprovers(config)),
-    ...(await checkRules(config)),
+    await runWithDatabase('trust', () => checkTokens(config, env)),
+    ...(config.token === undefined ? [] : [await runWithDatabase('token', () => checkToken(config))]),
+    ...(isDatabaseUp ? await checkRequiredApprovers(config) : []),
+    ...(isDatabaseUp ? await checkRules(config) : [{ check: 'rule', ...NEEDS_DATABASE }]),
     ...(await checkProject(config.dataFolder)),
   ];
 }
@@ -100,70 +101,12 @@ async function checkExistingFolder({ dataFolder, agentUser }: Config): Promise<C
   return passedCheck(dataFolder);
 }
 
-async function checkTemporalCliPath(env: NodeJS.ProcessEnv): Promise<CheckOutcome> {
-  const { TEMPORAL_CLI_PATH: given } = env;
-  if (!given)
-    return passedCheck(
-      'found or installed automatically; to use your own, set TEMPORAL_CLI_PATH',
-    );
-  const { path: file, server } = await requireTemporalBinary(given);
-  return passedCheck(`${file}, server ${server}`);
-}
-
-async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
-  let environment: TemporalEnvironment | undefined;
-  try {
-    environment = await findEnvironment(config, env);
-  } catch (error) {
-    return [{ check: 'server', status: 'fail', detail: errorMessage(error) }];
-  }
-  if (environment === undefined) {
-    const detail = 'not running; "mandate dev" and "mandate run" start Temporal for you';
-    return [{ check: 'server', ...passedCheck(detail) }];
-  }
-  const { connection, namespace, address, source } = environment;
-  try {
-    return [
-      await runCheck('server', async () => {
-        const { serverVersion } = await connection.workflowService.getSystemInfo({});
-        return passedCheck(
-          `Temporal ${serverVersion} at ${address} (${source === 'given' || config.isLocal ? source : 'embedded'})`,
-        );
-      }),
-      await runCheck('namespace', async () => {
-        await requireNamespace(namespace, connection.workflowService.describeNamespace({ namespace }));
-        return passedCheck(namespace);
-      }),
-      await runCheck('standalone activities', async () => {
-        if (await supportsStandaloneActivities(connection, namespace)) return passedCheck('on');
-        return failureWithFix(
-          'standalone activities are disabled, but lists and notifications need them',
-          `set ${STANDALONE_ACTIVITIES_SETTING} in the Temporal server's dynamic configuration`,
-        );
-      }),
-      await runCheck('search attributes', async () => {
-        const missing = await findMissingSearchAttributes(connection, namespace, REQUIRED_SEARCH_ATTRIBUTES);
-        if (missing.length > 0)
-          return failureWithFix(`missing: ${missing.map(([name]) => name).join(', ')}`, 'run: mandate migrate');
-        return (await areAttributesUsable(connection, namespace, STATUS_SEARCH_ATTRIBUTE).catch(() => false))
-          ? passedCheck('all registered')
-          : warningWithFix('without MandateStatus, Temporal cannot filter runs by outcome', 'run: mandate migrate');
-      }),
-      ...(await Promise.all(
-        WORKING_ROLES.map((role) => runCheck(`role ${role}`, () => checkRoleIsRunning(environment, role, config))),
-      )),
-    ];
-  } finally {
-    await environment.close();
-  }
-}
-
-async function checkOutages(config: Config): Promise<Diagnosis[]> {
+async function checkOutages(config: Config, isDatabaseUp: boolean): Promise<Diagnosis[]> {
   const running = await findRunningPageServer(config.dataFolder, { wakes: false });
   // The check of the database reports why it cannot be read.
-  const view = await withOptionalStore(config, (store) => store.globalStops.readGlobalStopView()).catch(
-    () => undefined,
-  );
+  const view = isDatabaseUp
+    ? await withOptionalStore(config, (store) => store.globalStops.readGlobalStopView()).catch(() => undefined)
+    : undefined;
   const outages = await listOutages(config, { page: running?.page, globalStop: view?.standstill, gap: view?.gap });
   return outages.map(({ check, detail, todo }) => ({ check, ...failureWithFix(detail, todo) }));
 }
@@ -172,21 +115,6 @@ function checkTraces(config: Config): CheckOutcome {
   const problem = findTraceProblem(config);
   if (problem === undefined) return passedCheck('sent to the configured OpenTelemetry collector');
   return warningWithFix(`tracing is off: ${problem.detail}`, problem.todo);
-}
-
-/** Checks that a process with this role is running. */
-async function checkRoleIsRunning(
-  { connection, namespace, source }: TemporalEnvironment,
-  role: (typeof WORKING_ROLES)[number],
-  { mode }: Config,
-): Promise<CheckOutcome> {
-  const count = await countPollers(connection, namespace, role);
-  if (count > 0) return passedCheck(`${count} running`);
-  if (role === 'agents' && !mode.hostsAgents)
-    return unusedFeature("this server doesn't start agents' programs or checks");
-  const todo =
-    source === 'given' ? `run: mandate worker --roles ${role}` : `restart Mandate with: ${mode.startCommand}`;
-  return warningWithFix(`no process is running the ${role} role, so ${WAITING[role]}`, todo);
 }
 
 async function checkDatabase(config: Config): Promise<CheckOutcome> {
@@ -226,15 +154,17 @@ async function checkExecutorAvailability(config: Config, env: NodeJS.ProcessEnv)
   if (pause !== null) return warningWithFix(`paused by ${pause.by}: ${pause.reason}`, `resume with: ${pause.resume}`);
   if (alive.length > 0) return passedCheck(`${alive.length} running`);
   if (!config.mode.startsOnDemand) return unusedFeature('not running; it starts with the server');
-  if (!isTemporalConfigured(env))
-    return passedCheck('not running; "mandate dev" and "mandate run" start one for you');
-  return warningWithFix("no executor is running, so approved actions won't run", 'run: mandate worker --roles executor');
+  if (!isTemporalConfigured(env)) return passedCheck('not running; "mandate dev" and "mandate run" start one for you');
+  return warningWithFix(
+    "no executor is running, so approved actions won't run",
+    'run: mandate worker --roles executor',
+  );
 }
 
 async function checkDraftSigningKey(
   config: Config,
   env: NodeJS.ProcessEnv,
-  isTemporalReached: boolean,
+  { isTemporalUp, isDatabaseUp }: Availability,
 ): Promise<CheckOutcome> {
   if (config.draftKeys !== undefined) {
     const { current, byId } = parseDraftKeys(config.draftKeys);
@@ -242,12 +172,13 @@ async function checkDraftSigningKey(
   }
   // Unlike `mandate worker`, `mandate start` uses the key in its folder.
   if (isTemporalConfigured(env) && config.mode.startsOnDemand) {
+    if (!isDatabaseUp) return NEEDS_DATABASE;
     const status = await withOptionalStore(config, ({ executors }) => executors.readStatus(new Date().toISOString()));
     // Only the executor has the keys, and it may be another process.
     if (status !== undefined && status.alive.length > 0)
       return passedCheck('the running executors have their signing keys');
     // No executor can start without Temporal, whatever keys it has.
-    if (!isTemporalReached) return unusedFeature('not checked, because executors cannot start without Temporal');
+    if (!isTemporalUp) return skippedCheck('executors cannot start without Temporal');
     const todo = 'on each executor, set: MANDATE_DRAFT_KEYS=first:$(openssl rand -hex 32)';
     return failureWithFix('MANDATE_DRAFT_KEYS is not set, but executors need these keys to sign actions', todo);
   }
@@ -290,15 +221,4 @@ function checkWebhooks({ webhookUrls, webhookSecret }: Config): CheckOutcome {
   const bare = webhookUrls.filter((url) => !isSecureUrl(url));
   if (bare.length > 0) return warningWithFix(`unencrypted URLs: ${bare.join(', ')}`, 'use https://');
   return passedCheck(webhookUrls.join(', '));
-}
-
-async function runCheck(
-  checkName: string,
-  performCheck: () => CheckOutcome | Promise<CheckOutcome>,
-): Promise<Diagnosis> {
-  try {
-    return { check: checkName, ...(await performCheck()) };
-  } catch (error) {
-    return { check: checkName, status: 'fail', detail: errorMessage(error) };
-  }
 }

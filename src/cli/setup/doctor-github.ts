@@ -15,7 +15,10 @@ export async function checkGithubEvents(config: Config): Promise<CheckOutcome> {
   const names = new Set<string>();
   for (const rule of config.events.github) names.add(`mandate/${(await readEventPipeline(rule, config)).name}`);
   if (config.events.githubSecret === undefined)
-    return failureWithFix("GitHub events are refused, because their signatures can't be verified", "set MANDATE_GITHUB_EVENTS_SECRET to the webhook's secret");
+    return failureWithFix(
+      "GitHub events are refused, because their signatures can't be verified",
+      "set MANDATE_GITHUB_EVENTS_SECRET to the webhook's secret",
+    );
   const { url, token } = config.commitStatus;
   const todo = 'set MANDATE_GITHUB_STATUS_TOKEN to a token with the permission "Commit statuses: write"';
   if (token === undefined) return warningWithFix("runs can't set commit statuses", todo);

@@ -55,10 +55,7 @@ export async function checkImapLogin(settings: MailSettings): Promise<CheckOutco
   if (trustsExchangeOnline(incoming.authservId)) caveats.push(UNSIGNED_MAIL);
   // With outgoing mail, its check has already said so.
   if (hasMicrosoftToken(settings) && settings.smtpUrl === undefined) caveats.push(EXPIRING_TOKEN);
-  return reportLogin(
-    `reads replies from ${host}, and trusts ${incoming.authservId} to authenticate senders`,
-    caveats,
-  );
+  return reportLogin(`reads replies from ${host}, and trusts ${incoming.authservId} to authenticate senders`, caveats);
 }
 
 function hasMicrosoftToken({ oauth, authservId }: MailSettings): boolean {

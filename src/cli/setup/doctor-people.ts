@@ -19,9 +19,7 @@ export async function checkTokens(config: Config, env: NodeJS.ProcessEnv): Promi
   const people = `${holders.withToken} of ${holders.people} people have a valid token`;
   // The worker's setting counts, and its environment may differ from this one.
   if (isTemporalConfigured(env) && config.mode.startsOnDemand)
-    return passedCheck(
-      `approvers must authenticate unless the worker has MANDATE_TRUST_NAMESPACE=yes; ${people}`,
-    );
+    return passedCheck(`approvers must authenticate unless the worker has MANDATE_TRUST_NAMESPACE=yes; ${people}`);
   const ofWorkers = await withOptionalStore(config, (store) => store.accessSettings.get());
   if (ofWorkers?.trustNamespace !== false && readSharing(config.dataFolder) !== undefined) {
     return warningWithFix(
@@ -30,8 +28,7 @@ export async function checkTokens(config: Config, env: NodeJS.ProcessEnv): Promi
     );
   }
   if (isTrustedNamespace(config, env, ofWorkers)) {
-    const why =
-      trustNamespace === undefined ? 'the default for a local server' : 'MANDATE_TRUST_NAMESPACE=yes';
+    const why = trustNamespace === undefined ? 'the default for a local server' : 'MANDATE_TRUST_NAMESPACE=yes';
     return passedCheck(`approvers aren't authenticated (${why}); ${people}`);
   }
   if (holders.withToken > 0) return passedCheck(`approvers must authenticate; ${people}`);

@@ -23,21 +23,33 @@ const ROUTINE = new Set([
   'trust',
 ]);
 
-/** Formats problems first, then warnings, then what is fine. Without `all`, routine checks are only named. */
+// Scripts read the names in `--json`, so these only change in the text.
+const LABELS: ReadonlyMap<string, string> = new Map([
+  ['temporal program', 'Temporal CLI'],
+  ['kinds', 'action kinds'],
+  ['web hooks', 'webhooks'],
+  ['mail out', 'outgoing email'],
+  ['mail in', 'incoming email'],
+]);
+
+/** Puts problems last, where they stay on screen. Without `all`, routine checks are only named. */
 export function formatFindings(findings: readonly Diagnosis[], all: boolean): string {
   const withStatus = (wanted: Diagnosis['status']): Diagnosis[] => findings.filter(({ status }) => status === wanted);
   const [failures, warnings, passed] = [withStatus('fail'), withStatus('warn'), withStatus('ok')];
   const brief = all ? [] : passed.filter(({ check, unused }) => unused === true || ROUTINE.has(check));
-  const [routine, unused] = [brief.filter((each) => !each.unused), brief.filter((each) => each.unused)];
+  const routine = brief.filter((each) => !each.unused);
+  const unused = brief.filter((each) => each.unused && !each.skipped);
+  const skipped = brief.filter((each) => each.skipped);
   return [
-    [summarize(failures.length, warnings.length)],
-    [...failures, ...warnings].map(formatFinding),
-    passed.filter((each) => !brief.includes(each)).map(formatFinding),
     [
       ...listNames('Passed:     ', routine),
       ...listNames('Not set up: ', unused),
-      ...(brief.length === 0 ? [] : ['Show the details with: mandate doctor --all']),
+      ...listNames('Skipped:    ', skipped),
+      ...(brief.length === 0 ? [] : ['For details, run: mandate doctor --all']),
     ],
+    passed.filter((each) => !brief.includes(each)).map(formatFinding),
+    [...warnings, ...failures].map(formatFinding),
+    [summarize(failures.length, warnings.length)],
   ]
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
@@ -49,13 +61,18 @@ function summarize(failures: number, warnings: number): string {
   return colors.bold(`${count(failures, 'problem')}${warnings === 0 ? '' : `, ${count(warnings, 'warning')}`}.`);
 }
 
-function formatFinding({ check, status, detail, todo }: Diagnosis): string {
-  const mark = { ok: colors.green('ok  '), warn: colors.yellow('warn'), fail: colors.red('fail') }[status];
+function formatFinding({ check, status, detail, todo, skipped }: Diagnosis): string {
+  const marks = { ok: colors.green('ok  '), warn: colors.yellow('warn'), fail: colors.red('fail') };
+  const mark = skipped ? 'skip' : marks[status];
   const fix = todo === undefined ? '' : `\n${fitText('      fix: ', escapeControls(todo))}`;
-  return fitText(`${mark}  ${check.padEnd(18)}  `, escapeControls(detail)) + fix;
+  return fitText(`${mark}  ${getLabel(check).padEnd(18)}  `, escapeControls(detail)) + fix;
 }
 
 function listNames(label: string, findings: readonly Diagnosis[]): string[] {
-  const names = findings.map(({ check }) => check);
+  const names = findings.map(({ check }) => getLabel(check));
   return names.length === 0 ? [] : [wrapList(label, names)];
+}
+
+function getLabel(check: string): string {
+  return LABELS.get(check) ?? check;
 }

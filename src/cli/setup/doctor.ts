@@ -9,7 +9,7 @@ export function addDoctorCommand(program: Command): void {
     .command('doctor')
     .description('check the configuration and suggest fixes')
     .option('--all', 'print the details of every check')
-    .option('--json', 'print one JSON document: [{check, status, detail, todo?, unused?}]')
+    .option('--json', 'print one JSON document: [{check, status, detail, todo?, unused?, skipped?}]')
     .addHelpText(
       'after',
       '\nExamples:\n  mandate doctor\n  mandate doctor --all\n\nExit codes: 0 no problems or only warnings, 1 at least one problem',

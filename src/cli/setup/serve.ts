@@ -63,7 +63,12 @@ async function servePage({ listen, json = false }: ServeOptions): Promise<void> 
   }
   const page = await startApproverPage(environment, config, address);
   try {
-    printAnswer(json, page.shown, () => formatFields([['web UI', page.shown.page], ['sign in', page.shown.signIn]]));
+    printAnswer(json, page.shown, () =>
+      formatFields([
+        ['web UI', page.shown.page],
+        ['sign in', page.shown.signIn],
+      ]),
+    );
     exitWhenNpmEnds();
     await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
   } finally {

@@ -118,7 +118,8 @@ function printRemains(dataFolder: string, projects: readonly SetupFolders[], los
     ['the CLI', 'remove it with: npm uninstall --global mandate'],
   ]);
   if (hooks.length > 0) print('Remove these hooks before you delete the data folder, or they will deny every call.');
-  for (const project of lost) print(`${project} was not found. If it has moved, run this in its new location: mandate uninstall`);
+  for (const project of lost)
+    print(`${project} was not found. If it has moved, run this in its new location: mandate uninstall`);
 }
 
 function printRows(rows: readonly Row[]): void {

@@ -91,12 +91,12 @@ it('lets an invited colleague approve at the shared address, also after a restar
   onTestFinished(() => void other.close());
   await once(other, 'listening');
   const taken = `127.0.0.1:${(other.address() as AddressInfo).port}`;
-  expect(await home.mandate(['dev', '--listen', taken], { all: true })).toContain('It keeps');
+  expect(await home.mandate(['dev', '--listen', taken], { all: true })).toContain('will keep using');
   await until('the former address', async () => (await json(home, 'status')).shared === shared);
   expect(await isListening(shared)).toBe(true);
   await home.mandate(['dev', '--no-listen']);
   expect([await isListening(shared), await isListening(page)]).toEqual([false, true]);
-  expect(await home.mandate(['dev', '--listen', taken], { all: true })).toContain('another process uses the port');
+  expect(await home.mandate(['dev', '--listen', taken], { all: true })).toContain('the port is already in use');
   expect(await json(home, 'dev')).not.toHaveProperty('shared');
 });
 

@@ -74,14 +74,14 @@ it('restarts its Temporal server, and exits if the server no longer starts', asy
   expect([exitCode, JSON.parse(stdout)]).toMatchObject([1, { outages: [{ check: 'temporal' }] }]);
 
   signalTemporal('SIGKILL');
-  await dev.sees(/The Temporal server runs again/);
+  await dev.sees(/The Temporal server is running again/);
   expect(await cli.json(['approve', requestId, '--as', 'ana'])).toMatchObject({ status: 'approved' });
 
   const file = join(cli.folder, 'temporal.db');
   renameSync(file, `${file}.moved`);
   mkdirSync(file);
   signalTemporal('SIGKILL');
-  expect(await dev.ended()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('ended before it answered') });
+  expect(await dev.ended()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('exited during startup') });
 });
 
 it('stays beyond its idle time while a request waits', async () => {
@@ -95,7 +95,7 @@ it('stays beyond its idle time while a request waits', async () => {
   await dev.sees(/Ready\./);
   // No condition shows that something did not happen.
   await sleep(3_000);
-  expect(dev.output.stderr).not.toContain('Completing running actions');
+  expect(dev.output.stderr).not.toContain('Waiting for running actions');
 
   await cli.run(['reject', requestId, '--as', 'ana', '--reason', 'no']);
   expect(await dev.ended()).toMatchObject({ exitCode: 0 });
@@ -116,8 +116,8 @@ it("starts with another program's telemetry variables and implicit limits, and w
   };
   dev = startProcess(program, ['dev'], env, cli.folder);
   await dev.sees(/Ready\.|^mandate: /m);
-  expect(dev.output.stderr).toMatch(/^Mandate sends no traces\..*npm install @temporalio\/interceptors[^]*Ready\./);
-  expect(dev.output.stderr).toMatch(/^Allowed calls may wait\..* 5 actions an hour .*"alerts: \[log\]"/m);
+  expect(dev.output.stderr).toMatch(/^Tracing is off:.*npm install @temporalio\/interceptors[^]*Ready\./);
+  expect(dev.output.stderr).toMatch(/^Allowed calls may be delayed:.* 5 actions an hour .*"alerts: \[log\]"/m);
   // This shell has no MANDATE_CONFIG.
   expect((await cli.run(['limits'])).stdout).toMatch(/hourly_cap .* 0 of 5 actions/);
 

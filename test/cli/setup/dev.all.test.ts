@@ -12,7 +12,7 @@ beforeAll(async () => {
   receiver = await startReceiver();
   cli = await openCli(receiver.env);
   dev = cli.start(['dev', '--json']);
-  await dev.sees(/Decisions on this server need no proof of identity/);
+  await dev.sees(/Approvers aren't authenticated/);
   await dev.sees(/Ready\. Stop with Ctrl-C/);
 });
 afterAll(async () => {

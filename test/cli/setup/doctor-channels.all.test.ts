@@ -48,14 +48,14 @@ it('says why Slack refuses the token', async () => {
 });
 
 it('lists linked phones', async () => {
-  expect((await listLinkedPhones(config())).detail).toContain('no phone is linked');
+  expect((await listLinkedPhones(config())).detail).toContain('no phones are linked');
   const address = 'https://ntfy.example/mdt-1?answers=answers-1';
   await store.addresses.setForActivePerson(
     { channel: 'ntfy', person: 'ana', address, mayDecideIrreversible: false },
     CHANGER,
   );
 
-  expect(await listLinkedPhones(config())).toMatchObject({ status: 'ok', detail: 'ana over ntfy.example' });
+  expect(await listLinkedPhones(config())).toMatchObject({ status: 'ok', detail: 'ana via ntfy.example' });
 });
 
 it('says which channel does not deliver, and why', async () => {

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, inject, it, vi } from 'vitest';
 import { checkSetUp } from '../../../src/cli/setup/doctor-checks.ts';
 import { formatFindings } from '../../../src/cli/setup/doctor-text.ts';
 import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
+import { findClosedPort } from '../../support/closing-server.ts';
 import { openMandate } from '../../support/open-mandate.ts';
 
 let folder: string;
@@ -33,7 +34,7 @@ it('suggests a restart after an interrupted first start', async () => {
   });
 });
 
-it('prints problems first with their fixes, and only names what is routine or not set up', async () => {
+it('prints problems last with their fixes, and only names what is routine or not set up', async () => {
   await writeFile(path.join(folder, 'temporal.db'), '');
   const findings = Object.values(await findingsOf({ MANDATE_WEBHOOK_URLS: 'https://hooks.example/' })).filter(
     ({ check }) => ['settings', 'server', 'database', 'web hooks', 'slack', 'mail out'].includes(check),
@@ -42,17 +43,29 @@ it('prints problems first with their fixes, and only names what is routine or no
   const format = (all: boolean): string[] => stripVTControlCharacters(formatFindings(findings, all)).split(/\n+/);
 
   expect(format(false)).toEqual([
-    '1 problem, 1 warning.',
-    expect.stringMatching(/^fail +web hooks /),
-    expect.stringMatching(/^ +fix: set MANDATE_WEBHOOK_SECRET/),
+    'Passed:     settings',
+    'Not set up: slack, outgoing email',
+    'For details, run: mandate doctor --all',
+    expect.stringMatching(/^ok +server /),
     expect.stringMatching(/^warn +database /),
     expect.stringMatching(/^ +fix: restart/),
-    expect.stringMatching(/^ok +server /),
-    'Passed:     settings',
-    'Not set up: slack, mail out',
-    'Show the details with: mandate doctor --all',
+    expect.stringMatching(/^fail +webhooks /),
+    expect.stringMatching(/^ +fix: set MANDATE_WEBHOOK_SECRET/),
+    '1 problem, 1 warning.',
   ]);
   expect(format(true).filter((line) => line.startsWith('ok'))).toHaveLength(4);
+});
+
+it('reports an unreachable database once, and skips the checks that need it', async () => {
+  const found = await findingsOf({ DATABASE_URL: `postgres://mandate@127.0.0.1:${await findClosedPort()}/mandate` });
+  const findings = Object.values(found);
+
+  expect(findings.filter(({ detail }) => detail.includes('PostgreSQL'))).toMatchObject([
+    { check: 'database', status: 'fail' },
+  ]);
+  for (const check of ['retention', 'executor', 'phones', 'deliveries', 'trust', 'rule'])
+    expect(found[check]).toMatchObject({ skipped: true });
+  expect(formatFindings(findings, false)).toMatch(/^Skipped: +retention, executor/m);
 });
 
 it('says to restore a database that was there', async () => {
@@ -90,6 +103,7 @@ it('blames no draft key while Temporal cannot be used', async () => {
   const found = await findingsOf({ TEMPORAL_ADDRESS: inject('temporalAddress'), TEMPORAL_NAMESPACE: 'unheard-of' });
 
   expect(found['namespace']).toMatchObject({ status: 'fail' });
+  expect(found['search attributes']).toMatchObject({ skipped: true });
   expect(found['draft key']).toMatchObject({ status: 'ok', detail: expect.stringContaining('not checked') as string });
 });
 
@@ -103,6 +117,6 @@ it('warns about unencrypted web hooks to other machines', async () => {
 
   expect(findings['web hooks']).toMatchObject({
     status: 'warn',
-    detail: `unencrypted addresses: ${remote.join(', ')}`,
+    detail: `unencrypted URLs: ${remote.join(', ')}`,
   });
 });

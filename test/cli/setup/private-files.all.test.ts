@@ -42,7 +42,7 @@ it.runIf((await findSandboxFault(process.env)) === undefined)(
       await worker.ended();
       await Promise.all([cli.remove(), rm(folder, { recursive: true })]);
     });
-    await worker.sees(/Working as/);
+    await worker.sees(/Worker ready: running/);
 
     const { stdout, stderr } = await cli.run(['run', write('probe.json', JSON.stringify({ name: 'probe', stages }))]);
 

@@ -45,7 +45,10 @@ it('takes the requirement from the folder, so that neither a restore nor a worke
   setProofsRequired(cli.folder, true);
 
   expect(readConfig({ MANDATE_DATA: cli.folder }).trustNamespace).toBe(false);
-  expect(await cli.run(['worker'])).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('requires proofs') });
+  expect(await cli.run(['worker'])).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('requires approvers to authenticate'),
+  });
 });
 
 it('warns in doctor if a server without proofs is shared with colleagues', async () => {

@@ -16,7 +16,7 @@ it('undoes the hooks and wrapped settings of all projects, stops Mandate, and ke
   await home.init();
   await home.init([], { cwd: 'blog' });
   await home.mandate(['mcp', 'wrap', '--yes'], { cwd: 'blog' });
-  await home.mandate(['dev', '--detach']);
+  expect(await home.mandate(['dev', '--detach'])).toMatch(/export TEMPORAL_ADDRESS=127\.0\.0\.1:\d+/);
 
   const listed = await home.mandate(['uninstall'], { cwd: 'home', all: true });
   for (const text of [USERS, 'blog/.mcp.json', 'stop Mandate', '--yes']) expect(listed).toContain(text);
@@ -28,7 +28,7 @@ it('undoes the hooks and wrapped settings of all projects, stops Mandate, and ke
     expect(home.read(file)).toBeUndefined();
   expect(findRunningHookServer(home.path('data/judge'))).toBeUndefined();
   for (const kept of ['data', 'shop/mandate.rules.yaml'])
-    expect(done.split('This remains')[1]).toContain(home.path(kept));
+    expect(done.split('Left in place')[1]).toContain(home.path(kept));
   expect(existsSync(home.path('data/temporal.db'))).toBe(true);
   expect(await home.mandate(['uninstall'], { cwd: 'home' })).toContain('Nothing to undo');
 });

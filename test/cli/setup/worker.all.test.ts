@@ -18,12 +18,12 @@ describe('a deployment', () => {
   it('is migrated, works in the namespace that it is given, and ends politely', async () => {
     const migrated = await cli.json(['migrate']);
     const untrusted = cli.host(['worker', '--roles', 'worker']);
-    await untrusted.sees(/^Decisions need a proof of identity: .* \(MANDATE_TRUST_NAMESPACE=no\)/m);
+    await untrusted.sees(/^Approvers must authenticate, .* \(MANDATE_TRUST_NAMESPACE=no\)/m);
     untrusted.kill('SIGTERM');
     await untrusted.ended();
     const worker = cli.start(['worker', '--roles', 'worker,executor'], { MANDATE_TRUST_NAMESPACE: 'yes' });
-    await worker.sees(/^Decisions need no proof of identity: everyone who can send signals/m);
-    await worker.sees(/Working as worker, executor in namespace cli-worker/);
+    await worker.sees(/^Approvers aren't authenticated, so anyone who can send signals/m);
+    await worker.sees(/Worker ready: running worker, executor in namespace cli-worker/);
     const run = await cli.run(['run', cli.file('gate.yaml'), '--as', 'gus'], { input: 'approve\n' });
     worker.kill('SIGTERM');
 
@@ -42,11 +42,9 @@ describe('a deployment', () => {
       MANDATE_DRAFT_KEYS: 'not a key',
       MANDATE_TOKEN: 'not a token',
     });
-    await worker.sees(
-      /MANDATE_DRAFT_KEYS: ignored, because workers with --roles worker,agents do not need this secret/,
-    );
-    await worker.sees(/^MANDATE_TOKEN: ignored, because workers use no personal token/m);
-    await worker.sees(/Working as worker, agents in namespace/);
+    await worker.sees(/MANDATE_DRAFT_KEYS, which a worker with --roles worker,agents doesn't need/);
+    await worker.sees(/^Ignoring MANDATE_TOKEN, because workers don't use personal tokens/m);
+    await worker.sees(/Worker ready: running worker, agents in namespace/);
     worker.kill('SIGTERM');
     const executor = await cli.run(['worker', '--roles', 'executor'], { env: { MANDATE_DRAFT_KEYS: '' } });
 
@@ -96,7 +94,7 @@ describe('a deployment', () => {
 
     expect({ exitCode, stderr }).toEqual({
       exitCode: 1,
-      stderr: `mandate: The Temporal server at ${silent.address} does not answer. Check TEMPORAL_ADDRESS, or unset TEMPORAL_ADDRESS to use a server on this machine.`,
+      stderr: `mandate: The Temporal server at ${silent.address} isn't responding. Check TEMPORAL_ADDRESS, or unset TEMPORAL_ADDRESS to use a server on this machine.`,
     });
   });
 });

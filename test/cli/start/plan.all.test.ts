@@ -13,7 +13,7 @@ it.each([
   [{ url, listen: '8320' }, {}, '--listen 8320 is invalid'],
   [{ url, operator: '' }, {}, '--operator'],
   [{ url }, { PORT: 'http' }, 'PORT "http" is invalid'],
-  [{ url }, { MANDATE_TRUST_NAMESPACE: 'yes' }, 'always requires a proof'],
+  [{ url }, { MANDATE_TRUST_NAMESPACE: 'yes' }, 'always requires authentication'],
   [{ url }, { DATABASE_URL }, 'needs MANDATE_DRAFT_KEYS'],
 ])('refuses %j with %j', async (options, env, cause) => {
   const server = createServerFolder();
@@ -61,7 +61,7 @@ it("gives every later command the server's configuration, and requires proofs th
   const config = server.config({ MANDATE_CONFIG: server.write('etc/other.yaml') });
 
   expect(config).toMatchObject({ operators: [{ id: 'ada' }], trustNamespace: false, isLocal: false });
-  expect(() => server.config({ MANDATE_TRUST_NAMESPACE: 'yes' })).toThrow('always requires a proof');
+  expect(() => server.config({ MANDATE_TRUST_NAMESPACE: 'yes' })).toThrow('always requires authentication');
 });
 
 it.each(['mandate.yaml', 'mandate.yml'])('refuses to ignore %s in the data folder', async (name) => {
