@@ -1,5 +1,6 @@
 import { MandateError } from '../../client/error.ts';
 import { isTaken } from '../../contract/orders.ts';
+import { NO_REASON } from '../../policy/pause.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters } from './escape-text.tsx';
 import { Document } from './frame.tsx';
@@ -40,7 +41,8 @@ export function Notice({ children, isBad = false, liveUpdateName: live, action }
   );
 }
 
-const NO_REASON = 'from the page';
+// Earlier versions stored this for an empty field.
+const LEGACY_NO_REASON = 'from the page';
 
 /** Returns the reason in a form. Every order needs one, so an empty field gets a placeholder. */
 export function readReason(given: unknown): string {
@@ -49,7 +51,8 @@ export function readReason(given: unknown): string {
 
 /** Returns the end of a sentence about an order: its reason, or a full stop if the form had none. */
 export function endWithReason(reason: string): Html {
-  return escapeMisleadingCharacters(reason === NO_REASON ? '.' : `: ${ensureEndPunctuation(reason)}`);
+  const isMissing = reason === NO_REASON || reason === LEGACY_NO_REASON;
+  return escapeMisleadingCharacters(isMissing ? '.' : `: ${ensureEndPunctuation(reason)}`);
 }
 
 /** The notice of a page, and its HTTP status. */

@@ -1,5 +1,6 @@
 import type { Context } from 'hono';
 import { listKindNames } from '../../contract/dispatch/kinds.ts';
+import { NO_REASON } from '../../policy/pause.ts';
 import { missingPermissionText, permissionNeededToWithdraw } from '../../policy/roles.ts';
 import type { Html } from '../frame/icon.tsx';
 import { addAgentRoutes } from './agent-routes.tsx';
@@ -28,7 +29,7 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
     const act = permissionNeededToWithdraw(by, await store.standingApprovals.get(id));
     const refusal = missingPermissionText(act, isOperator ? 'operator' : 'person', options);
     if (refusal !== undefined) return showActiveStandingApprovals(context, <Notice isBad>{refusal}</Notice>, 403);
-    await store.standingApprovals.withdraw({ id, by, reason: 'from the page', time: new Date().toISOString() });
+    await store.standingApprovals.withdraw({ id, by, reason: NO_REASON, time: new Date().toISOString() });
     return context.redirect(`/mandates?withdrawn=${encodeURIComponent(id)}`, 303);
   });
 
@@ -37,7 +38,7 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
     const { order } = await context.req.parseBody();
     if (order !== 'pause' && order !== 'resume' && order !== 'reset') return showLimits(context, INCOMPLETE);
     const result = await runOrderWithNotice(() =>
-      ordersOf(context.get('session'), options).orderLimits({ order, reason: 'from the page' }),
+      ordersOf(context.get('session'), options).orderLimits({ order, reason: NO_REASON }),
     );
     // Redirects, so that a reload does not repeat the order.
     return result.status === 200 ? context.redirect('/limits', 303) : showLimits(context, result);
