@@ -3,7 +3,7 @@ import { createMandate } from '../../src/client.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { aDispatch } from '../support/dispatches.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
-import { aGate, aRunRequest } from '../support/pipelines.ts';
+import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
 import { startReceiver, type Receiver } from '../support/receiver.ts';
 import { until } from '../support/until.ts';
 import { openCli, type Cli } from './support/mandate-cli.ts';
@@ -117,6 +117,25 @@ it('names the command that resumes effects while everything is stopped', async (
     /^Runs are still stopped\. .* ada stopped the executors\. .*: mandate resume --executors$/,
   );
   expect(last).toMatchObject({ stdout: expect.stringMatching(/^Resumed the executors/), stderr: '' });
+});
+
+it('lists a running agent after a resume only in JSON', async () => {
+  const client = createMandate(mandate.client);
+  const stage = anAgentStage([aProposal(), 'answer', DONE], {
+    actions: [{ kind: 'ledger_done', approval: { approvers: [{ id: 'ana' }] } }],
+  });
+  const { runId } = await client.start(aRunRequest([stage], { items: ['one'] }));
+  await until('the request', async () => (await client.inbox({ run: runId }))[0]);
+
+  await client.operate(runId, { order: 'pause', by: 'ada' });
+  const text = await cli.run(['resume', runId, '--as', 'ada']);
+  await client.operate(runId, { order: 'pause', by: 'ada' });
+  const json = await cli.json(['resume', runId, '--as', 'ada']);
+  await client.operate(runId, { order: 'revoke', by: 'ada' });
+  await client.result(runId);
+
+  expect(text).toMatchObject({ exitCode: 0, stdout: expect.not.stringContaining('worker-1') });
+  expect(json).toMatchObject({ goesOn: [expect.stringContaining('worker-1')] });
 });
 
 it('pauses, resumes and cancels a run, and records the operator', async () => {

@@ -19,8 +19,7 @@ import { localizeTimes } from '../times.ts';
 
 type Change = 'pause' | 'resume';
 
-const REACH =
-  'A hook that does not reach this server, such as on another machine, still runs the calls that it allows.';
+const REACH = "Hooks that can't reach this server, for example on another machine, still let allowed calls run.";
 
 /** Pauses or resumes a target. All commands that do so call this. */
 export function orderPause(
@@ -106,7 +105,9 @@ function addTargetCommand(program: Command, change: Change, description: string)
           (running) => running.length === 0,
         ),
       };
-      printOrderAnswer(options.json, { ...(run === undefined ? target : { runId: run }), ...answer, ...rest });
+      const document = { ...(run === undefined ? target : { runId: run }), ...answer, ...rest };
+      // After a resume, running work is expected, so only the JSON lists it.
+      printOrderAnswer(options.json, change === 'resume' ? { ...document, goesOn: [] } : document, document);
       if (change === 'pause' && run === undefined && isTaken(answer) && !options.json)
         await printLimitsOfPause(options);
     });
@@ -182,8 +183,7 @@ function runStopText(run: RunStopProgress): string {
   if (hasStopped(run)) return `stopped      ${escapeControls(name)}`;
   const why = [
     ...working.map(
-      ({ agent, where }) =>
-        `the program of agent ${agent} may still be running (${where}); end the program on that machine`,
+      ({ agent, where }) => `agent ${agent} may still be running (${where}); stop its process on that machine`,
     ),
     ...begun.map(({ kind, draftId }) => `${kind} ${draftId} is still running`),
   ];
