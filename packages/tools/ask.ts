@@ -46,6 +46,6 @@ export async function withdrawQuietly(
 ): Promise<void> {
   const retrySeconds = Math.min(options.retrySeconds ?? WITHDRAW_SECONDS, WITHDRAW_SECONDS);
   await post({ ...options, retrySeconds }, `/${encodeURIComponent(id)}/withdraw`, body).catch((error: unknown) =>
-    warn(`request ${id} is not withdrawn: ${explain(error)}`),
+    warn(`request ${id} could not be withdrawn: ${explain(error)}`),
   );
 }

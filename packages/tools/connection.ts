@@ -39,7 +39,9 @@ export async function postCall(options: GovernOptions, given: Body, waiting: Wai
   const answer = await post(options, '', given, waiting).catch((error: unknown) => {
     if (!canOmitRemarks(options, error)) throw error;
     if (options.remarks === undefined)
-      warnOnce('this Mandate is too old to recognize a reworded call, which can run twice. Upgrade it, or set key.');
+      warnOnce(
+        'this Mandate is too old to detect possible duplicates, so a call can run twice. Upgrade it, or set key.',
+      );
     return post(options, '', async () => ({ ...(await readBody(given)), remarks: undefined }), waiting);
   });
   if (typeof answer['warning'] === 'string') warnOnce(answer['warning']);
@@ -94,7 +96,7 @@ async function tryBriefly(access: Access, path: string, text: string, { onLateAn
   void sent.catch(() => serverOutages.renew(access.url));
   if (await settlesWithin(sent, SHORT_TRY_MS)) return sent;
   void sent.then(onLateAnswer, () => undefined);
-  throw new OutageError(access.url, new Error(`still silent after ${SHORT_TRY_MS / 1_000} seconds`));
+  throw new OutageError(access.url, new Error(`timed out after ${SHORT_TRY_MS / 1_000} seconds`));
 }
 
 async function readBody(given: Body): Promise<Fields> {

@@ -39,7 +39,7 @@ export function govern(tool: unknown, given: object = {}): unknown {
   warnUnknownOptions(options);
   requireValidOptions(options);
   if (findAdapter(tool) !== undefined || !isObject(tool)) return adapt(tool, options);
-  if (options.name !== undefined) throw new TypeError('govern: the option name is for a single tool.');
+  if (options.name !== undefined) throw new TypeError('govern: the name option only applies to a single tool.');
   if (Array.isArray(tool)) return tool.map((each) => adapt(each, options));
   if (typeof tool['description'] === 'string') return adapt(tool, options);
   // A Map, a promise, or an object whose class has the methods, would become an empty record.
@@ -62,7 +62,9 @@ function findAdapter(tool: unknown): Adapter | undefined {
   if (typeof tool['_call'] === 'function') return adaptLangChain;
   if (typeof tool['handler'] === 'function' && 'inputSchema' in tool) return adaptClaude;
   if (tool['type'] === 'function' && typeof tool['invoke'] === 'function') {
-    throw new TypeError("govern: a finished tool of OpenAI's Agents SDK hides its errors. Write tool(govern({...})).");
+    throw new TypeError(
+      "govern: tool() in OpenAI's Agents SDK hides errors, so govern must go inside it. Write tool(govern({...})).",
+    );
   }
   if (typeof tool['execute'] !== 'function') return undefined;
   if ('requireApproval' in tool) return adaptMastra;
@@ -93,11 +95,11 @@ function adaptTool(given: unknown, options: GovernOptions, key?: string): unknow
   const own = adapter === adaptMastra ? tool['id'] : tool['name'];
   const name = options.name ?? (adapter === adaptFunction || adapter === adaptMastra ? (key ?? own) : (own ?? key));
   if (typeof name !== 'string' || name === '') {
-    throw new TypeError('govern: the tool has no name. Write govern({ NAME: tool }), or set the option name.');
+    throw new TypeError('govern: the tool has no name. Write govern({ NAME: tool }), or set the name option.');
   }
   const needsSession = options.watch !== true && [adaptAiSdk, adaptOpenAi, adaptClaude].includes(adapter);
   if (needsSession && options.session === undefined) {
-    throw new TypeError(`govern: ${name} needs the option session, the id of the conversation or job.`);
+    throw new TypeError(`govern: ${name} needs the session option, the ID of the conversation or job.`);
   }
   return adapter(tool, name, options);
 }

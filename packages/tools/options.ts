@@ -88,14 +88,16 @@ export interface ContextCall {
 /** A misspelt `key` would let an action run twice without any sign. */
 export function warnUnknownOptions(options: object): void {
   for (const name of Object.keys(options).filter((each) => !Object.hasOwn(OPTION_NAMES, each)))
-    warnOnce(`the option ${name} is unknown and has no effect. The options: ${Object.keys(OPTION_NAMES).join(', ')}.`);
+    warnOnce(
+      `the option ${name} is unknown and has no effect. Valid options: ${Object.keys(OPTION_NAMES).join(', ')}.`,
+    );
 }
 
 /** Throws if two options contradict each other. */
 export function requireValidOptions({ later, pause, watch, remarks }: GovernOptions): void {
   if (watch === true) return;
   if (later === true && Boolean(pause))
-    throw new TypeError('govern: later and pause exclude each other. Use later for a chat, and pause for a job.');
+    throw new TypeError('govern: later and pause cannot be used together. Use later for a chat, and pause for a job.');
   const isList = Array.isArray(remarks) && remarks.every((each) => typeof each === 'string');
   if (remarks !== undefined && typeof remarks !== 'boolean' && !isList)
     throw new TypeError(`govern: remarks is ${JSON.stringify(remarks)}. Pass true, false or a list of argument names.`);

@@ -2,7 +2,7 @@ import { CallError } from './errors.ts';
 import { readReason, UNREACHABLE } from './messages.ts';
 import { field, toText } from './values.ts';
 
-const REMEDY = 'start Mandate (mandate dev) or check MANDATE_URL';
+const LOCAL_HOSTS = new Set(['127.0.0.1', 'localhost', '[::1]']);
 const CERTIFICATE_CODE = /CERT|SIGNATURE|ISSUER/;
 const UNCONNECTED_CODE = /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ERR_SSL_WRONG_VERSION_NUMBER)$/;
 
@@ -19,8 +19,9 @@ export class OutageError extends CallError {
     const code = field(reason, 'code');
     // The error for a host with several addresses has only a code.
     const text = toText(reason) || String(code);
-    const remedy = field(cause, 'status') === 503 ? 'check Mandate, its database and Temporal' : findRemedy(code);
-    this.advice = `${new URL(url).origin} does not answer (${text}). To fix it, ${remedy}.`;
+    const remedy =
+      field(cause, 'status') === 503 ? 'check Mandate, its database and Temporal' : findRemedy(url, String(code));
+    this.advice = `${new URL(url).origin} isn't responding (${text}). To fix it, ${remedy}.`;
     this.mayHaveArrived = mayHaveArrived ?? !hasFailedToConnect(reason);
   }
 }
@@ -35,11 +36,11 @@ function hasFailedToConnect(reason: unknown): boolean {
   return field(reason, 'syscall') === 'connect' || UNCONNECTED_CODE.test(code) || CERTIFICATE_CODE.test(code);
 }
 
-function findRemedy(code: unknown): string {
-  if (typeof code !== 'string') return REMEDY;
+function findRemedy(url: string, code: string): string {
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return "set MANDATE_URL to a name in the server's certificate";
   if (code === 'CERT_HAS_EXPIRED') return "renew the server's certificate";
-  if (CERTIFICATE_CODE.test(code)) return "set NODE_EXTRA_CA_CERTS to the file of the certificate's authority";
+  if (CERTIFICATE_CODE.test(code)) return 'set NODE_EXTRA_CA_CERTS to the CA certificate file';
   if (code === 'ENOTFOUND' || code.startsWith('ERR_SSL_')) return 'check MANDATE_URL';
-  return REMEDY;
+  if (LOCAL_HOSTS.has(new URL(url).hostname)) return 'start Mandate (mandate dev) or check MANDATE_URL';
+  return 'check MANDATE_URL, and that the server is running and reachable';
 }

@@ -71,7 +71,7 @@ async function postInTime({ options, call }: Asking, path: string, body: Fields)
   const sent = post(options, path, body, { signal: expiry.signal });
   if (await settlesWithin(sent, limitMs)) return sent;
   expiry.abort();
-  throw new OutageError(readAccess(options).url, new Error(`still silent after ${limitMs} ms`));
+  throw new OutageError(readAccess(options).url, new Error(`timed out after ${limitMs} ms`));
 }
 
 /** Includes the outcome, so that an operator can reconcile a lost one from the log. */

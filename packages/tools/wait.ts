@@ -186,5 +186,5 @@ function announce(wait: Wait, { id, waitsFor }: WaitingAnswer): void {
   wait.announcedId = id;
   const { options, call } = wait.asking;
   const { url } = readAccess(options);
-  warn(`${call.tool} waits for a person. Decide at ${url}/requests/${id} or with: mandate approve ${id}`);
+  warn(`${call.tool} needs approval. Decide at ${url}/requests/${id} or with: mandate approve ${id}`);
 }

@@ -63,7 +63,7 @@ describe('context', () => {
     await approve(id);
 
     expect(await running).toMatchObject({ status: 'denied', message: expect.stringContaining('has left') });
-    expect(warnings).toEqual([expect.stringMatching(`cancel waits for a person.*mandate approve ${id}$`)]);
+    expect(warnings).toEqual([expect.stringMatching(`cancel needs approval.*mandate approve ${id}$`)]);
     expect(spy).not.toHaveBeenCalled();
   });
 

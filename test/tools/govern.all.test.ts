@@ -507,7 +507,7 @@ describe('bad input', () => {
     [Promise.resolve({}), /is neither/],
     [{ ask: { description: 'Asks the user.', inputSchema: {} } }, /ask is neither/],
     [{ inputSchema: {}, execute: () => 1 }, /no name/],
-    [{ refund: { inputSchema: {}, execute: () => 1 } }, /needs the option session/],
+    [{ refund: { inputSchema: {}, execute: () => 1 } }, /needs the session option/],
     [{ type: 'function', invoke: () => 1 }, /tool\(govern/],
   ])('refuses to wrap %j', (tools, message) => {
     expect(() => govern(tools)).toThrow(message);

@@ -358,7 +358,7 @@ describe('a server of version 0.3.0', () => {
     const running = runCall({ tool: 'refund', input: {} }, aSpy(), options);
     await approve(await until('the address', () => /mandate approve (\S+)/.exec(chat.warnings.join('\n'))?.[1]));
     expect(await running).toMatchObject({ result: 'refunded' });
-    expect(chat.warnings).toEqual([expect.stringContaining('too old'), expect.stringContaining('waits for a person')]);
+    expect(chat.warnings).toEqual([expect.stringContaining('too old'), expect.stringContaining('needs approval')]);
   });
 
   it('is too old for the options later and remarks, and for runApproved', async () => {

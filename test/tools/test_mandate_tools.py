@@ -225,7 +225,7 @@ class Govern(Case):
     def test_an_unknown_option_and_an_unknown_tool_are_refused(self):
         self.assertRaisesRegex(TypeError, "the option keys is unknown", governed, keys=str)
         self.assertRaisesRegex(TypeError, "neither a function nor a tool", governed(), object())
-        self.assertRaisesRegex(TypeError, "needs the option session", govern(), self.tool)
+        self.assertRaisesRegex(TypeError, "needs the session option", govern(), self.tool)
 
     def test_an_edit_gets_the_type_of_its_argument(self):
         refund = governed(name="refund", session="python-edits")(lambda amount, wanted: self.tool(amount))
@@ -321,7 +321,7 @@ class Govern(Case):
         with contextlib.redirect_stderr(io.StringIO()) as printed:
             self.assertEqual(asyncio.run(refund(decimal.Decimal(300), 150.5)), decimal.Decimal("150.5"))
         self.assertEqual((seen[0], seen[-1]), (300, decimal.Decimal("150.5")))
-        self.assertEqual(printed.getvalue().count("refund waits for a person"), 1)
+        self.assertEqual(printed.getvalue().count("refund needs approval"), 1)
 
     def test_a_failed_look_up_claims_nothing_and_keeps_a_stored_result(self):
         never = threading.Event()
@@ -447,6 +447,16 @@ class Govern(Case):
                 told = ping()
         self.assertRegex(printed.getvalue(), "certificate verify failed.*SSL_CERT_FILE")
         self.assertNotRegex(told, "(?i)mandate|certificate")
+
+    def test_only_a_local_outage_suggests_mandate_dev(self):
+        refused = urllib.error.URLError(ConnectionRefusedError())
+        for url, is_local in [("http://localhost:1", True), ("https://mandate.invalid", False)]:
+            ping = governed(url=url, raises=False, retry_seconds=0)(self.tool)
+            with mock.patch("urllib.request.OpenerDirector.open", side_effect=refused):  # noqa: SIM117
+                with contextlib.redirect_stderr(io.StringIO()) as printed:
+                    ping()
+            self.assertIn("MANDATE_URL", printed.getvalue())
+            self.assertEqual("mandate dev" in printed.getvalue(), is_local)
 
     def test_the_model_reads_that_a_later_call_may_have_replaced_a_result(self):
         seat = governed(raises=False)(lambda seat: seat)

@@ -186,6 +186,6 @@ describe.each([
     const { stdout, stderr } = await run(url, { retrySeconds: 86_400 });
 
     expect(stdout).toBe('1 2');
-    expect(stderr.match(/not confirmed.*does not answer.*To fix it/g)).toHaveLength(1);
+    expect(stderr.match(/not confirmed.*isn't responding.*To fix it/g)).toHaveLength(1);
   });
 });

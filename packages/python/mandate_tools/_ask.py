@@ -179,7 +179,7 @@ class Wait:
             return
         self.announced_id = action_id
         where = f"at {self.attempt.connection.url}/requests/{action_id} or with: mandate approve {action_id}"
-        warn(f"{self.attempt.tool} waits for a person. Decide {where}")
+        warn(f"{self.attempt.tool} needs approval. Decide {where}")
 
 
 def ask_once(attempt: Attempt) -> tuple[Answer, BaseException | None]:
@@ -201,7 +201,7 @@ def _send_call(
         is_optional = error.lacks_remarks and attempt.options.remarks is None
         if not is_optional or "remarks" not in attempt.body:
             raise
-        warn_once("this Mandate is too old to notice a call that the model repeats in other words. Upgrade it.")
+        warn_once("this Mandate is too old to detect possible duplicates, so a call can run twice. Upgrade it.")
         del attempt.body["remarks"]
         return _send_call(attempt, to_fields, retry_until, claimant)
     answer = cast(Answer, add_waits_for(found))

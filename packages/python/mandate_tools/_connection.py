@@ -130,7 +130,7 @@ class Connection:
 
         sent.add_done_callback(on_end)
         if is_late:
-            raise explain_failure(self.url, TimeoutError(f"still silent after {_SHORT_TRY_SECONDS} seconds"))
+            raise explain_failure(self.url, TimeoutError(f"timed out after {_SHORT_TRY_SECONDS} seconds"))
         return sent.result()
 
 

@@ -46,7 +46,7 @@ def govern(tools: Any = ..., /, **options: Unpack[GovernOptions]) -> Any:
         try:
             found = _to_framework_tool(tool) if is_listed and _is_function(tool) else tool
             if _is_function(found) and "session" not in options:
-                raise TypeError("govern: a function needs the option session, the id of the conversation or job.")
+                raise TypeError("govern: a function needs the session option, the ID of the conversation or job.")
             return _adapt_tool(found, settings)
         except TypeError as error:
             if not settings.watch:
@@ -59,7 +59,7 @@ def govern(tools: Any = ..., /, **options: Unpack[GovernOptions]) -> Any:
     if not isinstance(tools, (list, tuple)):
         return adapt(tools)
     if settings.name is not None:
-        raise TypeError("govern: the option name is for a single tool.")
+        raise TypeError("govern: the name option only applies to a single tool.")
     return [adapt(each, is_listed=True) for each in tools]
 
 

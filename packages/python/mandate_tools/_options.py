@@ -113,7 +113,7 @@ def read_options(given: Mapping[str, Any]) -> Options:
         if name not in names:
             raise TypeError(f"govern: the option {name} is unknown. The options: {', '.join(names)}.")
     if given.get("later") and given.get("pause"):
-        raise TypeError("govern: later and pause exclude each other. Use later for a chat, and pause for a job.")
+        raise TypeError("govern: later and pause cannot be used together. Use later for a chat, and pause for a job.")
     return dataclasses.replace(
         Options(**given),
         watch=given.get("watch") is True,

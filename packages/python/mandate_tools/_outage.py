@@ -8,7 +8,7 @@ import time
 
 from ._errors import CallError, to_text
 
-REMEDY = "start Mandate (mandate dev) or check MANDATE_URL"
+_LOCAL_URL = re.compile(r"https?://(127\.0\.0\.1|localhost|\[::1\])(:\d+)?(/|$)", re.IGNORECASE)
 # After a quiet minute, the next call gets its full time again.
 _REMEMBER_SECONDS = 60
 
@@ -20,15 +20,21 @@ class NoAnswerError(ConnectionError):
     http_status: int | None = None
 
 
+def _find_remedy(url: str) -> str:
+    if _LOCAL_URL.match(url):
+        return "start Mandate (mandate dev) or check MANDATE_URL"
+    return "check MANDATE_URL, and that the server is running and reachable"
+
+
 def explain_failure(url: str, cause: BaseException, http_status: int | None = None) -> NoAnswerError:
-    remedy = "check Mandate, its database and Temporal" if http_status == 503 else REMEDY
+    remedy = "check Mandate, its database and Temporal" if http_status == 503 else _find_remedy(url)
     if isinstance(cause, ssl.SSLCertVerificationError):
-        remedy = "check the server's certificate, or set SSL_CERT_FILE to that of its authority"
+        remedy = "check the server's certificate, or set SSL_CERT_FILE to the CA certificate file"
     elif isinstance(cause, ssl.SSLError):
         remedy = "check whether MANDATE_URL must start with http or with https"
     # An address can hold a password.
     address = re.sub(r"//[^/]*@", "//", url)
-    failure = NoAnswerError(f"Mandate does not answer at {address}: {to_text(cause)}. To fix it, {remedy}.")
+    failure = NoAnswerError(f"Mandate isn't responding at {address}: {to_text(cause)}. To fix it, {remedy}.")
     failure.__cause__ = cause
     failure.http_status = http_status
     return failure

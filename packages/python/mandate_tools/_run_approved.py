@@ -204,7 +204,7 @@ class _Pass:
     async def _keep_due(self, call: Fields, error: Exception) -> None:
         reason = to_reason(error) if isinstance(error, CallError) else f"{type(error).__name__}: {to_text(error)}"
         self.result.errors.append(DueError(call["session"], call["tool"], call["actionId"], error))
-        warn_once(f"{call['tool']} (action {call['actionId']}) stays due: {reason}")
+        warn_once(f"{call['tool']} (action {call['actionId']}) will be picked up again: {reason}")
         failure = {"error": reason[:_MAX_ERROR_LENGTH], "isToolMissing": isinstance(error, MissingToolError)}
         await self._post(call, "release", failure)
 

@@ -49,7 +49,7 @@ function checkOptions(given: RunApprovedOptions): void {
   const { tools, onOutcome, runtime, leaseSeconds = 60 } = given;
   if (typeof tools !== 'function' && !isObject(tools))
     throw new TypeError('runApproved needs tools: the result of govern, or a function of the session that returns it.');
-  if (typeof onOutcome !== 'function') throw new TypeError('runApproved needs the function onOutcome.');
+  if (typeof onOutcome !== 'function') throw new TypeError('runApproved needs an onOutcome function.');
   if (runtime !== undefined && typeof runtime !== 'function')
     throw new TypeError('runApproved: runtime must be a function of the session.');
   if (!Number.isInteger(leaseSeconds) || leaseSeconds < 1 || leaseSeconds > MAX_LEASE_SECONDS)
@@ -58,7 +58,7 @@ function checkOptions(given: RunApprovedOptions): void {
     );
   for (const name of Object.keys(given).filter((each) => !OPTION_NAMES.includes(each)))
     warnOnce(
-      `the option ${name} of runApproved is unknown and has no effect. The options: ${OPTION_NAMES.join(', ')}.`,
+      `the option ${name} of runApproved is unknown and has no effect. Valid options: ${OPTION_NAMES.join(', ')}.`,
     );
 }
 
@@ -91,7 +91,7 @@ async function execute(pass: Pass, due: ApprovedCall): Promise<void> {
   if (leased.status !== 'approved') return;
   // The call had to wait again or failed temporarily, and that wait has just ended, so the next pass runs it.
   if (error instanceof LaterError) await send(pass, leased, 'release', {});
-  else await keepDue(pass, leased, error ?? new Error('it has not ended.'), 'is not executed');
+  else await keepDue(pass, leased, error ?? new Error('it has not ended.'), 'was not executed');
 }
 
 async function deliver(pass: Pass, due: DueCall, sent: SentOutcome, execution?: Execution): Promise<void> {
@@ -101,7 +101,7 @@ async function deliver(pass: Pass, due: DueCall, sent: SentOutcome, execution?: 
   try {
     await withTimeLimit('onOutcome', pass.leaseSeconds, () => pass.given.onOutcome(outcome));
   } catch (error) {
-    return keepDue(pass, { ...due, actionId }, error, 'has ended, but its outcome is not delivered');
+    return keepDue(pass, { ...due, actionId }, error, 'finished, but its outcome was not delivered');
   }
   pass.delivered.push(outcome);
   await send(pass, due, 'release', { delivered: id });
@@ -111,7 +111,7 @@ async function keepDue(pass: Pass, due: DueCall, error: unknown, state: string):
   const { session, tool, actionId } = due;
   const reason = explain(error).slice(0, 1_000);
   pass.errors.push({ session, tool, actionId, error });
-  warnOfCall(`${tool} (action ${actionId}, session ${session}) ${state}, and stays due: ${reason}`);
+  warnOfCall(`${tool} (action ${actionId}, session ${session}) ${state}, and will be picked up again: ${reason}`);
   await send(pass, due, 'release', { error: reason, isToolMissing: error instanceof MissingToolError });
 }
 

@@ -73,14 +73,14 @@ function prepareCall(runner: Runner, due: Omit<ApprovedCall, 'input'> & { input:
 
 /** A tool that was made for another chat would look up that chat's facts, and act for its customer. */
 function requireSession(options: GovernOptions, session: string, runtime: unknown, thread: unknown): void {
-  const advice = 'Let tools, or runtime, be a function that makes them for the session that it gets.';
+  const advice = 'Pass tools or runtime as a function that builds them for the given session.';
   let own: unknown;
   try {
     own = evaluate(options.session, runtime) ?? thread;
   } catch (cause) {
-    throw new Error('the function session of the tool has failed. Pass runtime to runApproved.', { cause });
+    throw new Error("the tool's session function failed. Pass runtime to runApproved.", { cause });
   }
   if (typeof own !== 'string' && typeof own !== 'number') return;
   if (String(own) === session) return;
-  throw new Error(`the tool has the session ${JSON.stringify(own)}, which is not that of the call. ${advice}`);
+  throw new Error(`the tool's session ${JSON.stringify(own)} doesn't match the call's. ${advice}`);
 }

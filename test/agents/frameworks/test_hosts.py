@@ -799,7 +799,7 @@ class InOpenAi(EachHost, Case):
             self.assertEqual(await self.host.call(refund, {}), "Sorry.")
 
     def test_a_missing_session_and_an_unsupported_version_are_refused(self):
-        self.assertRaisesRegex(TypeError, "needs the option session", self.make, new_id, session=None)
+        self.assertRaisesRegex(TypeError, "needs the session option", self.make, new_id, session=None)
         unknown = agents.FunctionTool("refund", "A tool.", {}, lambda *_: asyncio.sleep(0))
         with mock.patch.object(agents, "function_tool", return_value=unknown):
             self.assertRaisesRegex(TypeError, "not supported.*Upgrade mandate-tools", self.govern, unknown)

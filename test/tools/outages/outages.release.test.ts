@@ -26,7 +26,7 @@ describe.concurrent.each(LANGUAGES)('%s', (language) => {
 
     expect(answers).toMatchObject([{ mayHaveArrived: true }, { mayHaveArrived: true }]);
     expect(app.proxy.requests.filter(isClaim)).toHaveLength(2);
-    await until('the warning about the short try', () => app.findLog('still silent after 2 seconds')[0]);
+    await until('the warning about the short try', () => app.findLog('timed out after 2 seconds')[0]);
     await app.proxy.mend();
     await app.approve();
     expect(await app.runApproved()).toMatchObject({ status: 'done' });

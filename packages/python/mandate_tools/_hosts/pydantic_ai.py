@@ -54,7 +54,7 @@ def adapt_pydantic_tool(tool: Any, options: Options) -> Any:
 
 def adapt_pydantic_toolset(toolset: Any, options: Options) -> Any:
     if options.name is not None:
-        raise TypeError("govern: the option name is for a single tool.")
+        raise TypeError("govern: the name option only applies to a single tool.")
     options = _prepare_options("the toolset", options)
 
     async def call_tool(self: Any, name: str, tool_args: Arguments, ctx: Any, tool: Any) -> Any:

@@ -57,7 +57,7 @@ def _parse_version(version: str) -> list[int]:
 
 def require_session(name: str, options: Options) -> None:
     if options.session is None and not options.watch:
-        raise TypeError(f"govern: {name} needs the option session, the id of the conversation or job.")
+        raise TypeError(f"govern: {name} needs the session option, the ID of the conversation or job.")
 
 
 def require_undecorated(name: str, function: object) -> None:

@@ -17,7 +17,6 @@ from temporalio.worker.workflow_sandbox import SandboxedWorkflowRunner
 from .._connection import Connection
 from .._errors import AccessError, CallError, to_reason
 from .._options import GovernOptions, read_options
-from .._outage import REMEDY
 from .._reports import flush_reports
 from .._threads import in_thread, start_thread
 from .._warnings import warn
@@ -151,4 +150,4 @@ def _try_access(options: PluginOptions) -> None:
         warn(f"governed activities will fail: {to_reason(error)}")
     except CallError as error:
         if error.status == "unreachable":
-            warn(f"governed activities will wait, because Mandate does not answer: {REMEDY}.")
+            warn("governed activities will wait until Mandate responds.")
