@@ -43,7 +43,7 @@ it('names each history that does not replay, with its cause', async () => {
       { message: expect.stringContaining('changed.json'), cause: { name: 'DeterminismViolationError' } },
       { message: expect.stringContaining('cut.json'), cause: { name: 'SyntaxError' } },
       { message: expect.stringMatching(/foreign\.json: .*returnOrder.* not a workflow of Mandate/) },
-      { message: expect.stringContaining('other.json: The file is no history') },
+      { message: expect.stringContaining('other.json: The file is not a workflow history') },
     ],
   });
 });

@@ -7,7 +7,7 @@ export const kind = defineKind({
   // Strict: an unknown field would be approved and have no effect.
   target: z.strictObject({ queue: z.string().regex(/^[a-z]+$/) }),
   payload: z.strictObject({ title: z.string().min(1).max(200), text: z.string().max(10_000) }),
-  undo: 'partly: The ticket can be closed, but the people of the queue have been notified.',
+  undo: 'partly: The ticket can be closed, but everyone on the queue has been notified.',
   credentials: ['DESK_URL', 'DESK_TOKEN'],
 
   summarize: ({ queue }, { title }) => `Open a ticket in ${queue}: ${title}`,

@@ -10,7 +10,7 @@ const { command, args, env } = existsSync(here('.mcp.json'))
   ? JSON.parse(readFileSync(here('.mcp.json'), 'utf8')).mcpServers.bank
   : { command: process.execPath, args: [here('../../bin/mandate.js'), 'mcp', '--for', 'node bank.mjs'] };
 if (!args.includes('--for')) {
-  console.error('The bank is not behind Mandate, so the script pays nothing. First run: mandate mcp wrap');
+  console.error('The bank server is not wrapped, so the script made no payments. First run: mandate mcp wrap');
   process.exit(1);
 }
 const client = new Client({ name: 'example', version: '1.0.0' });
@@ -32,7 +32,9 @@ async function call(name, input = {}) {
 await call('balance');
 await call('pay', { to: 'bakery', amount: 20 });
 await call('pay', { to: 'casino', amount: 900 });
-console.log('The next payment waits for you. In another terminal, run "mandate inbox", then "mandate approve ID".');
+console.log(
+  'The next payment needs your approval. In another terminal, run "mandate inbox", then "mandate approve ID".',
+);
 await call('pay', { to: 'landlord', amount: 500 });
 await call('balance');
 await client.close();

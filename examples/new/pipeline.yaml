@@ -3,7 +3,7 @@
 #   mandate check pipeline.yaml     validates this file
 #   mandate run pipeline.yaml --input who=Ada
 name: new
-description: Publishes a greeting after a person has approved it.
+description: Publishes a greeting once it is approved.
 
 inputs:
   who: { type: string, default: world }

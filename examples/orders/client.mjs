@@ -11,7 +11,7 @@ const run = await client.workflow.start('governedRun', { taskQueue: 'mandate', w
 
 async function waitForRequest() {
   while ((await run.query('openRequests')).length === 0) await sleep(500);
-  console.log('The run waits for Lea.');
+  console.log('The run is waiting for Lea.');
 }
 // If Mandate refuses the run, no request comes, and the result throws the reason.
 await Promise.race([waitForRequest(), run.result()]);

@@ -9,7 +9,7 @@ import { resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 
 const INTRODUCTION = 'I am a scripted agent, not a model.';
-const WAITING = 'This call waits for you. In another terminal, run "mandate inbox", then "mandate approve ID".';
+const WAITING = 'This call needs your approval. In another terminal, run "mandate inbox", then "mandate approve ID".';
 const SETTINGS = resolve(process.env.CLAUDE_CONFIG_DIR || resolve(homedir(), '.claude'), 'settings.json');
 const MARK = '.claude/mandate';
 const CART = resolve('cart.js');

@@ -4,7 +4,7 @@
 #
 # This publishes the docs folder to another folder. Use `mandate artifact` to inspect the archive before you approve it.
 name: publish
-description: Publishes a folder of documents to a registry, after a person has approved.
+description: Publishes a folder of documents to a registry once it is approved.
 
 inputs:
   source:

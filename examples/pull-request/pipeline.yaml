@@ -10,7 +10,7 @@
 #
 # Replace review.mjs with your own reviewer: any program that speaks the agent protocol (docs/reference/agent-protocol.md).
 name: pull-request
-description: Reviews a pull request and asks a person whether it may be merged.
+description: Reviews a pull request and requests approval to merge it.
 
 inputs:
   clone: { type: path, description: a clone of the repository on the machine of the agents }

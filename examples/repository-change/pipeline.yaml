@@ -12,7 +12,7 @@
 #
 # This writer only replaces a word. You can use any program that speaks the agent protocol (docs/reference/agent-protocol.md).
 name: repository-change
-description: Changes a repository after a plan, a review and a person's word.
+description: Changes a repository after a plan, a review and an approval.
 
 inputs:
   repository: { type: path, description: a local git repository }

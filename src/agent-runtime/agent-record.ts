@@ -29,7 +29,7 @@ async function requireInputOfRunningStage(id: string, { runs }: Pick<Store, 'run
   if (read?.ok === true && read.input !== undefined) return read.input;
   throw createFailure(
     'InvalidInput',
-    `Agent ${id} cannot start: no run is at the stage of this agent. Start a run with: mandate run PIPELINE`,
+    `Agent ${id} cannot start: no run is at this agent's stage. Start a run with: mandate run PIPELINE`,
   );
 }
 

@@ -63,7 +63,7 @@ export function applySimulatedFault(changing: AgentLifecycle, condition: ChaosCo
       for (let met = 0; met < SPIKE && isAgentWorking(changing.agent); met += 1) {
         changing.applyReportedError(
           'ChaosError',
-          `This error of agent ${id} is a test fault, injected with --chaos.`,
+          `This error in agent ${id} is a test fault, injected with --chaos.`,
           [],
         );
       }

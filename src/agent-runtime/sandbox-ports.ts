@@ -48,7 +48,7 @@ export async function findPortFault(hosts: readonly string[], own: OwnAddresses)
     )
       return `${host} belongs to Mandate, its Temporal server or its database, so the agent could approve its own work there. Run the server for the tests on another port.`;
     if (isLocal && !(await isListening(name, port)))
-      return `Nothing listens on ${host}. Start that server first, or leave the host out: tests can start servers of their own without it.`;
+      return `Nothing is listening on ${host}. Start that server first, or leave the host out: tests can start servers of their own without it.`;
   }
   return undefined;
 }

@@ -18,10 +18,10 @@ export function explainRefusals(output: string, hosts: readonly string[], allowe
   const local = first(ports.filter((port) => !open.includes(port))).map((port) => `localhost:${port}`);
   const allow = (names: readonly string[]): string => names.map((name) => `--allow-host ${name}`).join(' ');
   return [
-    refused.length > 0 && `The sandbox refused ${refused.join(', ')}. Permit it with: ${allow(refused)}`,
-    local.length > 0 && `The sandbox reaches no local server that is not named. Permit it with: ${allow(local)}`,
+    refused.length > 0 && `The sandbox refused ${refused.join(', ')}. Allow access with: ${allow(refused)}`,
+    local.length > 0 && `The sandbox blocks local servers by default. Allow access with: ${allow(local)}`,
     socket !== undefined &&
-      `The sandbox hides the socket of PostgreSQL. Use its port: --allow-host localhost:${socket} --env PGHOST=localhost`,
+      `The sandbox hides the PostgreSQL socket. Use its port: --allow-host localhost:${socket} --env PGHOST=localhost`,
     DOCKER.test(output) &&
       'The sandbox hides Docker, even if it runs, because a container can read and write all your files. Start the containers yourself, and name their ports with --allow-host localhost:PORT, or run the task with --no-sandbox',
     folders.length > 0 &&

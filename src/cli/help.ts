@@ -4,9 +4,9 @@ import { formatTwoColumns } from '../values/plain-text.ts';
 const WIDTH = 80;
 
 const WAYS_IN = [
-  ['a task for a coding agent', 'mandate do "TASK"'],
-  ['a coding agent that you work with', 'mandate init'],
-  ['your own agent, tools or MCP servers', 'govern(tool) in code, mandate mcp wrap'],
+  ['give a coding agent a task', 'mandate do "TASK"'],
+  ['govern your coding agent', 'mandate init'],
+  ['govern your tools or MCP servers', 'govern(tool) in code, mandate mcp wrap'],
 ] as const;
 
 // Some commands share a line, so that the help fits a terminal. A command alone shows its own description.
@@ -67,7 +67,7 @@ function formatShortHelp(program: Command): string {
   return `Usage: mandate <command> [options]
 ${program.description()}
 
-Start with what you have:
+Get started:
 ${formatRows(WAYS_IN)}
 
 Everyday commands:

@@ -108,18 +108,18 @@ export function pickId(given: string, candidates: readonly Candidate[], use: Use
     rows,
     given,
     allowed: candidates.map(({ id }) => id),
-    hint: 'Repeat the command with more of the id.',
+    hint: 'Type more of the ID.',
   });
 }
 
 function describeDoubt(given: string, candidates: readonly Candidate[], use: Use): string | undefined {
   const [text, { length }] = [quoteInvalidValue(given), candidates];
-  if (length > 1) return `${length < MAX_FOUND_IDS ? length : 'Many'} ids start with ${text}:`;
+  if (length > 1) return `${length < MAX_FOUND_IDS ? length : 'Many'} IDs start with ${text}:`;
   const id = candidates[0]?.id;
   if (id === undefined || use === 'read') return undefined;
   const typed = omitAgent(given);
   if (typed.length >= MIN_CHANGE_PREFIX || id.endsWith(`/${typed}`)) return undefined;
-  return `${text} is too short. This command needs at least ${MIN_CHANGE_PREFIX} characters of the id:`;
+  return `${text} is too short. This command needs at least ${MIN_CHANGE_PREFIX} characters of the ID:`;
 }
 
 /** Returns whether exactly this id belongs to a new or refused run or request, which the database does not have. */

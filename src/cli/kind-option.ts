@@ -12,7 +12,7 @@ export function parseKindOption(option: 'kind' | 'tool', text: string, otherAllo
   if (isKnownKind(text) || otherAllowed.includes(text)) return text;
   const allowed = [...listKindNames(), ...otherAllowed];
   throw usageError(
-    `--${option} ${quoteInvalidValue(text)} is not a kind of action. Use one of: ${allowed.join(', ')}${option === 'tool' ? `; for an agent's tool, use tool:NAME` : ''}`,
+    `--${option} ${quoteInvalidValue(text)} is not an action kind. Use one of: ${allowed.join(', ')}${option === 'tool' ? `; for an agent's tool, use tool:NAME` : ''}`,
     {
       field: option,
       given: text,
@@ -30,7 +30,7 @@ export function parseToolOption(text: string): string {
   if (!isTool) return parseKindOption('tool', text);
   if (isToolPattern(subject)) return subject;
   throw usageError(
-    `--tool ${quoteInvalidValue(text)} is invalid: name a kind of action or tools, such as refund or github/*.`,
+    `--tool ${quoteInvalidValue(text)} is invalid: use an action kind or a tool name, such as refund or github/*.`,
     {
       field: 'tool',
       given: text,

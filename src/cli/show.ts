@@ -70,7 +70,7 @@ async function showExact(reader: Reader, id: string): Promise<Shown> {
   }
   throw new MandateError(
     isSession ? 'UnknownSession' : 'UnknownRun',
-    `Id ${quoteInvalidValue(id)} not found: no run, request, session or action starts with it. List ids with: mandate runs, mandate runs --sessions, mandate inbox`,
+    `ID ${quoteInvalidValue(id)} not found: no run, request, session or action starts with it. List IDs with: mandate runs, mandate runs --sessions, mandate inbox`,
   );
 }
 

@@ -2,8 +2,8 @@ type Suggestion = readonly [command: string, purpose: string];
 
 const STOP_ALL: Suggestion = ['stop-all', 'stop all runs, agents, actions and decisions'];
 const PAUSE: Suggestion = ['pause RUN', 'pause one run, or with --agent one agent'];
-const CANCEL: Suggestion = ['cancel RUN', 'end one run'];
-const END_SERVER: Suggestion = ['dev --stop', "end Mandate's server on this machine"];
+const CANCEL: Suggestion = ['cancel RUN', 'cancel one run'];
+const END_SERVER: Suggestion = ['dev --stop', "stop Mandate's server on this machine"];
 const START_SERVER: Suggestion = ['dev', "start Mandate's server on this machine"];
 const DO: Suggestion = ['do "TASK"', 'give a coding agent a task'];
 const RUN: Suggestion = ['run PIPELINE', 'run a pipeline'];

@@ -8,9 +8,9 @@ interface YamlMistake {
 
 /** Advice for a text such as `Fix #12`, which YAML reads as `Fix`. */
 export const LOST_TEXT =
-  'the text behind # would be a comment; quote the whole text, or put a space after # if you want a comment';
+  'the text after # would be a comment; quote the whole text, or put a space after # if you want a comment';
 export const BACKSLASH =
-  'a backslash within double quotes begins a character code; use single quotes, or write two backslashes';
+  'a backslash within double quotes starts an escape sequence; use single quotes, or write two backslashes';
 
 /**
  * Common mistakes that the parser reports at another position or does not name. The first match in this list is
@@ -20,7 +20,7 @@ const SLIPS: readonly (readonly [RegExp, string])[] = [
   [/^\s*(?:```|~~~)/, 'the line is a Markdown fence; remove the fences at the start and at the end'],
   [
     /^(?:<{7}|={7}|>{7})(?: |$)/,
-    'the line is a conflict marker of Git; keep one of the two versions, and remove the markers',
+    'the line is a Git conflict marker; keep one of the two versions, and remove the markers',
   ],
   [/^\s*\/\//, 'a comment begins with #, not with //'],
   [/^ *\t/, 'the line is indented with a tab; YAML needs spaces'],
@@ -30,19 +30,21 @@ const SLIPS: readonly (readonly [RegExp, string])[] = [
   ],
   [/^[^'"#]*[[{][^'"#]*\s#\d/, LOST_TEXT],
   [/^\s*-\w+:\s/, 'a list item needs a space after its hyphen'],
-  [/^\s*[\w"' -]*[:-]\s+\{\{|[[,]\s*\{\{|^[^"']*:\s+\{\{/, "quote a text that begins with {{, as in '{{inputs.name}}'"],
+  [
+    /^\s*[\w"' -]*[:-]\s+\{\{|[[,]\s*\{\{|^[^"']*:\s+\{\{/,
+    "quote a value that begins with {{, as in '{{inputs.name}}'",
+  ],
 ];
 
 const ADVICE: Readonly<Partial<Record<YAMLError['code'], string>>> = {
-  BLOCK_AS_IMPLICIT_KEY: "quote a text that contains a colon and a space, as in 'Release: now?'",
-  BLOCK_IN_FLOW: 'put a comma between two fields, or quote a text that contains a colon and a space',
+  BLOCK_AS_IMPLICIT_KEY: "quote a value that contains a colon and a space, as in 'Release: now?'",
+  BLOCK_IN_FLOW: 'put a comma between two fields, or quote a value that contains a colon and a space',
   DUPLICATE_KEY: 'this field appears twice; merge it into the first one',
   BAD_DQ_ESCAPE: BACKSLASH,
   // For example, {{inputs.name}} within braces.
-  NON_STRING_KEY: "quote a text that begins with {, as in '{{inputs.name}}'",
+  NON_STRING_KEY: "quote a value that begins with {, as in '{{inputs.name}}'",
   MULTIPLE_DOCS: 'the file contains a second YAML document; move the second document to its own file',
-  MULTILINE_IMPLICIT_KEY:
-    'the name of a field and its colon must stand on one line; check the line for a missing colon',
+  MULTILINE_IMPLICIT_KEY: 'a field name and its colon must be on the same line; check the line for a missing colon',
 };
 
 /** Returns the common mistake in a text that cannot be parsed, or undefined if only the parser's message helps. */
@@ -56,7 +58,7 @@ export function findCommonMistake(text: string): YamlMistake | undefined {
 }
 
 export function describeYamlError({ code, message }: YAMLError): string {
-  if (code === 'TAG_RESOLVE_FAILED') return `${message}; quote a text that begins with !`;
+  if (code === 'TAG_RESOLVE_FAILED') return `${message}; quote a value that begins with !`;
   if (message === 'Unexpected scalar at node end') {
     return "there is text after the closing quote; check the quotes, and double each quote within single quotes: 'It''s'";
   }

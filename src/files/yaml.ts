@@ -163,7 +163,7 @@ function findMisreadValue(document: Document, text: string): Slip | undefined {
   visit(document, {
     Alias(_, alias) {
       if (alias.resolve(document) !== undefined) return undefined;
-      const message = `there is no anchor &${alias.source}; quote a text that begins with *`;
+      const message = `there is no anchor &${alias.source}; quote a value that begins with *`;
       found = { offset: getNodeOffset(alias) ?? 0, message };
       return visit.BREAK;
     },

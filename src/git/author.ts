@@ -58,7 +58,7 @@ export async function requireAuthor(folder: string, isSignedOff: boolean, option
   const author = await readAuthor(folder, options);
   if (isSignedOff && author.email === NOBODY.email) {
     throw new GitError(
-      'Git has no name with which to sign off. Set yours: git config --global user.name NAME && git config --global user.email ADDRESS',
+      'Git needs a name for the sign-off. Set yours: git config --global user.name NAME && git config --global user.email ADDRESS',
     );
   }
   if (author.signing === undefined) return;

@@ -60,7 +60,7 @@ export async function findBase(wanted: Wanted, options: GitOptions): Promise<Fou
   const pushUrl = removeCredentials(await readPushUrl(pushName, checkout));
   if (wanted.isPushed !== false && path.isAbsolute(pushUrl) && pushUrl !== source.url && !existsSync(pushUrl)) {
     throw new GitError(
-      `The remote ${pushName} takes no pushes: its push address is ${path.relative(wanted.folder, pushUrl)}. Name your fork: git config remote.pushDefault NAME`,
+      `The remote ${pushName} doesn't accept pushes: its push URL is ${path.relative(wanted.folder, pushUrl)}. To push to your fork: git config remote.pushDefault NAME`,
     );
   }
   const named = { remoteName: source.name, ...(pushName !== source.name && { pushName }) };

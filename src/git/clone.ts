@@ -59,7 +59,7 @@ export async function createClone({ folder, base, tree, gitFolder }: Clone, opti
   }
   const own = inGitFolder(gitFolder, options);
   if ((await git(['rev-parse', 'HEAD'], own)) !== base.commit) {
-    throw new GitError(`The clone ${tree} started from another commit than ${base.commit}. Start a new run.`);
+    throw new GitError(`The clone ${tree} didn't start from commit ${base.commit}. Start a new run.`);
   }
   const index = path.join(gitFolder, 'index');
   if ((await readdir(tree).catch(() => [])).length === 0) {
@@ -69,7 +69,7 @@ export async function createClone({ folder, base, tree, gitFolder }: Clone, opti
   } else if (!existsSync(index)) {
     // Only the git folder was lost, or the folder is not a clone at all.
     if (!existsSync(path.join(tree, '.git')))
-      throw new GitError(`The folder ${tree} is not empty. Move its files away.`);
+      throw new GitError(`The folder ${tree} is not empty. Move its files elsewhere.`);
     await git(['read-tree', base.commit], own);
   }
   return pointers;

@@ -139,7 +139,7 @@ async function loadCommit(push: Push, own: GitCall): Promise<void> {
     throw new GitError(`The bundle does not have ${commit} as the only commit on the base ${base}. Start a new run.`);
   }
   if (digestOfBytes((await createDiff(before, commit, own)).bytes) !== diff) {
-    throw new GitError(`The diff that approvers saw is not that of the commit ${commit}. Start a new run.`);
+    throw new GitError(`The diff that approvers saw doesn't match commit ${commit}. Start a new run.`);
   }
 }
 

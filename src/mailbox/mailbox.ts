@@ -73,7 +73,7 @@ async function serveConnection(options: MailboxOptions, onAllProcessed: () => vo
   client.on('exists', () => wakeUp());
   const lost = new Promise<never>((_resolve, reject) => {
     client.on('error', reject);
-    client.on('close', () => reject(new Error('The connection to the mail server was lost. Mandate connects again.')));
+    client.on('close', () => reject(new Error('The connection to the mail server was lost. Mandate will reconnect.')));
   });
   lost.catch(() => undefined);
   signal.addEventListener('abort', closeMailClient, { once: true });

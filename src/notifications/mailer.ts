@@ -143,6 +143,6 @@ function createDeliveryError(error: unknown, to: string): Error {
   const given = error as SmtpError;
   const { responseCode, code, message } = given;
   const why = responseCode === undefined ? (code ?? 'no answer') : (message ?? String(responseCode));
-  const text = `The message to ${to} could not be sent by mail (${why}). Check the address and MANDATE_SMTP_URL.`;
+  const text = `The email to ${to} could not be sent (${why}). Check the address and MANDATE_SMTP_URL.`;
   return isFinalRefusal(given) ? new Undeliverable(text, { cause: error }) : new Error(text, { cause: error });
 }

@@ -185,7 +185,7 @@ async function* streamLinesFromUrl(
   const timer = setTimeout(
     () =>
       silent.abort(
-        new Error('The ntfy server has sent nothing for two minutes. Check the network; Mandate connects again.'),
+        new Error('The ntfy server has sent nothing for two minutes. Check the network; Mandate will reconnect.'),
       ),
     SILENCE_MS,
   ).unref();

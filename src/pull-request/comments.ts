@@ -43,7 +43,7 @@ export interface CommentQuery {
 export async function readComments(github: GitHubReader, pull: Pull, query: CommentQuery): Promise<TrustedTexts> {
   const name = namePull(pull);
   const [repo, { number }] = [`/repos/${name.repo}`, name];
-  const lines = await github.list('the comments on lines', `${repo}/pulls/${number}/comments`, z.array(LineComment));
+  const lines = await github.list('the inline comments', `${repo}/pulls/${number}/comments`, z.array(LineComment));
   const reviews = await github.list('the reviews', `${repo}/pulls/${number}/reviews`, z.array(PullReview));
   const general = await readConversation(github, name);
   // Only the GraphQL API says whether a thread is resolved.
@@ -57,7 +57,7 @@ export async function readComments(github: GitHubReader, pull: Pull, query: Comm
   all.sort((a, b) => a.time.localeCompare(b.time));
   const texts = await keepTrusted(github, pull, all, { ...query, repo: name.repo, origin: { ...name, isPull: true } });
   if (!(states instanceof GitHubRefusal)) return texts;
-  const unknown = `which threads are resolved, so all count as unresolved (${states.answer})`;
+  const unknown = `which threads are resolved, so all are treated as unresolved (${states.answer})`;
   return { ...texts, leftOut: [...texts.leftOut, unknown] };
 }
 

@@ -72,14 +72,14 @@ async function fetchIssue(github: GitHubReader, { repo, number }: PullName): Pro
     throw new PullRequestError(`The issue #${number} of ${repo} is gone (${issue.answer}). Check the number.`);
   if (issue.status !== 404) throw issue;
   throw new PullRequestError(
-    `The repository ${repo} has no issue #${number} that the token may read. Check the number and the token, or give the issue's address.`,
+    `The repository ${repo} has no issue #${number} that the token may read. Check the number and the token, or pass the issue's URL.`,
   );
 }
 
 function refuseAuthor(issue: Issue, name: string): PullRequestError {
   const login = loginOf(issue);
   const next = issue.user
-    ? `If you trust it, repeat the command with: --trust ${quoteForShell(login)}`
+    ? `If you trust it, add: --trust ${quoteForShell(login)}`
     : 'Then describe the task in your own words, without --issue.';
   return new PullRequestError(
     `The issue ${name} is by ${login} (${explainDistrust(issue)}). The agent would do what it says, so read it first: ${issue.html_url}\n${next}`,

@@ -18,9 +18,9 @@ export class GitHubRefusal extends PullRequestError {
   constructor(what: string, { status, said }: Pick<ProviderAnswer, 'status' | 'said'>) {
     const answer = `${status} ${said.replaceAll(/\s+/g, ' ').replace(/\.$/, '')}`.trim();
     const next = [403, 404].includes(status)
-      ? 'Check what the token may read'
+      ? 'Check the permissions of the token'
       : 'Check MANDATE_GITHUB_URL and any proxy';
-    super(`GitHub does not show ${what}. It answered: ${answer}. ${next}.`);
+    super(`Can't read ${what}. GitHub answered: ${answer}. ${next}.`);
     this.status = status;
     this.answer = answer;
   }
@@ -112,13 +112,13 @@ export class GitHubReader {
       .request(path, body === undefined ? request : { ...request, method: 'POST', body })
       .catch((error: unknown) => {
         throw new PullRequestError(
-          `GitHub cannot be reached at ${this.url.origin}: ${errorMessage(error)}. Check your network, and repeat the command.`,
+          `GitHub cannot be reached at ${this.url.origin}: ${errorMessage(error)}. Check your network and try again.`,
         );
       });
     if (readHoldSeconds(answer, Date.now()) !== undefined) throw explainRateLimit(answer);
     if (answer.status !== 401) return answer;
     throw new PullRequestError(
-      `GitHub refuses the token (${answer.said}). Set a valid one: export GH_TOKEN=$(gh auth token)`,
+      `GitHub rejected the token (${answer.said}). Set a valid one: export GH_TOKEN=$(gh auth token)`,
     );
   }
 }
@@ -140,9 +140,7 @@ export function catchRefusal<T>(read: Promise<T>): Promise<T | GitHubRefusal> {
 function parse<T>(what: string, answer: ProviderAnswer, schema: z.ZodType<T>): T {
   // No refusal, because a task that started without this part would miss a failed check or a comment.
   if (answer.status >= 500)
-    throw new PullRequestError(
-      `GitHub failed to show ${what}, with the status ${answer.status}. Repeat the command in a few minutes.`,
-    );
+    throw new PullRequestError(`GitHub failed to return ${what} (HTTP ${answer.status}). Try again in a few minutes.`);
   if (answer.status !== 200) throw new GitHubRefusal(what, answer);
   const parsed = schema.safeParse(answer.data);
   if (parsed.success) return parsed.data;
@@ -152,6 +150,6 @@ function parse<T>(what: string, answer: ProviderAnswer, schema: z.ZodType<T>): T
 function explainRateLimit(answer: ProviderAnswer): PullRequestError {
   const minutes = Math.ceil((readHoldSeconds(answer, Date.now()) ?? 0) / 60);
   return new PullRequestError(
-    `The token has reached GitHub's rate limit. Repeat the command in ${minutes === 1 ? 'a minute' : `${minutes} minutes`}.`,
+    `The token has reached GitHub's rate limit. Try again in ${minutes === 1 ? 'a minute' : `${minutes} minutes`}.`,
   );
 }

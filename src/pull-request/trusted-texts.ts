@@ -79,7 +79,7 @@ export async function keepTrusted(
 
 /** Returns why a text does not count, as a phrase. */
 export function explainDistrust(text: Authored): string {
-  return isByBot(text) ? 'bots count only with --trust' : 'no known write access';
+  return isByBot(text) ? 'bots need --trust' : 'no known write access';
 }
 
 /** The version is a digest, because GitHub does not say when a review was edited. */

@@ -63,16 +63,16 @@ async function answerDelivery({ id, type, signature, body }: Delivery, deps: Eve
   if (secret === undefined)
     return refuse(503, 'Events cannot be verified. Set MANDATE_GITHUB_EVENTS_SECRET for mandate serve.');
   if (!isSignedWith(secret, 'sha256=', body, signature))
-    return refuse(401, "The signature is missing or wrong. Set the web hook's secret to MANDATE_GITHUB_EVENTS_SECRET.");
+    return refuse(401, "The signature is missing or wrong. Set the webhook's secret to MANDATE_GITHUB_EVENTS_SECRET.");
   if (!/^[\w-]{1,100}$/.test(id))
     return refuse(400, 'The header X-GitHub-Delivery is missing or invalid. Let your proxy pass it on.');
   if (rules.length === 0) return skip('events.github', 'the configuration file has no rules');
-  if (type === 'ping') return skip('event', 'a ping only tests the web hook, which works');
+  if (type === 'ping') return skip('event', 'a ping only tests the webhook, which works');
   const payload = readPayload(body.toString());
   const { data: event, error } = EventPayload.safeParse(payload);
   if (error === undefined) return startRuns(id, [type, event.action ?? []].flat().join('.'), event, deps);
   const isWanted = rules.some(({ on }) => on.some((name) => name.split('.')[0] === type));
-  if (!isWanted && payload !== undefined) return skip('on', `no rule names the event ${type}`);
+  if (!isWanted && payload !== undefined) return skip('on', `no rule matches the event ${type}`);
   const cause = payload === undefined ? 'it is not JSON' : summarizeIssues(error, payload);
   return refuse(400, `The event cannot be read: ${cause}. Let your proxy pass the body on unchanged.`);
 }

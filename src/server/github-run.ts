@@ -56,7 +56,7 @@ export async function startEventRun(
       error instanceof MandateError &&
       error.faults.some(({ unknownApprovers }) => unknownApprovers?.includes(requester));
     if (!isUnlinked) throw error;
-    const message = `The pipeline asks ${requester}, who is not linked with a person. Name other approvers, or run: mandate people link ID ${login} --github`;
+    const message = `The pipeline needs approval from ${requester}, who isn't linked to a Mandate account. Choose other approvers, or run: mandate people link ID ${login} --github`;
     throw new MandateError(error.type, message, { cause: error });
   }
   return undefined;

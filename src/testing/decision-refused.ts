@@ -7,7 +7,7 @@ export class DecisionRefusedError extends Error {
   readonly outcome: DecisionAnswer['outcome'];
 
   constructor(by: string, { outcome, message = '' }: DecisionAnswer) {
-    super(`The decision of ${by} was refused (${outcome}). ${message}`.trim());
+    super(`The decision by ${by} was refused (${outcome}). ${message}`.trim());
     this.outcome = outcome;
   }
 }

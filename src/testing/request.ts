@@ -54,7 +54,7 @@ async function decide(
       const outcome = await library.decide(requestId, sent);
       return outcome.outcome === 'Recorded' ? undefined : outcome;
     },
-    () => `No worker has judged the decision of ${decision.by}.`,
+    () => `No worker has processed the decision by ${decision.by}.`,
   );
   if (answer.outcome !== 'accepted') throw new DecisionRefusedError(decision.by, answer);
 }

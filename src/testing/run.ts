@@ -44,12 +44,12 @@ export function createTestRun(session: TestSession, workflowId: string): TestRun
     const open = (await listItems()).filter(isOpen);
     return [
       ...stages.filter(({ status }) => status === 'running').map(({ name }) => `Stage ${name} is running.`),
-      ...open.map(({ title, approvers }) => `The request "${title}" waits for ${approvers.join(', ')}.`),
+      ...open.map(({ title, approvers }) => `The request "${title}" is waiting for ${approvers.join(', ')}.`),
       ...effects.flatMap(({ kind, status, error, deferred }) => {
         const obstacle =
           status === 'needs_reconciliation'
             ? `has an unknown outcome: ${error}`
-            : deferred && `waits: ${deferred.reason}`;
+            : deferred && `is waiting: ${deferred.reason}`;
         return obstacle === undefined ? [] : [`The action ${kind} ${obstacle}`];
       }),
     ].join(' ');
@@ -66,10 +66,10 @@ export function createTestRun(session: TestSession, workflowId: string): TestRun
         if (found !== undefined || report === undefined) return found;
         throw new MandateError(
           'RunFailed',
-          `Run ${runId} has ended as ${report.status} without ${subject}.${describeErrors(report)}`,
+          `Run ${runId} ended (${report.status}) without ${subject}.${describeErrors(report)}`,
         );
       },
-      async () => `Run ${runId} is still without ${subject}. ${await describeWait()}`,
+      async () => `Run ${runId} still hasn't reached ${subject}. ${await describeWait()}`,
     );
 
   const requireKnownStage = async (name: string): Promise<void> => {
@@ -80,7 +80,7 @@ export function createTestRun(session: TestSession, workflowId: string): TestRun
     if (names.includes(stripEntries(name))) return;
     const meant = findClosestName(name, names);
     const advice = meant === undefined ? `choose from ${names.join(', ')}` : `did you mean ${meant}?`;
-    throw new MandateError('InvalidInput', `stage: "${name}" is no gate or agent stage of run ${runId}; ${advice}`);
+    throw new MandateError('InvalidInput', `stage: "${name}" is not a gate or agent stage of run ${runId}; ${advice}`);
   };
 
   return {
@@ -132,7 +132,7 @@ function stripEntries(stage: string): string {
 function describeFilter({ stage, kind }: RequestFilter, isFurther: boolean): string {
   const ofKind = kind === undefined ? '' : ` of the kind ${kind}`;
   const inStage = stage === undefined ? '' : ` in stage ${stage}`;
-  return `${isFurther ? 'a further' : 'a'} request${ofKind}${inStage}`;
+  return `${isFurther ? 'another' : 'a'} request${ofKind}${inStage}`;
 }
 
 function describeErrors({ stages, effects }: RunReport): string {

@@ -26,7 +26,9 @@ export async function readHistory(file: string): Promise<SavedWorkflow & { reado
   const history = parseHistory(JSON.parse(decodeTextFile(await readFile(file))));
   const started = history.events?.[0]?.workflowExecutionStartedEventAttributes;
   if (!started)
-    throw new Error('The file is no history, because it has no "events" that begin with a workflow\'s start.');
+    throw new Error(
+      'The file is not a workflow history, because it has no "events" that begin with a workflow\'s start.',
+    );
   return {
     file,
     history,

@@ -36,7 +36,7 @@ export async function poll<Found>(
     if (found !== undefined) return found;
     if (performance.now() >= giveUpAt)
       throw new Error(
-        `${await explain()} The test waited ${timeoutSeconds} s; the option "timeoutSeconds" allows more.`,
+        `${await explain()} The test waited ${timeoutSeconds} s. To wait longer, raise "timeoutSeconds".`,
       );
     await sleep(POLL_MS);
   }

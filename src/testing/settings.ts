@@ -91,7 +91,8 @@ function endCallsOnClose({ name, definition }: LoadedKind, closing: AbortSignal,
 
 function listChannels({ notifications }: Config, further: readonly string[]): string[] {
   const invalid = further.find((name) => !ChannelName.safeParse(name).success);
-  if (invalid !== undefined) throw new MandateError('InvalidInput', `channels: "${invalid}" is not a channel's name.`);
+  if (invalid !== undefined)
+    throw new MandateError('InvalidInput', `channels: "${invalid}" is not a valid channel name.`);
   const { defaults, approvals, routes, webhooks } = notifications;
   const configured = [defaults, approvals.notify, ...Object.values(routes), webhooks.map(({ name }) => name)].flat();
   return [...new Set([LOG_CHANNEL, MAIL_CHANNEL, PHONE_CHANNEL, SLACK_CHANNEL, ...configured, ...further])];

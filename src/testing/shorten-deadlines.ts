@@ -46,7 +46,7 @@ function findDeadlines(names: readonly string[], stages: readonly Stage[]): Dead
       );
     if (stages.some(({ name }) => name === given))
       throw createError(
-        `stage ${given} declares no approval; if people are asked anyway, use skipTime on their request`,
+        `stage ${given} declares no approval; if it opens a request anyway, use skipTime on that request`,
       );
     const known = [...new Set(all.map(({ name, stage }) => (given.includes('/') ? name : stage)))];
     const meant = findClosestName(given, known);

@@ -26,7 +26,7 @@ export async function skipTime(
   if (!isAsking(state))
     throw new MandateError(
       'InvalidInput',
-      `skipTime: request ${requestId} has ended as ${state?.question?.approval.status}.`,
+      `skipTime: request ${requestId} has already ended (${state?.question?.approval.status}).`,
     );
   const handle = client.workflow.getHandle(state?.workflowId ?? '');
   while (leftMs > 0 && isAsking(state)) {

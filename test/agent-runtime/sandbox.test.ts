@@ -54,7 +54,7 @@ it("refuses Mandate's own ports under each name, and a port on which nothing lis
     expect(await findPortFault([`${name}:${own.port}`], addresses)).toContain('belongs to Mandate');
   expect(await findPortFault([`localhost:${other.port}`], addresses)).toBeUndefined();
   await once(other.server.close(), 'close');
-  expect(await findPortFault([`localhost:${other.port}`], addresses)).toContain('Nothing listens');
+  expect(await findPortFault([`localhost:${other.port}`], addresses)).toContain('Nothing is listening');
 });
 
 it.runIf(process.platform === 'linux')("refuses the other ports of Mandate's Temporal server", async () => {

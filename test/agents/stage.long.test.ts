@@ -48,9 +48,9 @@ describe.runIf(program !== undefined)('the stage of a coding agent', () => {
     expect(readFileSync(path.join(task.home, '.claude/logs/calls.txt'), 'utf8')).toBe('mine\n');
     expect((await task.events('warning')).map(({ message }) => message)).toEqual([
       expect.stringContaining(`in the sandbox (${task.home}/audit.log)`),
-      expect.stringMatching(/hooks of Claude Code has failed.*audit\.log/),
+      expect.stringMatching(/Claude Code hooks failed.*audit\.log/),
     ]);
-    expect(JSON.stringify((await task.client.request(requestId)).review)).toMatch(/has failed.*audit\.log/);
+    expect(JSON.stringify((await task.client.request(requestId)).review)).toMatch(/hooks failed.*audit\.log/);
   });
 
   it.runIf(hasSandbox)(

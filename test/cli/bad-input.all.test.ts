@@ -110,7 +110,7 @@ describe('a pipeline that cannot run', () => {
       `name: x\nstages:\n${`  - { ${GATE} }\n`.repeat(10_000)}`,
       '2:1: stages: must have at most 100 entries, given 10000',
     ],
-    ['an alias without an anchor', `name: *x\n`, '1:7: there is no anchor &x; quote a text that begins with *'],
+    ['an alias without an anchor', `name: *x\n`, '1:7: there is no anchor &x; quote a value that begins with *'],
     ['aliases that expand too much', BOMB, ' Excessive alias count indicates a resource exhaustion attack'],
     [
       'a second document',

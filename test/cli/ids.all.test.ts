@@ -143,7 +143,7 @@ it('prefers a whole id, and does not pass the prefix of a closed request on to a
 
   const { stderr } = await cli.run(['approve', 'Q-zCy']);
 
-  expect(stderr).toMatch(new RegExp(`2 ids start with "Q-zCy":\n.*${newer} +request +Note ${newer} .*\n.*${older} `));
+  expect(stderr).toMatch(new RegExp(`2 IDs start with "Q-zCy":\n.*${newer} +request +Note ${newer} .*\n.*${older} `));
   expect(await refusal(['show', 'Q-z'])).toMatchObject({ exitCode: 1, type: 'AmbiguousId', allowed: { length: 3 } });
   expect(await cli.json(['approve', 'Q-zC'])).toMatchObject({ requestId: 'Q-zC', outcome: 'accepted' });
   expect(await library.request(newer)).toMatchObject({ status: 'pending' });

@@ -70,7 +70,7 @@ it.each(['pipeline', 'playground', 'workflow'])('refuses a folder with files for
 
 it.each([
   [['new'], 2, /name/],
-  [['new', 'my release'], 2, /"my release" is not a name.*\n +Try: mandate new my-release$/],
+  [['new', 'my release'], 2, /"my release" is not a valid pipeline name.*\n +Try: mandate new my-release$/],
   [['new', 'on call', '--template', 'workflow'], 2, /Try: mandate new on-call --template workflow$/],
   [['new', 'oncall', '--template', 'workflow', '--language', 'python'], 2, /only available in TypeScript/],
   [['new', '/dev/null/x'], 1, /^mandate: Cannot create the folder \/dev\/null\/x: part of the path is a file/],

@@ -52,7 +52,7 @@ it('continues a run with an embedded server after mandate dev ends', async () =>
   dev.kill('SIGTERM');
   await dev.ended();
 
-  await following.sees(/does not answer\. Searching for another/);
+  await following.sees(/isn't responding\. Looking for another/);
   await following.sees(/Connected to the server at/);
   following.type('approve');
   expect(await following.ended()).toMatchObject({
@@ -68,6 +68,6 @@ it('reports a killed server and the command to continue', async () => {
 
   expect(await following.ended()).toMatchObject({
     exitCode: 1,
-    stderr: expect.stringMatching(/server of run orphaned has ended\.\n.*mandate run --resume orphaned$/),
+    stderr: expect.stringMatching(/server for run orphaned has stopped\.\n.*mandate run --resume orphaned$/),
   });
 });

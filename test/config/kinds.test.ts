@@ -152,7 +152,7 @@ trust: { tiers: { T1: { kinds: [refund] }, T2: {}, T3: {}, T4: {} } }`;
   it('has its credentials moved out of the environment', async () => {
     const names = await load(`${KIND} kind.credentials = ['SHOP_TOKEN']; export { kind };`);
     expect(await refund({}).check(context)).toBe(
-      'The environment of the executor lacks SHOP_TOKEN. Set each missing variable, then restart the executor.',
+      "The executor's environment is missing SHOP_TOKEN. Set each missing variable, then restart the executor.",
     );
     const env = { SHOP_TOKEN: 'secret', OTHER: 'stays' };
 

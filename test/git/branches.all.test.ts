@@ -142,7 +142,7 @@ describe('in a fork', () => {
   it('a disabled push address is not bypassed', async () => {
     const world = createFork();
     world.git(world.folder, 'config', 'remote.upstream.pushurl', 'DISABLED');
-    await expect(prepare(world)).rejects.toThrow(/takes no pushes.* DISABLED.*remote\.pushDefault/);
+    await expect(prepare(world)).rejects.toThrow(/doesn't accept pushes.* DISABLED.*remote\.pushDefault/);
   });
 
   it('the work starts from upstream, unless the fork has commits of its own or is named', async () => {

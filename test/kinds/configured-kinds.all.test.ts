@@ -54,7 +54,7 @@ describe('the documented kind, in a separate project', () => {
     expect(desk.tickets.filter(({ key }) => key === request.draftId)).toHaveLength(1);
     expect(asked?.state.question?.subject).toMatchObject({
       title: 'Open a ticket in plumbing: The pump leaks',
-      context: { undo: 'partly: The ticket can be closed, but the people of the queue have been notified.' },
+      context: { undo: 'partly: The ticket can be closed, but everyone on the queue has been notified.' },
     });
   });
 

@@ -48,7 +48,7 @@ it('wraps the servers of Cursor and VS Code with their variables, guards them, a
   const { stdout, stderr } = await project.run(['mcp', 'wrap', '--yes']);
 
   expect(stderr).toMatch(/lost was not wrapped.*none\.env cannot be read/);
-  expect(stdout).toMatch(/not behind Mandate:\n.*mcp\.json: lost\n.*json: notes, local\n.*toml: docs\nTo/);
+  expect(stdout).toMatch(/are not wrapped:\n.*mcp\.json: lost\n.*json: notes, local\n.*toml: docs\nTo/);
   expect(judge()).toEqual(['deny', 'deny']);
   // The editor inserts its values, and starts the entry in another folder.
   const values: Record<string, string> = { workspaceFolder: project.folder, 'env:ZONE': 'eu' };

@@ -76,7 +76,7 @@ it('signs in while wrapping, renews once for two sessions, and names the command
   await listInBoth(`The login has expired. A person must run in ${project.folder}: mandate mcp login shop.`);
   expect(await runSignIn(world, project, ['login', 'shop'], { isPasted: true })).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringMatching(/not the address of this sign-in.*Signed in to shop/s),
+    stdout: expect.stringMatching(/does not match this sign-in.*Signed in to shop/s),
   });
   await listInBoth(SIGNED_IN);
 });

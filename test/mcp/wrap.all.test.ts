@@ -56,7 +56,7 @@ describe('mandate mcp wrap', () => {
     const wrapped = await project.run(['mcp', 'wrap', '--yes']);
 
     expect(existsSync(stopped)).toBe(false);
-    expect(wrapped).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('bank: 1 of 4 tools only read') });
+    expect(wrapped).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('bank: 1 of 4 tools are read-only') });
     const [claude, codex, gemini, opencode] = Object.keys(SETTINGS).map((file, index) =>
       Object.fromEntries(readEntries({ file, field: CLIENT_FORMATS[index]?.field ?? '' }, project.read(file) ?? '')),
     );
@@ -121,7 +121,7 @@ describe('mandate mcp wrap', () => {
       /\.cursor\/mcp\.json is committed, and will be modified.*mandate init/,
     );
     home.git('-C', 'shop', 'rm', '--quiet', '-rf', '.cursor');
-    expect(await home.mandate(['mcp', 'wrap', '--yes'])).toMatch(/not behind Mandate:\n.*\.mcp\.json: declined\n/);
+    expect(await home.mandate(['mcp', 'wrap', '--yes'])).toMatch(/are not wrapped:\n.*\.mcp\.json: declined\n/);
     expect(home.read('shop/.mcp.json')).toBe(committed);
     expect(listLocal('shop')).toEqual(['bank', 'mandate']);
     expect(await home.mandate(['mcp', 'wrap', '--yes'])).toContain('Nothing to change');
@@ -177,7 +177,7 @@ describe('mandate mcp wrap', () => {
     expect(await project.run(['mcp', 'wrap', '--yes'])).toMatchObject({
       exitCode: 1,
       stderr: expect.stringContaining('shop was not wrapped: Mandate cannot translate its field http_headers_helper.'),
-      stdout: expect.stringMatching(/not behind Mandate:\n.*shop\n.*the client's own login.*mandate init/s),
+      stdout: expect.stringMatching(/are not wrapped:\n.*shop\n.*the client's own login.*mandate init/s),
     });
     expect(project.read('.codex/config.toml')).toBe(text);
   });
@@ -222,7 +222,7 @@ describe('mandate mcp wrap', () => {
         let output = '';
         terminal.stdout.on('data', (part: Buffer) => (output += part.toString()));
         for (const answer of ['', ...answers]) {
-          await until('a question', () => /[Yy]\/[Nn]\]|keeps asking:/.test(output));
+          await until('a question', () => /[Yy]\/[Nn]\]|Enter to skip:/.test(output));
           output = '';
           terminal.stdin.write(`${answer}\n`);
         }
@@ -269,7 +269,7 @@ describe('mandate mcp wrap', () => {
   });
 
   it.each(['{ "deny": ["rm"] }', 'allow: &both [ls]\nask: *both\n'])('leaves the rules %j alone', (text) => {
-    expect(() => addAllowLine(text, { tool: 'a/b', irreversible: false })).toThrow('Add this line');
+    expect(() => addAllowLine(text, { tool: 'a/b', irreversible: false })).toThrow('Add this rule');
   });
 
   it.each([

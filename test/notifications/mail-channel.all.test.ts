@@ -119,7 +119,7 @@ describeOnSqlite('the mail channel', (fresh) => {
 
   it('sends an identical message when an attempt is repeated', async () => {
     inbox.trouble('cut');
-    await expect(deliver()).rejects.toThrow('could not be sent by mail');
+    await expect(deliver()).rejects.toThrow('could not be sent');
 
     await deliver();
 

@@ -59,7 +59,7 @@ describe('comments', () => {
     expect(leftOut).toEqual([
       'the description by eve (no known write access)',
       '2 comments by eve, rob (no known write access)',
-      '1 comment by other[bot] (bots count only with --trust)',
+      '1 comment by other[bot] (bots need --trust)',
     ]);
     expect(untrusted).toEqual({ people: ['eve', 'rob'], bots: ['other[bot]'] });
   });
@@ -296,7 +296,7 @@ describe('checks', () => {
 
 it('says why it cannot read a pull request', async () => {
   const { state, read, storage } = await createPull();
-  await expect(read({ token: 'expired' })).rejects.toThrow('refuses the token');
+  await expect(read({ token: 'expired' })).rejects.toThrow('rejected the token');
   await expect(read({ number: 13 })).rejects.toThrow('octo/old has no pull request #13');
   state.issues['octo/site/issues/42'] = { by: 'ana', body: '' };
   await expect(read({ number: 42 })).rejects.toThrow('is an issue, not a pull request. Use --issue');
@@ -320,7 +320,7 @@ it.each([
   state.jobs = [{ name: 'test', conclusion: 'failure' }];
   state.answers[end] = answer;
 
-  await expect(read()).rejects.toThrow(`rate limit. Repeat the command in ${wait}.`);
+  await expect(read()).rejects.toThrow(`rate limit. Try again in ${wait}.`);
 });
 
 it.each(['/pulls/12', '/reviews', '/graphql', '/user', '/permission', '/actions/runs', '/check-runs', '/status'])(
@@ -330,6 +330,6 @@ it.each(['/pulls/12', '/reviews', '/graphql', '/user', '/permission', '/actions/
     state.lines = [{ by: 'ana', body: 'Use cents.' }];
     state.answers[end] = { status: 502, body: '<html>Bad Gateway</html>' };
 
-    await expect(read()).rejects.toThrow(/^(?!.*token).*status 502. Repeat the command/);
+    await expect(read()).rejects.toThrow(/^(?!.*token).*HTTP 502\). Try again/);
   },
 );

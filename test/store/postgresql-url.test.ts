@@ -5,7 +5,7 @@ it.each(['hush#hush', '12#hush', 'hush/hush', '12/hush', 'hush?hush', '12?hush',
   'says how to write the password %s, without showing it',
   (password) => {
     expect(() => describeDatabase(`postgres://ana:${password}@db.example/mandate`)).toThrow(
-      /^The password in DATABASE_URL has a sign that URLs reserve\. Write # as %23, \/ as %2F and \? as %3F\.$/,
+      /^The password in DATABASE_URL contains a character that must be URL-encoded\. Write # as %23, \/ as %2F and \? as %3F\.$/,
     );
   },
 );

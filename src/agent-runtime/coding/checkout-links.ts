@@ -45,9 +45,9 @@ export async function describeCheckoutLinks(
     programs.length > 0 &&
       `Your PATH has links into your checkout (${nameSome(programs)}). ${effect} Run these programs by their paths in the repository.`,
     files.length > 0 &&
-      `The repository names a path in your checkout (${nameSome(files)}). ${effect} Make the path relative, and push that.`,
+      `The repository refers to a path in your checkout (${nameSome(files)}). ${effect} Make the path relative, and push that.`,
     commands.length > 0 &&
-      `A command names a path in your checkout (${nameSome(commands.map((words) => words.slice(words[1] === '-c' ? 2 : 0).join(' ')))}). ${effect} Use a path relative to the repository's root.`,
+      `A command refers to a path in your checkout (${nameSome(commands.map((words) => words.slice(words[1] === '-c' ? 2 : 0).join(' ')))}). ${effect} Use a path relative to the repository's root.`,
   ].filter((warning) => warning !== false);
 }
 

@@ -53,7 +53,7 @@ export async function inspectClientHooks(
     .flatMap(listNamedPaths)
     .filter((file) => isInFolders(file, [home]) && !scripts.includes(file) && LOG.test(path.relative(home, file)));
   const paths = [...new Set([...unreadable, ...unwritable])];
-  const warning = `Your hooks of ${CODING_CLIENTS[adapter].name} name paths that are hidden or read-only in the sandbox (${nameSome(paths)}). A hook that crashes there does not block. Use paths relative to the project, or below ~/ for logs.`;
+  const warning = `Your ${CODING_CLIENTS[adapter].name} hooks use paths that are hidden or read-only in the sandbox (${nameSome(paths)}). A hook that crashes there does not block. Use paths relative to the project, or below ~/ for logs.`;
   return { read: read.filter((file) => !isInFolders(file, hidden)), warning: paths.length === 0 ? undefined : warning };
 }
 

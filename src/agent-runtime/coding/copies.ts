@@ -30,7 +30,8 @@ export async function readCopies(
     try {
       const found = await stat(file);
       if (!found.isFile()) return refuse('it is not a file. Name each file in it');
-      if (found.size > MAX_MB * 2 ** 20) return refuse(`it has more than ${MAX_MB} MB. Let the set-up create it`);
+      if (found.size > MAX_MB * 2 ** 20)
+        return refuse(`it is larger than ${MAX_MB} MB. Create it with a setup command`);
       if ((await realpath(file)).startsWith(`${data}/`)) return refuse("it is in Mandate's data folder");
       copies.set(isInHome ? HOME + name : name, await readFile(file));
     } catch {

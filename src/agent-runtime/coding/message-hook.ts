@@ -78,5 +78,5 @@ export async function tryMessageHook(
   const latest = await git(['log', '-1', '--no-merges', '--format=%B', 'HEAD', '--'], inGitFolder(gitFolder, options));
   const { result } = await runMessageHook(latest.trim(), hooks, spec, deps, signal);
   if (result.passed) return undefined;
-  return `The hook ${MESSAGE_HOOK} refuses the latest message of the base (${result.detail}). If it lacks a program, install that with --setup, or skip the hook with --no-hooks.`;
+  return `The hook ${MESSAGE_HOOK} rejects the base branch's latest commit message (${result.detail}). If it needs a missing program, install that with --setup, or skip the hook with --no-hooks.`;
 }

@@ -78,7 +78,7 @@ export async function tryPreCommit(
   const lack = passed ? undefined : (findLack(output, NO_ACCESS) ?? findLack(output, NO_PROGRAM));
   // Many hooks that work fail for an empty commit.
   if (lack === undefined) return {};
-  const warning = `The hook ${PRE_COMMIT} cannot run on the base (${detail}). If it lacks a program, install that with --setup, or skip the hook with --no-hooks.`;
+  const warning = `The hook ${PRE_COMMIT} cannot run on the base (${detail}). If it needs a missing program, install that with --setup, or skip the hook with --no-hooks.`;
   return { warning, lack };
 }
 

@@ -59,7 +59,7 @@ export async function prepareClone(
     const loaded = given.loadRules(project);
     const { rules, version, faults, isKept } = loaded;
     if (faults !== undefined && isKept !== true)
-      return { fault: `the rules file has mistakes; correct them and start again: ${faults}` };
+      return { fault: `the rules file is invalid; fix it and try again: ${faults}` };
     await storeProjectRules({ folder: project, loaded }, given.store);
     const { warning: lacking, ...source } = await cloneSource(spec, folders, given.store, options);
     const client = agent.adapter === 'command' ? undefined : TASK_CLIENTS[agent.adapter];
@@ -79,7 +79,7 @@ export async function prepareClone(
     const { startDigest, ofMessageHook, ofPreCommit, ...checked } = await withProgress(id, deps, (onStarted) =>
       checkClone({ ...place, onStarted }, source.base.commit, spec, deps, signal),
     );
-    const mistakes = faults && `The rules file has mistakes, so ${nameFallback({ isKept })} to this task: ${faults}`;
+    const mistakes = faults && `The rules file is invalid, so ${nameFallback({ isKept })} to this task: ${faults}`;
     const warning =
       [mistakes, lacking, ...links, ofClient, ofPreCommit.warning, ofMessageHook].filter(Boolean).join('\n') ||
       undefined;

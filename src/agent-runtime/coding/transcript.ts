@@ -92,7 +92,7 @@ export class Transcript {
         );
       case 'hook failed': {
         const said = toSafeText(maskSecrets(excerptLog(event.said).error ?? event.said, this.secrets), 300);
-        const fault = `One of your hooks of ${this.client.name} has failed, so it has not judged the agent's calls: ${said}`;
+        const fault = `One of your ${this.client.name} hooks failed, so it didn't check the agent's calls: ${said}`;
         await this.events.updateAgent((changing) => recordHookFault(changing, fault));
         return;
       }

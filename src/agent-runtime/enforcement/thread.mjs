@@ -27,6 +27,6 @@ function textOf(error) {
   try {
     return String(error instanceof Error ? error.message : error);
   } catch {
-    return 'it threw something that has no text';
+    return 'it threw a value without a message';
   }
 }

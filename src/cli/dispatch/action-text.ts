@@ -57,7 +57,7 @@ function resultRows(action: DispatchOutcome): Rows {
       attempt === undefined ? describeResult(action) : `${describeResult(action)} (${describeAttempt(attempt)})`,
     ],
     [
-      'waits',
+      'waiting',
       deferred && !unused
         ? `until ${formatMoment(deferred.until)}: ${escapeControls(localizeTimes(deferred.reason))}`
         : undefined,

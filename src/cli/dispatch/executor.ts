@@ -61,7 +61,7 @@ async function resumeExecutors(options: OrderOptions): Promise<void> {
   const pause = stop ?? pauses.find(({ scope, tool }) => scope === 'tool' && tool === undefined);
   if (pause === undefined) return;
   const what = pause === stop ? 'everything is stopped' : 'all actions are paused';
-  printToStderr(`Actions still wait: ${what} ${pauseTextWithResumeCommand(pause)}`);
+  printToStderr(`Actions are still on hold: ${what} ${pauseTextWithResumeCommand(pause)}`);
 }
 
 const LOOK_MS = 500;

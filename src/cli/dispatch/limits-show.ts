@@ -21,7 +21,7 @@ export async function printLimits({ json = false, ...options }: ChoiceOptions & 
   printAnswer(json, shown, () => limitsText(shown.layers));
   if (!json && !shown.configured) {
     printToStderr(
-      'No limits are configured, so actions run as often as they are approved. Actions still wait while they are paused, or while an external service asks for a delay. To set limits, add the section "hardening" to the file that the server\'s MANDATE_CONFIG names, and restart it; see docs/reference/rate-limits.md.',
+      'No limits are configured, so actions run as often as they are approved. Actions still wait while they are paused, or while an external service asks for a delay. To set limits, add a "hardening" section to the configuration file (MANDATE_CONFIG), and restart the server; see docs/reference/rate-limits.md.',
     );
   }
 }
@@ -48,7 +48,7 @@ export interface Choice {
 
 export function parseLimitTarget({ tool, agent }: ChoiceOptions): Choice {
   if (agent !== undefined && (agent.trim() === '' || agent.length > 200 || /\p{Cc}/u.test(agent))) {
-    throw usageError(`--agent ${quoteInvalidValue(agent)} is not an id: use 1 to 200 printable characters.`, {
+    throw usageError(`--agent ${quoteInvalidValue(agent)} is not a valid ID: use 1 to 200 printable characters.`, {
       field: 'agent',
       given: agent,
     });

@@ -89,7 +89,7 @@ async function requireAlike(id: string, count: string, mandate: Pick<Mandate, 'u
   const ids = groupUnknowns(await mandate.unknowns()).find((group) => group.ids.includes(id))?.ids ?? [id];
   if (String(ids.length) === count) return ids;
   throw usageError(
-    `The number of such unknown outcomes is ${ids.length}, not ${escapeControls(count)}. Nothing was recorded.`,
+    `The number of matching unknown outcomes is ${ids.length}, not ${escapeControls(count)}. Nothing was recorded.`,
     {
       field: 'alike',
       given: count,

@@ -34,9 +34,8 @@ export function takeVariables(given: readonly string[]): Record<string, string> 
     const [, name = '', written] = /^([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
     const refuse = (why: string): Error => usageError(`--env ${quoteInvalidValue(name)} ${why}.`, { field: 'env' });
     const value = written ?? process.env[name];
-    if (!/^[A-Za-z_]\w*$/.test(name))
-      throw refuse('is not the name of a variable. Use letters, digits and underscores');
-    if (isOwnSetting(name)) throw refuse('is refused, because it is a setting of Mandate. Use another name');
+    if (!/^[A-Za-z_]\w*$/.test(name)) throw refuse('is not a valid variable name. Use letters, digits and underscores');
+    if (isOwnSetting(name)) throw refuse('is reserved for a Mandate setting. Use another name');
     if (SET_BY_SANDBOX.includes(name)) throw refuse('is not needed, because every task has it. Leave it out');
     if (value === undefined) throw refuse(`is not set in this shell. Export it, or use --env ${name}=VALUE`);
     if (written !== undefined && !isNoServerConfigured(process.env))

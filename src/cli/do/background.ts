@@ -33,7 +33,7 @@ export async function ensureServer(config: Config, agent: Task['agent'], remoteU
   const lacking = server === undefined ? [] : listLacks(server, agent, remoteUrl);
   if (server === undefined || lacking.length === 0) return;
   throw new CommandError('ServerLacksSettings', describeServerLack(server, lacking.join(', ')), {
-    hint: 'Run "mandate dev --stop", then repeat this command. Other tasks and waiting runs continue after the restart.',
+    hint: 'Run "mandate dev --stop", then try again. Other tasks and waiting runs continue after the restart.',
   });
 }
 

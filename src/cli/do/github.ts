@@ -28,8 +28,8 @@ export interface GitHubReference {
 type OptionName = 'pr' | 'issue';
 
 const EXAMPLES = {
-  pr: 'the number or the address of a pull request, such as 12',
-  issue: 'the number or the address of an issue, such as 42',
+  pr: 'a pull request number or URL, such as 12',
+  issue: 'an issue number or URL, such as 42',
 };
 const NUMBER = /^#?([1-9]\d{0,8})$/;
 // A page may be a tab, such as /pull/12/files. GitHub itself says whether the number is an issue or a pull request.
@@ -82,7 +82,7 @@ export async function withGitHub<T>(
   if (token === undefined) {
     const message = `--${field} needs a token in GH_TOKEN, GITHUB_TOKEN or MANDATE_GITHUB_TOKEN.`;
     throw new CommandError('PullRequest', message, {
-      hint: 'Set one, and repeat the command: export GH_TOKEN=$(gh auth token)',
+      hint: 'Set one and try again: export GH_TOKEN=$(gh auth token)',
     });
   }
   try {

@@ -20,7 +20,7 @@ export async function checkMachine({ agent, folder, isSandboxed }: Task): Promis
 /** Throws unless the user at a terminal accepts a task without the sandbox. */
 export async function confirmNoSandbox(sandboxFault: string): Promise<void> {
   const message = `${sandboxFault}\n${RISK}`;
-  const hint = 'To start without it, repeat the command with --no-sandbox.';
+  const hint = 'To start without it, add --no-sandbox.';
   if (!process.stdin.isTTY) throw new CommandError('NoSandbox', message, { hint });
   printToStderr(message);
   if (await confirm('Start without the sandbox? [y/N] ')) return;

@@ -32,7 +32,7 @@ export function reportOpenTask(runId: string, { url, hasText, json }: Request): 
   const message = describeOpenTask(runId, url);
   if (!hasText) return printAnswer(json, { pullRequest: url, openRun: runId }, () => escapeControls(message));
   throw new CommandError('PullRequest', message, {
-    hint: `Repeat the command when that task has ended, or cancel it: mandate cancel ${quoteIdForShell(runId)}`,
+    hint: `Wait for that task to finish, or cancel it: mandate cancel ${quoteIdForShell(runId)}`,
   });
 }
 

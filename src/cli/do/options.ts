@@ -61,7 +61,7 @@ export function requireText(text: string, field: string): string {
   if (trimmed.length <= MAX_TASK_LENGTH) return trimmed;
   throw usageError(`${name} has ${trimmed.length} characters; at most ${MAX_TASK_LENGTH} are allowed.`, {
     field,
-    hint: 'Push the text as a file of the repository, and refer to that file.',
+    hint: 'Put the text in a file, push it, and refer to that file in the task.',
   });
 }
 

@@ -52,15 +52,13 @@ export async function readPullRequest(
     const { feedback, open, leftOut, isComplete, isConflicting } = read;
     if (open.length > 0) printToStderr(escapeControls(`Pull request #${number} has ${open.join(', ')}.`));
     if (isUnrecorded && feedback.comments?.length)
-      printToStderr('The last task did not record which comments it has seen, so they count as open once more.');
+      printToStderr('The last task did not record which comments it saw, so they are treated as open again.');
     printOmissions(read);
     if (isConflicting === true && !(await canMerge({ env, cwd: folder })))
       throw new PullRequestError(OLD_GIT_CANNOT_MERGE);
     if (open.length > 0 || text !== undefined) return { objective: toObjective(number, open, text), base, feedback };
     if (isConflicting === undefined)
-      throw new PullRequestError(
-        `GitHub has not yet computed whether #${number} conflicts. Repeat the command in a minute.`,
-      );
+      throw new PullRequestError(`GitHub has not yet computed whether #${number} conflicts. Try again in a minute.`);
     const earlier = feedback.files.find(({ name }) => name === 'comments.txt')?.title;
     const result = isComplete
       ? `Found nothing open on pull request #${number}${earlier === undefined ? '' : `, only ${earlier}`}.`
@@ -96,7 +94,7 @@ async function findPullRemote(
       return { remoteName, remote };
   }
   throw new PullRequestError(
-    `The pull request is in ${wanted}, which is not one of your remotes. Repeat the command in a checkout of ${url}`,
+    `The pull request is in ${wanted}, which is not one of your remotes. Run this command in a checkout of ${url}`,
   );
 }
 
@@ -121,14 +119,14 @@ async function findPullBase(pull: Pull, source: Source): Promise<FoundBase> {
     );
   if (base.commit === head.sha) return base;
   throw new PullRequestError(
-    `The branch ${head.ref} has just moved, so GitHub's checks are about another commit. Repeat the command.`,
+    `The branch ${head.ref} has just moved, so GitHub's checks are for a different commit. Try again.`,
   );
 }
 
 async function findHeadRemote({ number, head, base }: Pull, source: Source): Promise<string> {
   if (head.repo === null)
     throw new PullRequestError(
-      `The fork of #${number} was deleted, so its branch takes no commit. Start a task without --pr.`,
+      `The fork of #${number} was deleted, so Mandate can't push to its branch. Start a task without --pr.`,
     );
   const { full_name: repo, clone_url: url } = head.repo;
   if (repo === base.repo.full_name) return source.remoteName;
@@ -139,7 +137,7 @@ async function findHeadRemote({ number, head, base }: Pull, source: Source): Pro
     if (forge?.host === host && forge?.repo.toLowerCase() === repo.toLowerCase()) return name;
   }
   throw new PullRequestError(
-    `The branch of #${number} is in ${repo}, which is not one of your remotes. Its scripts and agent settings would run with your login and copied files. Read its changes first. If you trust them, run this and repeat the command: git remote add ${repo.split('/')[0]} ${quoteForShell(url)}`,
+    `The branch of #${number} is in ${repo}, which is not one of your remotes. Its scripts and agent settings would run with your login and copied files. Read its changes first. If you trust them, add the remote and try again: git remote add ${repo.split('/')[0]} ${quoteForShell(url)}`,
   );
 }
 

@@ -112,7 +112,7 @@ async function requireConfirmed(taken: SavedValues, saved: Saved, given: DoOptio
     if (await ask('Use them from now on? [y/N] ', false)) return saved.confirm(foreign);
   }
   throw new CommandError('UnconfirmedSettings', message, {
-    hint: `If they are yours, repeat the command with them and --save. Otherwise add --no-saved, or remove each: git config --unset-all mandate.${first}`,
+    hint: `If they are yours, pass them again with --save. Otherwise add --no-saved, or remove each: git config --unset-all mandate.${first}`,
   });
 }
 
@@ -137,10 +137,13 @@ function parseFlag(name: Name, value: string): boolean {
 }
 
 function refuseValue(name: Name, value: string, allowed: readonly string[]): CommandError {
-  return usageError(`The setting mandate.${name} is ${quoteInvalidValue(value)}; allowed are ${allowed.join(', ')}.`, {
-    field: name,
-    hint: `Remove it: git config --unset-all mandate.${name}`,
-  });
+  return usageError(
+    `The setting mandate.${name} is ${quoteInvalidValue(value)}, but must be one of: ${allowed.join(', ')}.`,
+    {
+      field: name,
+      hint: `Remove it: git config --unset-all mandate.${name}`,
+    },
+  );
 }
 
 /** Proposes a set-up and a check for a task that has neither, once for each repository. */
@@ -178,5 +181,5 @@ async function ask(prompt: string, byDefault: boolean): Promise<boolean> {
   } finally {
     terminal.close();
   }
-  throw usageError('Nothing was started, because the question got no answer.');
+  throw usageError('Nothing was started, because the prompt was not answered.');
 }

@@ -156,8 +156,8 @@ function createRequest(task: Task, branch: string, requester: string, runId: str
   const pipeline = createTaskPipeline(task, branch);
   const admitted = validateRunRequest({ pipeline, requester, baseDirectory: task.folder }, runId);
   if (admitted.ok) return admitted.request;
-  throw invalidInput(`The pipeline of the task is invalid: ${summarizeFaults(admitted.faults)}`, {
-    hint: 'To see the pipeline, repeat the command with --print-pipeline.',
+  throw invalidInput(`The task's pipeline is invalid: ${summarizeFaults(admitted.faults)}`, {
+    hint: 'To see the pipeline, add --print-pipeline.',
   });
 }
 

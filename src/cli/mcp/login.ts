@@ -34,7 +34,7 @@ export async function logInToServer(name: string, { url, client, scope }: LoginO
   );
   if (servers.length === 0)
     throw usageError(`No MCP server ${quoteInvalidValue(name)} is wrapped in this project.`, {
-      hint: `Run mandate mcp wrap, or name its address: ${MCP_LOGIN_COMMAND} NAME --url URL`,
+      hint: `Run mandate mcp wrap, or pass its URL: ${MCP_LOGIN_COMMAND} NAME --url URL`,
     });
   await prepareDataFolder(dataFolder, () => undefined);
   // The clients of a project may each have their own settings for a server, and so their own login.
@@ -63,7 +63,7 @@ export async function signInToServer(server: McpServer, dataFolder: string, furt
       ask(link, state) {
         print(`Sign in to ${name} at:`);
         print(`  ${link.href}`);
-        print('If the browser is on another machine, it ends on a page that does not load. Paste its address here.');
+        print('If the browser is on another machine, the last page will fail to load. Paste its URL here.');
         if (process.stdout.isTTY && process.env['SSH_CONNECTION'] === undefined) void openBrowser(link);
         return waitForRedirect(listener, state);
       },
@@ -74,7 +74,7 @@ export async function signInToServer(server: McpServer, dataFolder: string, furt
     const cause = createRedactor(launch)(errorMessage(error)).replaceAll(/\s+/g, ' ').slice(0, 300).replace(/\.$/, '');
     const next =
       error instanceof SignInImpossible
-        ? 'Give its settings the header Authorization, or an OAuth client that you have registered there.'
+        ? 'In its settings, add an Authorization header or an OAuth client that you registered with the server.'
         : 'Try again.';
     throw new CommandError('SignInFailed', `The sign-in to ${name} has failed: ${cause}. ${next}`, {
       hint: HOOKS_INSTEAD,
@@ -105,7 +105,7 @@ function waitForRedirect(listener: Server, state: string): Promise<URLSearchPara
       WAIT_MINUTES * 60_000,
     );
     reader.on('line', (line) => {
-      if (!take(line)) print('This is not the address of this sign-in. Paste all of it, with code= and state=.');
+      if (!take(line)) print('That URL does not match this sign-in. Paste the whole URL, including code= and state=.');
     });
     listener.on('request', ({ url = '' }, response) => {
       const isTaken = take(url);

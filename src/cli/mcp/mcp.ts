@@ -85,7 +85,7 @@ async function runPipe(options: McpOptions): Promise<void> {
   const server = target === undefined ? undefined : findTarget({ ...options, for: target }, dataFolder, env);
   if (process.stdin.isTTY)
     process.stderr.write(
-      'This command waits for an MCP client. Put it into the settings of one, or run: mandate mcp wrap\n',
+      'This command is meant to be started by an MCP client. Add it to your MCP settings, or run: mandate mcp wrap\n',
     );
   await relayStdio(server && { ...server, ...(timeoutSeconds !== undefined && { timeoutSeconds }) }, {
     dataFolder,

@@ -34,14 +34,16 @@ export async function probeAll(
     });
     const changing = tools.filter((tool) => !isReadingTool(tool)).map(({ name }) => name);
     print(
-      `${server.name}: ${tools.length - changing.length} of ${tools.length} tools only read.${changing.length > 0 ? ` These may change something: ${abbreviateNameList(changing)}` : ''}`,
+      `${server.name}: ${tools.length - changing.length} of ${tools.length} tools are read-only.${changing.length > 0 ? ` These can make changes: ${abbreviateNameList(changing)}` : ''}`,
     );
     return changing;
   };
   const probed = new Map<string, Promise<readonly string[]>>();
   const probeOnce = (wrapped: WrappedServer): Promise<readonly string[]> | [] => {
     if (listReferences(wrapped.launch).some((name) => name.startsWith(EDITOR_VALUE))) {
-      print(`${wrapped.name} was not started, because its editor supplies a value. Its first session reads its tools.`);
+      print(
+        `${wrapped.name} was not started, because it needs a value from your editor. Mandate will list its tools on first use.`,
+      );
       return [];
     }
     const server = { ...resolveServer(wrapped, project, process.env), baseEnv };

@@ -25,7 +25,7 @@ const official = (name: string): RegExp =>
 const KNOWN_PACKAGES: readonly KnownPackage[] = [
   {
     program: PLAYWRIGHT,
-    purpose: 'open any address in the browser, and move between pages',
+    purpose: 'open any URL in the browser, and move between pages',
     tools:
       'browser_navigate browser_navigate_back browser_tabs browser_resize browser_hover browser_wait_for browser_close',
   },
@@ -52,7 +52,7 @@ const KNOWN_PACKAGES: readonly KnownPackage[] = [
   },
   {
     program: official('fetch'),
-    purpose: 'request any address, also in your network and with your data in it',
+    purpose: 'fetch any URL, including internal URLs and URLs that contain your data',
     tools: 'fetch',
   },
   { program: official('time'), purpose: 'read and convert times', tools: 'get_current_time convert_time' },

@@ -17,7 +17,8 @@ export async function offerLauncher(files: readonly WrappedFile[], dataFolder: s
     return after === before ? [] : [{ wrapped, before, after, name: relative(wrapped.project, wrapped.file) }];
   });
   if (changes.length === 0) return false;
-  for (const { name } of changes) print(`  ${name}: its servers stop working with another Node, or after an upgrade`);
+  for (const { name } of changes)
+    print(`  ${name}: its servers will stop working if you switch Node versions or upgrade Mandate`);
   if (!yes && !(await confirmChanges("Start them through Mandate's launcher?"))) return false;
   for (const note of installLauncher(dataFolder)) print(note);
   for (const { wrapped, before, after, name } of changes) {

@@ -4,7 +4,7 @@ import { EXIT } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 
 export const HOOKS_INSTEAD =
-  "Hooks govern the calls of a server that is not wrapped, with the client's own login. Add them with: mandate init";
+  "Hooks can govern calls to an unwrapped server, which keeps using the client's own login. Add them with: mandate init";
 
 /** Reports a failure and continues, so that one file or server does not hold back the others. */
 export function attempt<Result>(what: string, work: () => Result): Result | undefined {

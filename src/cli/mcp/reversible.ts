@@ -28,7 +28,7 @@ export async function offerReadyLines(
   { project, mayAsk }: { readonly project: string; readonly mayAsk: boolean },
 ): Promise<void> {
   for (const { purpose, tools } of listReadyLines(launch, listAsking(name, changing, project))) {
-    print(`This line under allow in ${RULES_FILE} lets agents ${purpose}:`);
+    print(`Adding this allow rule to ${RULES_FILE} lets agents ${purpose}:`);
     print(`  - ${formatLine(toLine(name, tools))}`);
     if (mayAsk && /^y(?:es)?$/i.test(await askLine('Add it? [y/N]'))) allowTools(name, tools, project);
   }
@@ -37,12 +37,15 @@ export async function offerReadyLines(
 /** Asks which changing tools of a server may run without a question, and writes their line. */
 export async function offerReversible(server: string, changing: readonly string[], project: string): Promise<void> {
   const { faults } = loadCodingAgentRules(project);
-  if (faults !== undefined) return printFailure(`No tool of ${server} can be allowed: ${faults}`);
+  if (faults !== undefined)
+    return printFailure(`Can't allow any ${server} tools, because the rules file is invalid: ${faults}`);
   const open = listAsking(server, changing, project);
   if (open.length === 0) return;
-  print(`These tools of ${server} ask before each call: ${open.join(', ')}`);
+  print(`These ${server} tools need approval for every call: ${open.join(', ')}`);
   if (open.some((name) => SQL_TOOL.test(name)))
-    print('A SELECT asks too, because it can call a function that writes. Allow queries if the login can only read.');
+    print(
+      'Even a SELECT needs approval, because it can call a function that writes. Allow queries if the login is read-only.',
+    );
   const chosen = await chooseTools(open);
   if (chosen.length > 0) allowTools(server, chosen, project);
 }
@@ -63,7 +66,7 @@ function allowTools(server: string, tools: readonly string[], project: string): 
     const written = readRegularFile(file).toString();
     const text = settings === '' ? written : `${written.trimEnd()}${settings}`.trimStart();
     writeFileSync(file, addAllowLine(text, toLine(server, tools)));
-    print(`${relative(project, file)} allows ${tools.length} tools of ${server}`.replace(/ 1 tools/, ' 1 tool'));
+    print(`${relative(project, file)} now allows ${tools.length} tools from ${server}`.replace(/ 1 tools/, ' 1 tool'));
   });
 }
 
@@ -78,7 +81,7 @@ function formatLine({ tool, irreversible }: AllowLine): string {
 async function chooseTools(open: readonly string[]): Promise<readonly string[]> {
   for (;;) {
     const answer = await askLine(
-      'Allow those whose changes you can undo? Type their names or "all". Enter keeps asking:',
+      'Allow the ones whose changes you can undo? Type their names or "all", or press Enter to skip:',
     );
     if (/^(?:no?|none|ask)?$/i.test(answer)) return [];
     if (/^all$/i.test(answer)) return open;
@@ -98,7 +101,7 @@ export function addAllowLine(text: string, line: AllowLine): string {
   const expected = { ...before, allow: [line, ...[before?.allow ?? []].flat()] };
   const isFaithful = !/[\0\uFFFD]/.test(text) && loadRulesText(RULES_FILE, changed).faults === undefined;
   if (!isFaithful || !isDeepStrictEqual(read(changed), expected))
-    throw new Error(`its form is unusual. Add this line under allow yourself: - ${item}`);
+    throw new Error(`Mandate can't edit it safely. Add this rule under allow yourself: - ${item}`);
   return changed;
 }
 

@@ -94,7 +94,7 @@ function parseLaunch(text: string): Launch {
     unquote(word.startsWith('~') ? expandHome(word) : word),
   );
   if (command === undefined || line.replaceAll(WORD, '').trim() !== '')
-    throw usageError(`--for must be a command with closed quotes, a URL, or the name of a wrapped server.`, {
+    throw usageError(`--for must be a command with balanced quotes, a URL, or the name of a wrapped server.`, {
       field: 'for',
     });
   return { command, args, env: {} };

@@ -41,7 +41,7 @@ export function printUngoverned(project: string, dataFolder: string): void {
     return `  ${file}: ${[...names].join(', ')}`;
   });
   if (lines.length === 0) return;
-  print('These servers are not behind Mandate:');
+  print('These servers are not wrapped:');
   for (const line of new Set(lines)) print(line);
   print(
     "To govern one, move it to the project's settings and wrap again, or start it with: mandate mcp --for 'COMMAND'",

@@ -27,7 +27,7 @@ export function unwrapFiles(files: readonly WrappedFile[], dataFolder: string, p
 function restoreSettings(wrapped: WrappedFile): void {
   const { file, before, project } = wrapped;
   if (!existsSync(project))
-    throw new Error('its project is gone. If you have moved it, run there: mandate mcp wrap --undo');
+    throw new Error('its project is gone. If you moved it, run this in its new folder: mandate mcp wrap --undo');
   mkdirSync(dirname(file), { recursive: true });
   // A deleted file comes back, because Mandate has the only copy of its credentials.
   writeFileSync(file, existsSync(file) ? unwrap(wrapped, readRegularFile(file)) : Buffer.from(before, 'base64'));

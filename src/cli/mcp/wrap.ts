@@ -55,7 +55,7 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
     await offerLines(listChanging(wrapped, folders), project, !yes && process.stdin.isTTY);
     printUngoverned(project, dataFolder);
     if (process.exitCode !== undefined || isRelaunched) return;
-    if (wrapped.length > 0) return print('Nothing to change: the MCP servers of this project are behind Mandate.');
+    if (wrapped.length > 0) return print("Nothing to change: this project's MCP servers are already wrapped.");
     const hint = `Mandate reads ${CLIENT_FORMATS.map(({ files }) => files[0]).join(', ')}. For other settings, use: mandate mcp --for 'COMMAND'`;
     throw usageError(`No MCP server to wrap was found in ${project}.`, { hint });
   }
@@ -66,7 +66,7 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
       );
   }
   for (const text of plans.flatMap(describeCommitted)) print(text);
-  if (!yes && !(await confirmChanges('Start these servers to read their tools, and put them behind Mandate?'))) return;
+  if (!yes && !(await confirmChanges('Start these servers to list their tools, and wrap them?'))) return;
   await prepareDataFolder(dataFolder, () => undefined);
   const changing = await probeAll(
     plans.flatMap(({ servers }) => servers),
@@ -101,7 +101,7 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
   if (plans.some(({ local }) => local === undefined))
     print(`The servers' settings and credentials are now in ${dataFolder}, so do not commit these changes.`);
   print(
-    `From the next start of a client, calls that change something wait for your approval, unless a line allows them. Allow or deny tools in ${RULES_FILE}.`,
+    `After you restart your client, calls that make changes need approval unless a rule allows them. Allow or deny tools in ${RULES_FILE}.`,
   );
   print('Restore the settings with: mandate mcp wrap --undo');
 }
@@ -135,7 +135,7 @@ async function findWrappedFiles({ project, dataFolder }: Folders, yes: boolean):
       throw usageError(`This project may have been ${origins.join(' or ')}.`, { hint: 'Choose one without --yes.' });
     if (
       !yes &&
-      !(await confirmChanges(`Was this project ${origin}? It then gets the servers that were wrapped there.`))
+      !(await confirmChanges(`Was this project ${origin}? If so, it takes over the servers that were wrapped there.`))
     )
       continue;
     for (const each of lookalikes) if (each.project === origin) moveWrappedFile(dataFolder, each, project);

@@ -69,9 +69,13 @@ async function copyToolsClient(folderPath: string, language: Language): Promise<
   const present = await openFolder(folder);
   const taken = copies.find(([file]) => present.includes(file))?.[0];
   if (taken !== undefined) {
-    throw new CommandError('NotCreated', `The file ${path.join(folder, taken)} exists, so nothing was created.`, {
-      hint: `To update the copy, delete ${copies.map(([file]) => file).join(' and ')} first.`,
-    });
+    throw new CommandError(
+      'NotCreated',
+      `The file ${path.join(folder, taken)} already exists, so nothing was created.`,
+      {
+        hint: `To update the copy, delete ${copies.map(([file]) => file).join(' and ')} first.`,
+      },
+    );
   }
   for (const [file, source] of copies) await copyFile(path.join(ROOT, 'dist', source), path.join(folder, file));
   const files = copies.map(([file]) => escapeControls(path.relative('', path.join(folder, file))));
@@ -142,7 +146,7 @@ function requireValidPipelineName(folderArgument: string, name: string, options 
     .replaceAll(/[^\w.-]+/g, '-')
     .replaceAll(/^[^A-Za-z0-9]+|-+$/g, '')
     .slice(0, 64);
-  throw usageError(`${quoteInvalidValue(name)} is not a name for a pipeline: ${error.issues[0]?.message}.`, {
+  throw usageError(`${quoteInvalidValue(name)} is not a valid pipeline name: ${error.issues[0]?.message}.`, {
     field: 'name',
     given: folderArgument,
     ...(better !== '' && {

@@ -7,7 +7,7 @@ const REASONS: Readonly<Partial<Record<string, string>>> = {
   EACCES: 'permission denied',
   EPERM: 'permission denied',
   EROFS: 'the file system is read-only',
-  EEXIST: 'a file has the name of the new folder',
+  EEXIST: 'a file with that name already exists',
   ENOTDIR: 'part of the path is a file',
   ENOSPC: 'the disk is full',
 };
@@ -33,7 +33,7 @@ export async function createEmptyFolder(folder: string): Promise<void> {
     'NotCreated',
     `The folder ${folder} already has files, so nothing was created. Choose a new or an empty folder.`,
     {
-      hint: 'Repeat the command with another name.',
+      hint: 'Try another name.',
     },
   );
 }

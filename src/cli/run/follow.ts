@@ -97,11 +97,11 @@ export class FollowedRun {
   private async reconnect(): Promise<void> {
     const { source, address } = this.session.environment;
     if (source === 'embedded') {
-      throw new CommandError('ServerEnded', `The Temporal server of run ${this.runId} has ended.`, {
+      throw new CommandError('ServerEnded', `The Temporal server for run ${this.runId} has stopped.`, {
         hint: `No data is lost. Continue the run with: mandate run --resume ${quoteIdForShell(this.runId)}`,
       });
     }
-    this.screen.printLine(`The Temporal server at ${address} does not answer. Searching for another server ...`);
+    this.screen.printLine(`The Temporal server at ${address} isn't responding. Looking for another server ...`);
     // Pending retries would fail on a closed connection.
     const gone = this.session;
     setTimeout(() => void gone.close(), CLOSE_AFTER_MS).unref();
@@ -121,7 +121,7 @@ export class FollowedRun {
   private getStopServerQuestion(): string | undefined {
     if (this.session.environment.source !== 'embedded') return undefined;
     return (
-      `Stop the server of run ${escapeControls(this.runId)}? Running command agents fail, unless they have repeatable: true in the pipeline.\n` +
+      `Stop the server for run ${escapeControls(this.runId)}? Running command agents will fail unless they have repeatable: true in the pipeline.\n` +
       `Continue the run later with: mandate run --resume ${quoteIdForShell(this.runId)}\n` +
       'To stop the server, press Ctrl-C again, or type y and press Enter. To keep the server running, press Enter.'
     );
@@ -138,7 +138,7 @@ export class FollowedRun {
   private handleAnswer(line: string): void {
     if (!this.leaving.handleAnswerIfAsked(line) && line.trim() !== '')
       this.screen.printLine(
-        `Run ${escapeControls(this.runId)} needs no decision from you now, so the line was ignored.`,
+        `Run ${escapeControls(this.runId)} doesn't need a decision from you right now, so your input was ignored.`,
       );
   }
 }

@@ -44,7 +44,7 @@ async function listPauseWarnings({ tool, agent }: PauseChoice, agents: readonly 
   const watched = agents.filter((each) => each.activity?.watched !== undefined && (agent ?? each.agent) === each.agent);
   return [
     watched.length > 0 &&
-      `the calls of ${abbreviateNameList(watched.map((each) => each.agent))} still run, because they are only watched. Stop the program, or remove "watch" from it.`,
+      `calls from ${abbreviateNameList(watched.map((each) => each.agent))} still run, because they are only watched. Stop the application, or remove its "watch" option.`,
     tool !== undefined && (await describeToolTypo(tool.replace(/^tool:/, ''))),
     agent !== undefined && describeAgentTypo(agent, agents, 'pause --agent'),
   ];

@@ -30,7 +30,7 @@ export function addRedirectAgentCommand(program: Command): void {
     .action(async (given: string, { as, json = false, adjust, reason, objective, scope, stage }: RedirectOptions) => {
       const plan = omitUndefined({ objective, adjustments: adjust, scope });
       if (Object.keys(plan).length === 0) {
-        throw usageError('The change for the agent is missing. Use --objective, --adjust or --scope.', {
+        throw usageError('No change given. Use --objective, --adjust or --scope.', {
           field: 'objective',
           hint: 'Show all options and an example with: mandate redirect --help',
         });

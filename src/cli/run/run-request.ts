@@ -210,7 +210,7 @@ async function findServerLacks(pipeline: Pipeline): Promise<Fault[]> {
     const names = [...stage.agent.environment.filter((name) => !name.includes('{{')), ...settings];
     const missing = listMissingVariables(server, names).join(', ');
     if (missing === '') return [];
-    const fix = `Run "mandate dev --stop", then repeat the command in a shell that has ${missing}`;
+    const fix = `Run "mandate dev --stop", then try again in a shell that has ${missing}`;
     return [createFault(['pipeline', ...toPipelineSegments(place)], `${describeServerLack(server, missing)} ${fix}`)];
   });
 }

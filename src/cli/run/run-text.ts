@@ -14,7 +14,7 @@ export function runText(run: RunView): string {
   const summary = formatFields([
     ['run', escapeControls(runId)],
     ['pipeline', escapeControls(pipeline)],
-    ['status', isWaiting ? 'waiting for people' : phase === undefined ? status : `${status} (${phase})`],
+    ['status', isWaiting ? 'waiting for a decision' : phase === undefined ? status : `${status} (${phase})`],
     ...(run.warnings ?? []).map(({ text }) => ['warning', escapeControls(text)] as const),
     [
       'paused',
@@ -27,7 +27,7 @@ export function runText(run: RunView): string {
     ],
     ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
     ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
-    ...run.waitingForRequests.map((id) => ['waits for', `mandate approve ${escapeControls(id)}`] as const),
+    ...run.waitingForRequests.map((id) => ['decide with', `mandate approve ${escapeControls(id)}`] as const),
     ...stages.map((stage) => {
       const activity = stage.status === 'running' && !isIdle ? run.activity?.[stage.name] : undefined;
       const text = activity && `${stage.name}: ${activityText({ ...stage, activity })}`;

@@ -130,7 +130,7 @@ async function readRunSetup(
   }
   const { of } = options;
   if (of === undefined && options.from !== undefined)
-    throw usageError('--from needs an earlier run. Name it with --of, and find its id with: mandate runs');
+    throw usageError('--from needs an earlier run. Name it with --of, and find its ID with: mandate runs');
   if (of !== undefined) {
     if (pipelineFile !== undefined || input.length > 0)
       throw usageError('--of reuses the pipeline and inputs of the earlier run. Remove the pipeline and --input.');

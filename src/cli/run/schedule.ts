@@ -193,7 +193,7 @@ function requireLocalZone(): string {
   if (['', 'UTC0', 'GMT0'].includes(given) && new Date().getTimezoneOffset() === 0) return 'UTC';
   throw usageError(`The time zone of this machine${given && ` (TZ=${given})`} has no name such as Europe/Berlin.`, {
     field: 'timeZone',
-    hint: 'Name the zone of the schedule, as in: --time-zone Europe/Berlin',
+    hint: 'Set a time zone, for example: --time-zone Europe/Berlin',
   });
 }
 

@@ -88,8 +88,8 @@ async function requireRunNotRefused(mandate: Mandate, runId: string): Promise<vo
 export function createNoPermanentServerError(): CommandError {
   return new CommandError(
     'NoServer',
-    'This command does not wait until its runs end, so they need a Temporal server that is already running.',
-    { hint: 'Before you repeat the command, set TEMPORAL_ADDRESS, or start a server with: mandate dev' },
+    'This command exits before its runs finish, so it needs a Temporal server that is already running.',
+    { hint: 'Set TEMPORAL_ADDRESS, or start a server with: mandate dev' },
   );
 }
 

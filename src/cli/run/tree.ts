@@ -77,7 +77,7 @@ function stageLine(
 function waitLine({ title, people, until, isOverdue }: ShownWait, nowMs: number): string {
   const whom = people.length === 0 ? '' : ` for ${people.map(escapeControls).join(', ')}`;
   const left = until === undefined ? '' : `, ${formatDuration(Date.parse(until) - nowMs)} left`;
-  return colors.yellow(`waits${whom}${isOverdue === true ? ', overdue' : left}: ${escapeControls(title)}`);
+  return colors.yellow(`waiting${whom}${isOverdue === true ? ', overdue' : left}: ${escapeControls(title)}`);
 }
 
 function formatElapsedTime(iso: string, nowMs: number): string {

@@ -105,7 +105,7 @@ export class Watcher {
       this.options.screen.printLine(
         isUnavailableError(error)
           ? `${escapeControls(error.message)} Retrying ...`
-          : `No worker answers. The run continues when you start one with: ${this.options.startCommand}`,
+          : `No worker is responding. The run continues when you start one with: ${this.options.startCommand}`,
       );
     }
     this.workerMissed = true;
@@ -244,7 +244,7 @@ export class Watcher {
     if (!isBrief || !lines.hasEnded || this.waiting.has(requestId)) return;
     this.waiting.add(requestId);
     screen.printLine(
-      `Standard input has no answer left, so the task waits. Decide in another terminal with: mandate approve ${escapeControls(requestId)}`,
+      `There are no more answers on standard input, so the task is waiting. Decide in another terminal with: mandate approve ${escapeControls(requestId)}`,
     );
   }
 
@@ -257,7 +257,7 @@ export class Watcher {
     });
     if (strays.length === 0 || this.unanswered.has(requestId)) return;
     this.unanswered.add(requestId);
-    this.reportUnused(strays, `No piped line is for stage ${escapeControls(stage)}.`);
+    this.reportUnused(strays, `The piped input has no decision for stage ${escapeControls(stage)}.`);
   }
 
   private reportUnused(unused: readonly string[], why: string): void {

@@ -115,7 +115,7 @@ export function createNpmRegistry(registry: NpmAccess, signal: AbortSignal): Reg
         const staged = await findStagedVersion({ ...publication, hasBegun: true }, registry.url, api, signal);
         if (staged !== undefined) return 'ours' in staged ? { happened: staged.ours } : { failed: staged.taken };
         throw new Error(
-          `${what} may have happened: the registry reported a conflict (409, ${said}). If it happened, the version waits for the approval of a maintainer. List such versions with "npm stage list ${name}".`,
+          `${what} may have happened: the registry reported a conflict (409, ${said}). If it happened, the version is waiting for a maintainer's approval. List such versions with "npm stage list ${name}".`,
         );
       }
       if (status === 200 || status === 201) return { happened: createPublishReceipt(publication, registry.url) };

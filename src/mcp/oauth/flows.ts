@@ -81,7 +81,7 @@ export async function obtainLogin(launch: RemoteLaunch, consent: Consent): Promi
     throw obstacle === undefined ? error : new SignInImpossible(obstacle, { cause: error });
   });
   if (kept.link === undefined || !/^https?:$/.test(kept.link.protocol))
-    throw new Error('the server names no web page for the sign-in');
+    throw new Error('the server provides no sign-in page');
   const answer = await consent.ask(kept.link, state);
   const [authorizationCode, iss] = [answer.get('code'), answer.get('iss')];
   if (!authorizationCode)
@@ -126,9 +126,7 @@ export async function renewMcpLogin(login: McpLogin, refreshToken: string): Prom
       return { ...login, accessToken: undefined, refreshToken: undefined, renewAtMs: 0 };
     // The model reads this, and an answer may quote the request.
     throw new Error(
-      error instanceof OAuthError
-        ? `its server has answered with ${error.code}`
-        : (error as Error).message.slice(0, 200),
+      error instanceof OAuthError ? `its server responded with ${error.code}` : (error as Error).message.slice(0, 200),
       { cause: error },
     );
   }

@@ -113,7 +113,7 @@ export function createSlackChannel(setting: SlackSetting): Channel {
 }
 
 function describeSharedApp(connections: number): string {
-  return `The Slack app has ${connections} connections, and each press goes to only one. That is harmless if all workers use this database. Otherwise presses are lost: create a Slack app for each installation of Mandate.`;
+  return `The Slack app has ${connections} connections, and each button click goes to only one. That is harmless if all workers use this database. Otherwise clicks are lost: create a Slack app for each installation of Mandate.`;
 }
 
 /** Returns the Slack account for an e-mail address, or undefined. */
@@ -171,6 +171,6 @@ function mention(people: Message['to'], content: SlackContent): SlackContent {
 function requireMessageId({ channel, ts }: SlackAnswer): string {
   if (typeof channel === 'string' && ts !== undefined) return `${channel}/${ts}`;
   throw new Error(
-    `Slack accepted a message but returned no valid id for it: ${errorMessage(JSON.stringify({ channel, ts }))}. Mandate sends the message again, so it can appear twice.`,
+    `Slack accepted a message but returned no valid ID for it: ${errorMessage(JSON.stringify({ channel, ts }))}. Mandate will resend the message, so it may appear twice.`,
   );
 }

@@ -62,14 +62,14 @@ export async function readSocketUntilClosed(
       timer = setInterval(() => {
         if (!isAlive)
           return reject(
-            new Error('The connection to Slack does not respond. Check the network; Mandate connects again.'),
+            new Error('The connection to Slack does not respond. Check the network; Mandate will reconnect.'),
           );
         isAlive = false;
         ping(socket);
       }, PING_EVERY_MS).unref();
       socket.addEventListener('message', ({ data }) => void handleSocketMessage(String(data)).catch(onTrouble));
       socket.addEventListener('error', () =>
-        reject(new Error('The connection to Slack was lost. Mandate connects again.')),
+        reject(new Error('The connection to Slack was lost. Mandate will reconnect.')),
       );
       socket.addEventListener('close', () => resolve());
     });

@@ -73,7 +73,7 @@ export function createSlackApi(url: string, token: string): SlackCall {
     });
     if (status === 429)
       throw new TryLater(
-        `Slack received too many calls of ${method}. Mandate tries again later.`,
+        `Slack is rate limiting ${method}. Mandate will try again later.`,
         parseRetryAfterSeconds(header('retry-after'), Date.now()) ?? 1,
       );
     const answer = SlackAnswer.safeParse(tryParseJson(text)).data;

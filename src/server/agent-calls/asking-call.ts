@@ -37,7 +37,7 @@ export async function answerAskingCall(
   }
   const linkTo = (requestId: string): string => `${hook.pageUrl}${requestPath(requestId)}`;
   const onWaiting = (requestId: string): void => {
-    const heading = `${displayNameOfCodingAgent(call.client)} waits for approval in ${call.repository ?? basename(decision.otherProject ?? findProjectFolder(call.folder))}`;
+    const heading = `${displayNameOfCodingAgent(call.client)} is waiting for approval in ${call.repository ?? basename(decision.otherProject ?? findProjectFolder(call.folder))}`;
     hook.notify({
       heading: escapeControls(heading),
       call: escapeControls(createCallTitle(call)),

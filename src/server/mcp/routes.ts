@@ -31,7 +31,7 @@ export function addMcpRoutes(app: Page, mcp: McpEntrance, options: ServerOptions
       origin !== options.page?.url &&
       !(checks.isOwnOrigin(origin, context) && isFixedHost(origin))
     )
-      return refuseRequest(403, 'Pages of other sites may not use this address.');
+      return refuseRequest(403, 'Cross-origin requests are not allowed.');
     try {
       const { id: agent, keyId } = await authenticateAgent(req.header('Authorization'), store);
       return await (await mcp.load()).answer({ agent, keyId, name: req.param('name'), request: req.raw });

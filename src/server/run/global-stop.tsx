@@ -127,7 +127,7 @@ export function StopEverythingPage({ viewer, view, names, pauses, notice }: Prop
 }
 
 const STEPS: Readonly<Record<GlobalStopStep, string>> = {
-  decisions: 'Let people decide again',
+  decisions: 'Reopen approvals',
   effects: 'Execute approved actions',
   runs: 'Continue runs, and allow new runs',
 };

@@ -172,7 +172,7 @@ function explainUnidentifiedAccount(
     case 'unknown':
       if (id === undefined)
         return {
-          text: "Your account has no verified e-mail address, so Mandate can't identify you. Ask an operator to link it.",
+          text: "Your account has no verified email address, so Mandate can't identify you. Ask an operator to link it.",
           detail: link,
         };
       return {

@@ -8,7 +8,7 @@ export function describeDatabase(url: string): string {
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
   if (/^postgres(?:ql)?:\/\/[^:/?#]*:.*[/?#].*@/s.test(url) && (parsed === undefined || isCutShort(parsed))) {
     throw new StoreUnavailable(
-      'The password in DATABASE_URL has a sign that URLs reserve. Write # as %23, / as %2F and ? as %3F.',
+      'The password in DATABASE_URL contains a character that must be URL-encoded. Write # as %23, / as %2F and ? as %3F.',
     );
   }
   if (parsed === undefined || !['postgres:', 'postgresql:'].includes(parsed.protocol)) {

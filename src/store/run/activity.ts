@@ -45,7 +45,7 @@ export async function readRunningWork(db: Kysely<Tables>): Promise<UnfinishedWor
     describeWorkNotYetStopped: (target) => [
       ...working
         .filter((program) => haltsPrograms(target) && coversWork(target, program))
-        .map(({ agent, run, where }) => `the program of agent ${agent} in run ${run} may still be running (${where})`),
+        .map(({ agent, run, where }) => `agent ${agent} in run ${run} may still be running (${where})`),
       ...begun
         .filter((effect) => coversWork(target, effect))
         .map(

@@ -117,8 +117,8 @@ describe('a task', () => {
   it('says that it waits when the piped answers run out, and continues in the background after Ctrl-C', async () => {
     const following = startProcess(program, [...TASK, '--json', '--budget', '2'], shell(), shop.checkout);
     following.closeInput('approve\n');
-    await following.sees(/Push .*\nStandard input has no answer left.*: mandate approve \S+\n/);
-    expect(following.output.stderr.match(/no answer left/g)).toHaveLength(1);
+    await following.sees(/Push .*\nThere are no more answers.*: mandate approve \S+\n/);
+    expect(following.output.stderr.match(/no more answers/g)).toHaveLength(1);
     expect(following.output.stderr).toContain('at most $2');
     following.kill('SIGINT');
     const { runId } = JSON.parse(following.output.stdout.split('\n')[0] ?? '') as { runId: string };

@@ -211,7 +211,7 @@ it('starts nothing without a reason or a way to deliver, and says why', async ()
   state.answers['/status'] = fault(403, 'Resource not accessible by personal access token');
   await expectEnd(pr, 0, 'could not read all of its checks');
   state.answers['/repositories/7'] = { status: 200, body: { full_name: 'octo/other', clone_url: '' } };
-  await expectEnd(['--pr', `${world.github.api.url}/octo/site/pull/12`], 1, 'not one of your remotes. Repeat');
+  await expectEnd(['--pr', `${world.github.api.url}/octo/site/pull/12`], 1, 'not one of your remotes. Run');
   await expectEnd([...pr, '--branch', 'other'], 2, '--branch');
   await expectEnd(pr, 1, 'needs a token', { GH_TOKEN: '' });
   await expectEnd(pr, 1, 'needs a remote on GitHub', { MANDATE_GITHUB_URL: 'http://localhost:1' });

@@ -71,7 +71,7 @@ it.each([
   [['--copy', 'api'], /not a file/],
   [['--copy', '../client.sh'], /in the repository, or in your home folder/],
   [['--env', 'UNSET'], /not set in this shell/],
-  [['--env', 'MANDATE_DATA'], /setting of Mandate/],
+  [['--env', 'MANDATE_DATA'], /Mandate setting/],
   [['--allow-host', 'https://example.com'], /is invalid/],
 ])('refuses %s before anything starts', async (options, message) => {
   const { exitCode, stderr } = await startTask(options);

@@ -157,7 +157,7 @@ it('says which watched calls would stop whatever the rules allow, and that a pau
   expect((await mandate(['judge', '--past', '14d', '--agent', 'billing'])).stdout).toMatch(
     /Of 3 watched calls, the rules would allow 1, .*2 of them would not run.* 1 repeated.* 1 failed/s,
   );
-  expect((await mandate(['pause', '--agent', 'billing'])).stderr).toContain('the calls of billing still run');
+  expect((await mandate(['pause', '--agent', 'billing'])).stderr).toContain('calls from billing still run');
   expect((await mandate(['pause', '--agent', 'other'])).stderr).not.toContain('still run,');
 });
 

@@ -52,7 +52,7 @@ it('prints the stages of a pipeline, or all its errors with suggestions', async 
       '    read (agent reader)',
       '  accepted (if stages.read.all(r, r.outputs.vote.verdict == "approve"))',
       '    then:',
-      '      release (gate: asks ana for approval)',
+      '      release (gate: needs approval from ana)',
     ].join('\n'),
   );
   expect(refused).toMatchObject({ exitCode: 2, stdout: '' });
@@ -88,7 +88,7 @@ it('warns about an agent that is not restarted while people decide', async () =>
 
   expect(remarked).toMatchObject({
     exitCode: 0,
-    stderr: expect.stringMatching(/^tell: the program of agent teller never starts twice.* repeatable: true/),
+    stderr: expect.stringMatching(/^tell: agent teller is never restarted.* repeatable: true/),
   });
   expect(await cli.run(['check', file])).toMatchObject({ exitCode: 0, stderr: '' });
   await writeFile(file, agent('').replace('command: [tell]', 'adapter: claude'));

@@ -85,7 +85,7 @@ describe('mandate run', () => {
     const first = cli.start(['run', cli.file('gate.yaml'), '--as', 'gus', '--run-id', 'slept']);
     await first.sees(/A decision is needed/);
     first.kill('SIGINT');
-    await first.sees(/Stop the server of run slept\?[^]*mandate run --resume slept/);
+    await first.sees(/Stop the server for run slept\?[^]*mandate run --resume slept/);
     first.kill('SIGINT');
     const left = await first.ended();
     await recordNewerEndedRuns(100);
@@ -121,9 +121,8 @@ describe('mandate run', () => {
     expect(JSON.parse(stderr)).toEqual({
       error: {
         type: 'NoServer',
-        message:
-          'This command does not wait until its runs end, so they need a Temporal server that is already running.',
-        hint: 'Before you repeat the command, set TEMPORAL_ADDRESS, or start a server with: mandate dev',
+        message: 'This command exits before its runs finish, so it needs a Temporal server that is already running.',
+        hint: 'Set TEMPORAL_ADDRESS, or start a server with: mandate dev',
       },
     });
   });
@@ -200,7 +199,7 @@ describe('mandate run with a running server', () => {
   it('names a piped line for an entry that a list does not have', async () => {
     const run = cli.host(['run', cli.file('regions.yaml'), '--as', 'gus']);
     run.type('deploy[7]: approve');
-    await run.sees(/No piped line is for stage deploy\[\d\]\. Not used: "deploy\[7\]: approve"/);
+    await run.sees(/The piped input has no decision for stage deploy\[\d\]\. Not used: "deploy\[7\]: approve"/);
     run.type('deploy[0]: approve');
     run.type('deploy[1]: approve');
 
@@ -259,7 +258,7 @@ describe('mandate run with a running server', () => {
 
   it('does not ask for decisions of other approvers', async () => {
     const run = cli.host(['run', cli.file('two-gates.yaml'), '--as', 'gus', '-i', 'remover=ana', '--run-id', 'shared']);
-    await run.sees(/waits for (gus|ana): [^]*waits for (gus|ana): /);
+    await run.sees(/waiting for (gus|ana): [^]*waiting for (gus|ana): /);
     run.type('publish: approve');
     await run.sees(/"Publish the new release": approved by gus/);
     const [left] = await cli.json<{ requestId: string }[]>(['inbox', '--run', 'shared']);

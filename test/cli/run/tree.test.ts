@@ -50,9 +50,9 @@ it('shows open requests with missing approvers and remaining time', () => {
     event(6, 'approval.decision', { requestId: 'q1', by: 'ana', verdict: 'approve' }),
   ];
 
-  expect(drawn(runAfter(...waiting), 15)[2]).toBe('    waits for ben, 50 s left: Ship it?');
+  expect(drawn(runAfter(...waiting), 15)[2]).toBe('    waiting for ben, 50 s left: Ship it?');
   const overdue = runAfter(...waiting, event(65, 'approval.suspended', { requestId: 'q1' }));
-  expect(drawn(overdue, 70)[2]).toBe('    waits for ben, overdue: Ship it?');
+  expect(drawn(overdue, 70)[2]).toBe('    waiting for ben, overdue: Ship it?');
   const ended = runAfter(...waiting, event(9, 'approval.ended', { requestId: 'q1', status: 'approved' }));
   expect(drawn(ended, 15)).toHaveLength(6);
 });
@@ -76,7 +76,7 @@ it('shows a delayed action until it starts', () => {
     event(4, 'draft.deferred', { ...draft, reason: 'too many', until: at(34) }, 'builder'),
   ];
 
-  expect(drawn(runAfter(...limited), 4)[2]).toBe('    waits, 30 s left: webhook: too many');
+  expect(drawn(runAfter(...limited), 4)[2]).toBe('    waiting, 30 s left: webhook: too many');
   expect(drawn(runAfter(...limited, event(34, 'effect.claimed', draft, 'builder')), 35)).toHaveLength(6);
 });
 
@@ -103,7 +103,7 @@ it('formats an event on one line without control characters', () => {
 
   expect(eventText(refused, run)).toMatch(/^ +7 s {2}builder broke the rule SCOPE_VIOLATION: a\P{C}+$/u);
   const decision = { outcome: 'Invalid', by: 'ana', message: 'reson: unknown field' };
-  expect(eventText(event(7, 'approval.refused', decision), run)).toMatch(/refused a decision of ana: reson: u/);
+  expect(eventText(event(7, 'approval.refused', decision), run)).toMatch(/refused a decision by ana: reson: u/);
   const said = { line: 3, reason: 'sumary: unknown field' };
   expect(eventText(event(7, 'message.refused', said, 'builder'), run)).toMatch(
     /line 3 that agent builder printed was refused: sumary/,

@@ -348,7 +348,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       const hers = await show(id, ana, look);
       await hers.getByText('You can decide once an operator allows it again').waitFor();
 
-      await page.getByRole('button', { name: 'Let people decide again' }).click();
+      await page.getByRole('button', { name: 'Reopen approvals' }).click();
       await page.getByRole('button', { name: 'Execute approved actions' }).waitFor();
       await hers.reload();
       await approve(hers);

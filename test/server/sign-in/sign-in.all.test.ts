@@ -143,7 +143,7 @@ describeOnSqlite('signing in with a provider', (fresh) => {
   });
 
   it.each<[string, object, string, string]>([
-    ['has no verified address', {}, 's-mallory', 'no verified e-mail address'],
+    ['has no verified address', {}, 's-mallory', 'no verified email address'],
     [
       'has an account of another domain',
       { requiredClaims: { hd: 'example.org' } },

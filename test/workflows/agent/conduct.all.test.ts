@@ -225,7 +225,7 @@ it('starts only on the order of its run, even if its workflow was started before
     args: [{ runId, stage: stages[1] }],
   });
   await expect((await early).result()).rejects.toMatchObject({
-    cause: { message: expect.stringContaining('no run is at the stage of this agent') },
+    cause: { message: expect.stringContaining("no run is at this agent's stage") },
   });
 
   await client.start(aRunRequest(stages), { runId });
