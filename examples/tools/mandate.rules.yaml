@@ -1,5 +1,5 @@
 version: 2
-extends: built-in
+extends: built-in # only covers coding agents and wrapped MCP servers, not the tools below
 deny:
   - { tool: refund, when: input.amount > 5000 }
 allow:
