@@ -6,33 +6,39 @@ type Cause = readonly [sign: RegExp, causeAndFix: string];
 const IN_ANY_PATTERN: readonly Cause[] = [
   [/^$/, 'it is empty; name a command, a tool or a file'],
   [/\p{Cf}/u, 'it contains an invisible character; type it again'],
-  [/\S\s+- +[^\s-]|^[-•]\s/, 'it contains the dash of a list; give each item its own line, all indented alike'],
-  [/^[`‘’“”„«]|[`“”»]$/, 'it has the quotes of a document; remove them'],
+  [/\S\s+- +[^\s-]|^[-•]\s/, 'it contains a list marker (-); give each item its own line, with the same indentation'],
+  [/^[`‘’“”„«]|[`“”»]$/, 'it has backticks or curly quotes; remove them'],
   [/(?<!\$)\{[^{}"':]*,[^{}"':]*\}/, 'braces are not expanded; separate alternatives with |'],
   [/^!/, '! does not negate a pattern; write exceptions in "except"'],
   [/^\^|\\[sdwb][+*]|[\w*)]\$$|\(\S+\|\S+\)/, 'it is a regular expression; use * for any text and | for alternatives'],
   [/^\w+\([^)]*$/, 'a closing bracket is missing; put quotes around a pattern that contains a comma'],
 ];
 
-const SEVERAL_COMMANDS = 'each command of a call is judged alone; write one line for each command';
+const SEVERAL_COMMANDS = 'each command in a call is judged separately; write one rule for each command';
 
 const PIPE_TO_SHELL =
-  'each command of a pipe is judged alone; for a download that a shell runs, write "rule: run-remote-script"';
+  'each command in a pipe is judged separately; for a download that a shell runs, write "rule: run-remote-script"';
 
-const SQL = 'SQL is no command; name the program that gets it, as in "psql *DROP TABLE*", or the rule drop-data';
+const SQL = 'SQL is not a command; name the program that runs it, as in "psql *DROP TABLE*", or the rule drop-data';
 
 const FILE = 'it is read as a command; for a file, write "read:" or "write:" before it, and for a tool "tool:"';
 
 const IN_COMMANDS: readonly Cause[] = [
   [/(?:^|\s)[‐-―−]|[\w-][‐‑]\w/, 'it contains a typographic dash; type - or -- instead'],
   [/(?:^|[\s=])[‘’“”„]/, 'it contains typographic quotes; type " instead'],
-  [/^[$%#]\s/, 'it begins with the prompt of a shell; remove that sign'],
-  [/^[A-Za-z_]\w*=/, 'variables are judged apart from their command; name only the command, or "export NAME=value"'],
+  [/^[$%#]\s/, 'it begins with a shell prompt; remove it'],
+  [
+    /^[A-Za-z_]\w*=/,
+    'variables are judged separately from their command; name only the command, or "export NAME=value"',
+  ],
   [/(?:\s\|\s*|\|\s+)(?:sudo )?(?:ba|z)?sh\b/, PIPE_TO_SHELL],
   [/\s\||\|\s|&&|&(?:\s|$)|[^\s\\][,;](?:\s|$)/, SEVERAL_COMMANDS],
   [/(?:^|\s)<[\w -]+>|\s(?:…|\.{3})$|\w…/, 'it contains a placeholder; write * for any text'],
-  [/\S\s+\d?>|\s<(?:\s|$)/, 'a redirection is judged apart from its command; name the file with "write" or "read"'],
-  [/\$\(|`/, 'a command inside another is judged alone; write one line for each command'],
+  [
+    /\S\s+\d?>|\s<(?:\s|$)/,
+    'a redirection is judged separately from its command; name the file with "write" or "read"',
+  ],
+  [/\$\(|`/, 'a nested command is judged separately; write one rule for each command'],
   [/^(?:drop|truncate|alter) (?:table|database|schema)\b|^delete from\b/i, SQL],
   [/^(?:(?:\*\*|\.|~)\/)?(?:\.env\b[^\s/]*|[^\s>]*\.(?:pem|lock|json|ya?ml|toml|tfstate))$|^[^\s>]+\/$/, FILE],
 ];
@@ -71,8 +77,8 @@ function explainPermission(text: string, allows: boolean): string | undefined {
   if (tool === undefined) return undefined;
   const kind = findPermissionKind(text);
   if (kind === undefined)
-    return `only commands and files can stand in brackets; write "tool: ${tool}", and test its arguments with "when"`;
-  if (allows) return `only deny and ask read the form ${tool}(…); write "${kind}: ${toPlainPattern(text)}"`;
+    return `only commands and files can go in parentheses; write "tool: ${tool}", and test its arguments with "when"`;
+  if (allows) return `only deny and ask accept the form ${tool}(…); write "${kind}: ${toPlainPattern(text)}"`;
   // In Claude Code's settings, this sign is a pipe.
   if (kind !== 'run' || !pattern.includes('|')) return undefined;
   return /sh\W*$/.test(pattern) ? PIPE_TO_SHELL : SEVERAL_COMMANDS;

@@ -1,19 +1,28 @@
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { toBudgetFields } from '../../judge/budget.ts';
+import { describeUses, toBudgetFields } from '../../judge/budget.ts';
 import { explainCall, formatLineNotes } from '../../coding-judge/explain.ts';
 import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
 import { nameFallback } from '../../coding-judge/hook/faults.ts';
-import { describeRulesOff, judgeInTime } from '../../coding-judge/rule-set.ts';
+import { describeRulesOff, judgeInTime, weighParts } from '../../coding-judge/rule-set.ts';
 import type { ClientToolCall } from '../../judge/tool-names.ts';
-import { escapeControls } from '../../values/plain-text.ts';
+import { ensureEndPunctuation, escapeControls } from '../../values/plain-text.ts';
 import { listSources } from '../../rules/decide-in-projects.ts';
 import { RULES_FILE } from '../../rules/file.ts';
+import { rewordForAuthor } from '../../judge/display/author-reason.ts';
+import { BUILT_IN_COVERAGE } from '../../judge/display/coverage.ts';
+import { explainSkippedRules } from '../../judge/skipped-rules.ts';
 import { EXIT, invalidInput } from '../errors.ts';
 import { printAnswer } from '../output.ts';
+import { fitText } from '../wrap-text.ts';
 import { predictHook, type HookPrediction, type TrialOptions } from './predict-hook.ts';
 
-const VERBS = { allow: 'Allowed', ask: 'A person decides', deny: 'Denied' } as const;
-const FOR_KEYS = 'This is the answer of a hook to a coding agent. For an agent with a key, add: --agent NAME';
+export const VERDICT_LABELS = {
+  allow: 'Allowed',
+  ask: 'Needs approval',
+  unmatched: 'Needs approval',
+  deny: 'Denied',
+} as const;
+const FOR_KEYS = `Judged as a coding agent's call. ${BUILT_IN_COVERAGE} To test your own agent, add: --agent NAME`;
 
 /** Prints what the hook of a coding agent would do with a call. */
 export async function printHookJudgement(
@@ -25,16 +34,29 @@ export async function printHookJudgement(
   const { decision, enforced, byLines, context } = prediction;
   const { rules } = byLines.source.loaded;
   const scope = byLines.decidedBy?.project;
-  const matching = explainCall(call, scope?.context ?? context, rules, scope?.select(judgeInTime(call, scope.context)));
+  const place = scope?.context ?? context;
+  const allCommands = judgeInTime(call, place);
+  const commands = scope?.select(allCommands) ?? allCommands;
+  const matching = explainCall(call, place, rules, commands);
   const note = describeRulesOff((byLines.own ?? byLines.source).loaded.rules);
 
   const further = omitUndefined({ project: scope && byLines.source.folder, enforced, note });
   printAnswer(options.json, { ...decision, ...toBudgetFields(decision.budget), ...further, matching }, () => {
     const lines = [...describePrediction(prediction), ...formatLineNotes(matching).map((each) => `  ${each}`)];
-    const paragraphs = [lines.map(escapeControls).join('\n'), note, options.mayMeanKey ? FOR_KEYS : undefined];
+    const errors = explainSkippedRules(rules, (each, evaluate) => weighParts(call, place, each, commands, evaluate));
+    const paragraphs = [
+      lines.map(escapeControls).join('\n'),
+      note,
+      options.mayMeanKey ? fitText('', FOR_KEYS) : undefined,
+      ...errors.map(formatConditionError),
+    ];
     return paragraphs.filter((text) => text !== undefined).join('\n\n');
   });
   process.exitCode = decision.verdict === 'allow' ? EXIT.ok : EXIT.denied;
+}
+
+export function formatConditionError(error: string): string {
+  return fitText('Error: ', escapeControls(error));
 }
 
 /** People try a file after editing it, so a mistake is an error, although the hook goes on with other rules. */
@@ -44,8 +66,17 @@ function rejectFaults(prediction: HookPrediction): void {
   const { folder, loaded } = faulty;
   const place = folder === prediction.context.project ? '' : `In the project ${folder}:\n`;
   const [answer = ''] = describePrediction(prediction);
-  const hint = `Until you correct the file, ${nameFallback(loaded)} in hooks. ${escapeControls(answer)}`;
+  const hint = `Until you fix the file, ${nameFallback(loaded)} in hooks. ${escapeControls(answer)}`;
   throw invalidInput(`${place}${loaded.faults}`, { field: RULES_FILE, hint });
+}
+
+function describeVerdict(decision: RuleDecision): string {
+  const { verdict, rule, budget } = decision;
+  // Only the server knows how much of a budget is left.
+  if (verdict === 'ask' && budget !== undefined)
+    return `Allowed by rule ${rule} while its budget lasts (${describeUses(budget)}). After that, the call needs approval.`;
+  const cited = rule === '' ? '' : ` ${verdict === 'ask' ? 'under' : 'by'} rule ${rule}`;
+  return `${VERDICT_LABELS[verdict]}${cited}: ${ensureEndPunctuation(rewordForAuthor(decision))}`;
 }
 
 function describePrediction({ decision, enforced }: HookPrediction): readonly string[] {
@@ -55,11 +86,9 @@ function describePrediction({ decision, enforced }: HookPrediction): readonly st
   return [...actual, 'With "mode: enforce", the rules would say:', ...describeDecision(enforced)];
 }
 
-function describeDecision({ verdict, rule, because, instead, budget, reason }: RuleDecision): readonly string[] {
-  // Only the server knows how much of a budget is left.
-  const verb = verdict === 'ask' && budget !== undefined ? 'Counted' : VERBS[verdict];
-  const by = rule === '' ? '' : ` by rule ${rule}`;
-  const first = `${verb}${by}: ${because}.`;
+function describeDecision(decision: RuleDecision): readonly string[] {
+  const { instead, reason } = decision;
+  const first = describeVerdict(decision);
   if (reason !== undefined) return [first, 'Without "# ask:", the call would be denied.'];
   return instead === undefined ? [first] : [first, `Instead: ${instead}`];
 }

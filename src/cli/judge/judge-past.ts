@@ -26,7 +26,7 @@ import { wrapText } from '../wrap-text.ts';
 import { listOtherClients } from '../agent/check/coverage.ts';
 import { findOverruledHookCalls } from './past-answers.ts';
 import { isInsideProject, judgePastCalls } from './past-calls.ts';
-import { nextStepText, pastReportText, pastSourcesText } from './past-report.ts';
+import { nextStepText, pastProblemsText, pastReportText, pastSourcesText } from './past-report.ts';
 import { listInstalledClients } from '../agent/setup/client-settings.ts';
 
 interface PastOptions {
@@ -61,6 +61,7 @@ export async function printPastJudgements(past: string, given: PastOptions): Pro
   const options = addProject(given);
   const { project, loaded, agent, isFull, json } = options;
   const judged: Judged = new Map();
+  const warnings: string[] = [];
   let compared = NOT_COMPARED;
   const compare = async (call: PastToolCall, candidate: Candidate): Promise<void> => {
     const rules = toVersion2(candidate.loaded.rules);
@@ -71,21 +72,25 @@ export async function printPastJudgements(past: string, given: PastOptions): Pro
   const recorded = await replay(days, options, judged, compare).catch((error: unknown) => {
     // The sessions of coding agents need no server.
     if (agent !== undefined) throw error;
-    printToStderr(`Warning: ${escapeControls(explainNoReplay(error))}`);
+    warnings.push(explainNoReplay(error));
     return undefined;
   });
   const home = getHomeFolder();
   // A file to try is written for one project.
   const isOnlyProject = (options.folder ?? options.file) !== undefined;
   const search = { project, isOnlyProject, home, env: process.env, sinceMs: Date.now() - days * MS_PER_DAY };
-  if (agent === undefined && process.stderr.isTTY) printToStderr('Reading your sessions. Many can take a minute ...\n');
+  if (agent === undefined && process.stderr.isTTY) printToStderr('Reading your sessions. This can take a minute...\n');
   const isTried = options.file !== undefined;
   const sessions = agent === undefined ? judgePastCalls(search, loaded.rules, isTried) : undefined;
   const ofHooks =
     sessions === undefined || recorded === undefined
       ? []
       : await findOverruledHookCalls(readConfig(process.env), { ...search, days }, loaded.rules, isTried).catch(
-          skipHookCalls,
+          (error: unknown) => {
+            if (!isOlderServer(error))
+              warnings.push(`couldn't read approvers' decisions on coding agents' calls: ${errorMessage(error)}`);
+            return [];
+          },
         );
   const overruled = [...(recorded?.overruled ?? []), ...ofHooks];
   const { calls, changed } = sessions?.version2 ?? NOT_COMPARED;
@@ -98,7 +103,7 @@ export async function printPastJudgements(past: string, given: PastOptions): Pro
     const shown = sessions !== undefined && (sessions.calls > 0 || !hasRecorded) ? sessions : undefined;
     const view = { days, isFull, project: isOnlyProject ? project : undefined, command: repeatCommand(days, options) };
     const sources = [...judged].map(([source, agents]) =>
-      escapeControls(`Rules of ${abbreviateNameList([...agents])}: ${source}`),
+      escapeControls(`Rules for ${abbreviateNameList([...agents])}: ${source}`),
     );
     const hasOwnCalls = shown?.projects.some(({ folder }) => folder === toPosixPath(project)) === true;
     const off = hasOwnCalls ? describeRulesOff(loaded.rules) : undefined;
@@ -110,20 +115,17 @@ export async function printPastJudgements(past: string, given: PastOptions): Pro
       hasRecorded ? [...sources, replayText(recorded, days)].join('\n') : undefined,
       version2 && wrapText('', comparisonText(version2)),
       shown && nextStepText(shown, view),
+      shown && pastProblemsText(shown),
     ]
       .filter((text) => text !== undefined && text !== '')
       .join('\n\n');
   });
+  for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
 }
 
-function skipHookCalls(error: unknown): never[] {
-  // A server of 0.3.0 does not know the query.
-  const isOlderServer = error instanceof MandateError && error.type === 'InvalidInput';
-  if (!isOlderServer)
-    printToStderr(
-      `Warning: the answers to calls of coding agents were not read: ${escapeControls(errorMessage(error))}`,
-    );
-  return [];
+/** A server of 0.3.0 does not know the query. */
+function isOlderServer(error: unknown): boolean {
+  return error instanceof MandateError && error.type === 'InvalidInput';
 }
 
 function addProject(options: PastOptions): ProjectOptions {

@@ -13,20 +13,22 @@ import { findProjectFolder } from '../../judge/project.ts';
 import { atTime, DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
 import { judgeServerCall } from '../../coding-judge/server-call.ts';
-import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
+import { judgeTool, listFacts, weighTool } from '../../judge/tool-rules.ts';
 import { isClientTool } from '../../judge/tool-names.ts';
 import { findWrappedTool } from '../../mcp/wrapped-tool.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
-import { escapeControls } from '../../values/plain-text.ts';
+import { ensureEndPunctuation, escapeControls } from '../../values/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
+import { rewordForAuthor } from '../../judge/display/author-reason.ts';
+import { BUILT_IN_COVERAGE, OWN_TOOL_COVERAGE } from '../../judge/display/coverage.ts';
+import { explainSkippedRules } from '../../judge/skipped-rules.ts';
 import { EXIT, invalidInput } from '../errors.ts';
 import { abbreviateNameList, printAnswer, formatFields } from '../output.ts';
 import { findSourceOfNewKey, readRulesInForce, requireAgent, type LoadedSource } from '../rules/agent-rules.ts';
 import { formatDuration } from '../times.ts';
-import { printHookJudgement } from './judge-hook.ts';
-
-const RESULTS = { allow: 'allowed', ask: 'a person decides', unmatched: 'a person decides', deny: 'denied' } as const;
+import { fitText } from '../wrap-text.ts';
+import { formatConditionError, printHookJudgement, VERDICT_LABELS } from './judge-hook.ts';
 
 interface ToolOptions {
   readonly tool: string;
@@ -71,7 +73,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   const loaded = atTime(kept?.loaded ?? source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, now);
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
   const judgement = wrapped ? judgeServerCall(wrapped, { given: input, ...call }, loaded) : judgeTool(call, loaded);
-  const { verdict, rule, because, fault, title, isIrreversible, budget, terms } = judgement;
+  const { verdict, rule, fault, title, isIrreversible, budget, terms } = judgement;
   const matching = explainTool(call, loaded.rules);
   const unset = context === undefined ? listFacts(loaded.rules, tool) : [];
   const others = inForce.agents.filter((each) => agent === undefined && each.source?.loaded.version !== loaded.version);
@@ -82,32 +84,46 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   );
   const origin = kept?.origin ?? describeSource(source);
   const rows: [string, string | undefined][] = [
-    ['result', `${RESULTS[verdict]}: ${because}`],
     ['rule', rule === '' ? undefined : citeWithNumber(judgement)],
-    ...formatLineNotes(matching).map((note, index): [string, string] => [index === 0 ? 'matching' : '', note]),
-    ['error', fault],
+    ...formatLineNotes(matching).map((note, index): [string, string] => [index === 0 ? 'matches' : '', note]),
     [
       'facts',
       unset.length === 0
         ? undefined
-        : `none; the tool's lines read ${abbreviateNameList(unset.map((path) => ['context', ...path].join('.')))}. Give them with: --context JSON`,
+        : `none given, but this tool's rules read ${abbreviateNameList(unset.map((path) => ['context', ...path].join('.')))}. Pass them with: --context JSON`,
     ],
     ['title', verdict === 'deny' ? undefined : title],
     [
       'effect',
       isIrreversible === undefined || verdict === 'deny' ? undefined : isIrreversible ? 'irreversible' : 'reversible',
     ],
-    ['budget', budget && `${describeUses(budget)}; beyond that, a person decides`],
+    ['budget', budget && `${describeUses(budget)}; after that, calls need approval`],
     ['approvers', sets.length === 0 ? undefined : sets.join('; and ')],
     ['deadline', asked.timeoutSeconds === undefined ? undefined : formatDuration(asked.timeoutSeconds * 1_000)],
     ['editable', asked.editable?.join(', ')],
     ['file', origin],
-    ['not for', names === '' ? undefined : `${names}, with other rules. Test those with: --agent NAME`],
+    ['note', names === '' ? undefined : `Different rules apply to ${names}. Test them with: --agent NAME`],
   ];
-  printAnswer(json, { ...judgement, ...toBudgetFields(budget), matching, source: origin }, () =>
-    formatFields(rows.map(([name, text]) => [name, text && escapeControls(text)])),
-  );
+  printAnswer(json, { ...judgement, ...toBudgetFields(budget), matching, source: origin }, () => {
+    const headline = `${VERDICT_LABELS[verdict]}: ${ensureEndPunctuation(rewordForAuthor(judgement))}`;
+    const errors = explainSkippedRules(loaded.rules, (each, evaluate) => weighTool(call, each, evaluate));
+    if (fault !== undefined) errors.push(`the condition on line ${judgement.line} can't be evaluated: ${fault}`);
+    return [
+      fitText('', escapeControls(headline)),
+      formatFields(rows.map(([name, text]) => [name, text && escapeControls(text)])),
+      fitText('', describeCoverage(tool, wrapped)),
+      ...errors.map(formatConditionError),
+    ].join('\n\n');
+  });
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;
+}
+
+function describeCoverage(tool: string, wrapped: ServerTool | undefined): string {
+  if (wrapped !== undefined) return `Judged as a call to a wrapped MCP server. ${BUILT_IN_COVERAGE}`;
+  const coverage = `Judged as a call from your own agent. ${OWN_TOOL_COVERAGE}`;
+  const [, server, name] = /^([\w.-]+)\/([\w.-]+)$/.exec(tool) ?? [];
+  if (server === undefined) return coverage;
+  return `${coverage} To test a coding agent's call to this MCP tool, use: --tool mcp__${server}__${name}`;
 }
 
 /** Returns the rules that wrapped servers follow while this project's file is deleted or emptied. */

@@ -57,7 +57,7 @@ export function addJudgeCommand(program: Command): void {
     .option('--json', 'print JSON: {verdict, rule, because}')
     .addHelpText(
       'after',
-      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --tool refund '{"order": 17}' --context '{"order": {"status": "shipped"}}'\n  mandate judge --tool Read '{"file_path": ".env"}'\n  mandate judge --past 30d\n  mandate judge --past 30d --project . --all\n  mandate judge --past 14d --agent support --rules stricter.yaml\n\nIf this project has no ${RULES_FILE}, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or needs approval; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
+      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --tool refund '{"order": 17}' --context '{"order": {"status": "shipped"}}'\n  mandate judge --tool Read '{"file_path": ".env"}'\n  mandate judge --past 30d\n  mandate judge --past 30d --project . --all\n  mandate judge --past 14d --agent support --rules stricter.yaml\n\nIf this project has no ${RULES_FILE}, coding agents get the built-in rules.\nExit codes: 0 allowed, 3 denied or needs approval; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
     )
     .exitOverride((error) => {
       throw isUnquotedCommand(error) ? usageError('Put the command in quotes.', { hint: EXAMPLE }) : error;
@@ -75,7 +75,7 @@ function isUnquotedCommand({ code }: CommanderError): boolean {
 async function printJudgements(command: string | undefined, options: JudgeOptions): Promise<void> {
   const { corpus, past, tool, agent, rules: file, json = false } = options;
   if ([tool ?? command, corpus, past].filter((each) => each !== undefined).length !== 1) {
-    throw usageError('Give exactly one thing to judge: a command, --corpus FILE or --past DAYS.', {
+    throw usageError('Specify exactly one thing to judge: a command, --tool NAME, --corpus FILE or --past DAYS.', {
       hint: EXAMPLE,
     });
   }
@@ -93,7 +93,8 @@ async function printJudgements(command: string | undefined, options: JudgeOption
   if (options.at !== undefined && (corpus ?? past) !== undefined) throw usageError('--at needs a command or --tool.');
   const now = options.at === undefined ? undefined : parseTime(options.at);
   if (corpus !== undefined) {
-    if (file !== undefined) throw usageError('--corpus tests the built-in rules, and takes no --rules.');
+    if (file !== undefined)
+      throw usageError("--corpus only tests the built-in rules, so it can't be used with --rules.");
     scoreCorpus(corpus, json);
     return;
   }

@@ -11,6 +11,7 @@ import type { Permission } from '../../judge/rules.ts';
 import { isWindowsPath } from '../../coding-judge/windows/paths.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { findRulesFile, loadRulesFile } from '../../rules/file.ts';
+import { PRINTED_REASON, rewordForAuthor } from '../../judge/display/author-reason.ts';
 import { addComparedCall, NOT_COMPARED, toVersion2, type VersionComparison } from '../rules/compare-versions.ts';
 import { excerptCall } from './past-excerpt.ts';
 
@@ -23,6 +24,7 @@ export interface StoppedCall {
   /** The call on one line, from the place that the rule is about. */
   readonly excerpt: string;
   readonly because: string;
+  readonly [PRINTED_REASON]: string;
   readonly isIrreversible: boolean;
   readonly project: string;
   /** The client and the time of the latest call. */
@@ -193,7 +195,7 @@ function moveToWindows(context: Context, start: string): Context {
 
 function describeStop(
   { tool, input, timeMs }: PastCall,
-  { verdict, rule, because, isIrreversible }: RuleDecision,
+  { verdict, rule, because, grounds, isIrreversible }: RuleDecision,
 ): Omit<StoppedCall, 'excerpt' | 'project' | 'client'> {
   const command = input['command'] ?? input['cmd'];
   return {
@@ -202,6 +204,7 @@ function describeStop(
     rule,
     call: typeof command === 'string' ? redactSecrets(command) : `${tool} ${JSON.stringify(redactSecretsIn(input))}`,
     because: redactSecrets(because),
+    [PRINTED_REASON]: redactSecrets(rewordForAuthor({ because, grounds })),
     isIrreversible: isIrreversible === true,
     time: timeMs === undefined ? undefined : new Date(timeMs).toISOString(),
   };

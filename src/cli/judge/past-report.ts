@@ -4,6 +4,7 @@ import { truncate } from '../../values/truncate.ts';
 import { RULES } from '../../judge/rules.ts';
 import { ensureEndPunctuation, escapeControls } from '../../values/plain-text.ts';
 import { countText } from '../../policy/review/phrases.ts';
+import { PRINTED_REASON } from '../../judge/display/author-reason.ts';
 import { colors } from '../output.ts';
 import { wrapText } from '../wrap-text.ts';
 import type { PastReport, StoppedCall } from './past-calls.ts';
@@ -28,7 +29,7 @@ const RULE_NAMES = Object.keys(RULES);
 /** The rules whose stops say least about harm, because the judge had to assume the worst. */
 const DOUBTS: Readonly<Record<string, string>> = {
   'discard-uncommitted-work':
-    'Sessions do not record whether there was uncommitted work. The hook asks git, and allows these calls if there is none.',
+    'Sessions do not record whether there was uncommitted work. The hook checks with git, and allows these calls if there is none.',
   unreadable: '',
 };
 
@@ -49,12 +50,11 @@ export function pastReportText(report: PastReport, view: PastView): string {
 function summaryText({ calls, sessions, projects, denied, asked }: PastReport, { days, project }: PastView): string {
   const period = days === 1 ? 'the last day' : `the last ${days} days`;
   const place = project && escapeControls(project);
-  if (calls === 0)
-    return wrapText('', `No sessions of coding agents were found${place ? ` in ${place}` : ''} for ${period}.`);
+  if (calls === 0) return wrapText('', `No coding agent sessions found${place ? ` in ${place}` : ''} for ${period}.`);
   const where = `${countText(sessions, 'session')} in ${place ?? countText(projects.length, 'project')}`;
   const stops = [
     denied > 0 && `denied ${denied.toLocaleString('en')}`,
-    asked > 0 && `asked you about ${asked.toLocaleString('en')}`,
+    asked > 0 && `required approval for ${asked.toLocaleString('en')}`,
   ];
   const result = denied + asked === 0 ? 'stopped none' : stops.filter(Boolean).join(' and ');
   return [
@@ -84,7 +84,7 @@ function rateHarm({ verdict, rule, isIrreversible }: StoppedCall): number {
 
 function headingText(group: Group): string {
   const [{ verdict, rule }] = group;
-  const text = `Would ${verdict === 'deny' ? 'deny' : 'ask about'} ${countText(countCalls(group), 'call')}: ${rule || 'no line'}`;
+  const text = `Would ${verdict === 'deny' ? 'deny' : 'require approval for'} ${countText(countCalls(group), 'call')}: ${rule || 'no matching rule'}`;
   return colors.bold((verdict === 'deny' ? colors.red : colors.yellow)(wrapText('', escapeControls(text))));
 }
 
@@ -98,7 +98,7 @@ function groupText(group: Group, isFull: boolean, nameProject: (folder: string) 
     wrapText('', `${toSentence(risk)} ${doubt}`.trimEnd()),
     ...listed.flatMap((call) => {
       const own = splitReason(call);
-      const reason = own.risk === risk ? own.evidence : call.because;
+      const reason = own.risk === risk ? own.evidence : call[PRINTED_REASON];
       const facts = [formatDay(call.time), nameProject(call.project), call.count > 1 && `${call.count} times`];
       const where = escapeControls(facts.filter(Boolean).join(', ') + (reason && `: ${reason}`));
       const command = escapeControls(isFull ? call.call.trim().replaceAll(/[ \t]+/g, ' ') : call.excerpt);
@@ -115,7 +115,10 @@ function pickExamples(group: Group): StoppedCall[] {
 }
 
 /** The reason of a built-in rule is its evidence in this call, and then the risk, which a heading says only once. */
-function splitReason({ rule, because }: StoppedCall): { readonly evidence: string; readonly risk: string } {
+function splitReason({ rule, [PRINTED_REASON]: because }: StoppedCall): {
+  readonly evidence: string;
+  readonly risk: string;
+} {
   const colon = RULE_NAMES.includes(rule) ? because.lastIndexOf(': ') : -1;
   return colon === -1
     ? { evidence: '', risk: because }
@@ -162,7 +165,7 @@ function countCalls(calls: readonly StoppedCall[]): number {
 }
 
 /** Says whose sessions the report has read, and what it lacks. `unsupported` are names of clients. */
-export function pastSourcesText({ clients, projects }: PastReport, unsupported: readonly string[]): string {
+export function pastSourcesText({ clients }: PastReport, unsupported: readonly string[]): string {
   const join = (names: readonly string[]): string => new Intl.ListFormat('en-GB').format(names);
   const read = clients.flatMap(({ client, sessions }) =>
     sessions > 0 ? `${CODING_CLIENTS[client].name} (${sessions})` : [],
@@ -170,26 +173,33 @@ export function pastSourcesText({ clients, projects }: PastReport, unsupported: 
   const idle = clients.flatMap(({ client, sessions, unreadable }) =>
     sessions + unreadable > 0 ? [] : CODING_CLIENTS[client].name,
   );
-  const faulty = new Set(projects.flatMap(({ rulesFile, faults }) => (faults === undefined ? [] : (rulesFile ?? []))));
   return [
     read.length > 0
-      ? `Sessions read: ${join(read)}.${idle.length > 0 ? ` None found of ${join(idle)}.` : ''}`
-      : `Mandate has looked for those of ${joinClientNames(
+      ? `Sessions read: ${join(read)}.${idle.length > 0 ? ` None found for ${join(idle)}.` : ''}`
+      : `Mandate looked for sessions from ${joinClientNames(
           clients.map(({ client }) => client),
           'and',
         )}.`,
-    ...clients.flatMap(({ client, unreadable }) =>
-      unreadable > 0 ? `${countText(unreadable, 'file')} of ${CODING_CLIENTS[client].name} could not be read.` : [],
-    ),
-    ...(unsupported.length > 0 ? [`Mandate cannot read the sessions of ${join(unsupported)}.`] : []),
-    ...[...faulty].map((file) => `${file} has mistakes, so the built-in rules have judged its project.`),
+    ...(unsupported.length > 0 ? [`Mandate can't read sessions from ${join(unsupported)}.`] : []),
   ]
     .map((line) => wrapText('', escapeControls(line)))
     .join('\n');
 }
 
+export function pastProblemsText({ clients, projects }: PastReport): string {
+  const invalid = new Set(projects.flatMap(({ rulesFile, faults }) => (faults === undefined ? [] : (rulesFile ?? []))));
+  return [
+    ...clients.flatMap(({ client, unreadable }) =>
+      unreadable > 0 ? `couldn't read ${countText(unreadable, 'file')} from ${CODING_CLIENTS[client].name}.` : [],
+    ),
+    ...[...invalid].map((file) => `${file} is invalid, so this report uses the built-in rules for that project.`),
+  ]
+    .map((problem) => wrapText('Warning: ', escapeControls(problem)))
+    .join('\n');
+}
+
 export function nextStepText({ calls, projects }: PastReport, { project, days }: PastView): string {
-  const init = 'To put a project under these rules, run this in its folder:\n  mandate init';
+  const init = 'To enforce these rules in a project, run this in its folder:\n  mandate init';
   if (calls === 0 && project !== undefined)
     return `To read the sessions of all projects, run:\n  mandate judge --past ${days}d`;
   if (calls === 0)

@@ -32,8 +32,10 @@ interface ApplyOptions extends OrderOptions {
 }
 
 const PAST_DAYS = 14;
-const REACH =
-  "Laptops with a key add these restrictions to their project's, within a minute of their next call; the page lists those that are too old for it. Other hooks, tasks and the MCP servers that a client starts keep their project's file.";
+const ON_LAPTOPS =
+  "coding agents follow this file's deny and ask rules as well as their project's rules. Each laptop picks up the change within a minute of its next call, and the web UI lists any that need a newer Mandate first.";
+const UNAFFECTED =
+  "Coding agents without an agent key, tasks and locally started MCP servers still use only their project's rules file.";
 
 export function addApplyCommand(program: Command): void {
   const command = program
@@ -92,15 +94,23 @@ async function applyFile(given: string, options: ApplyOptions): Promise<void> {
     if (difference !== '') process.stdout.write(`${colorDifference(difference)}\n\n`);
     if (recorded !== undefined && recorded.calls + recorded.pruned > 0)
       process.stdout.write(`${replayText(recorded, PAST_DAYS)}\n\n`);
-    for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
   }
   if (options.dryRun) {
     const message = 'Nothing was applied, because of --dry-run.';
     printAnswer(json, { outcome: 'unchanged', message, difference, recorded, warnings }, () => message);
-    return;
+  } else {
+    await sendOrder({ order: 'apply', file, text }, options, { difference, recorded, warnings });
+    // A refusal stays last on screen.
+    if (process.exitCode) return;
+    if (!json) printToStderr(`${describeLaptops(agent, loaded.rules)}\n${UNAFFECTED}`);
   }
-  await sendOrder({ order: 'apply', file, text }, options, { difference, recorded, warnings });
-  if (!json && !process.exitCode) printToStderr(REACH);
+  if (!json) for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
+}
+
+function describeLaptops(agent: string | undefined, { isShadow }: RuleSet): string {
+  if (isShadow) return `Laptops don't receive these rules, because the file has "mode: shadow".`;
+  const which = agent === undefined ? 'an agent key' : `the key for ${escapeControls(agent)}`;
+  return `On laptops that connect with ${which}, ${ON_LAPTOPS}`;
 }
 
 /** Returns a function that gives the rules of a recorded call once a file is applied, if that file reaches it. */
@@ -161,14 +171,14 @@ function listUnreachedLines(file: string, { lines }: RuleSet): string[] {
     .flatMap(({ line, text }) =>
       line === undefined
         ? []
-        : `${file}:${line}: "${text}" reaches only hooks with an agent key, and there is none yet; for other hooks, add it to the project's ${RULES_FILE}`,
+        : `${file}:${line}: "${text}" only applies to coding agents that have an agent key, and none has one yet; to cover the others, add it to the project's ${RULES_FILE}`,
     );
 }
 
 function listExemptAgents({ agents }: RulesInForce): string[] {
   return agents.flatMap(({ agent, source }) =>
     source?.kind === 'applied' && source.owner === agent
-      ? `${agent} keeps the rules that were applied for it; remove them with: mandate apply --undo --agent ${agent}`
+      ? `${agent} has its own applied rules, which take precedence; remove them with: mandate apply --undo --agent ${agent}`
       : [],
   );
 }
@@ -186,7 +196,7 @@ function describeDifference({ agents, sources }: RulesInForce, only: string | un
       const patch = createTwoFilesPatch('', '', toLines(source?.text ?? ''), toLines(text), undefined, undefined, {
         headerOptions: OMIT_HEADERS,
       });
-      return `Rules of ${abbreviateNameList(names) || (only ?? 'all agents')} until now: ${describeSource(source)}\n${patch.trimEnd()}`;
+      return `Current rules for ${abbreviateNameList(names) || (only ?? 'all agents')}: ${describeSource(source)}\n${patch.trimEnd()}`;
     })
     .join('\n\n');
 }
@@ -207,6 +217,6 @@ function colorDifference(difference: string): string {
 async function printSources(only: string | undefined): Promise<void> {
   const { agents } = await readRulesInForce(readConfig(process.env));
   for (const { agent, source } of agents) {
-    if ((only ?? agent) === agent) printToStderr(escapeControls(`Rules of ${agent}: ${describeSource(source)}`));
+    if ((only ?? agent) === agent) printToStderr(escapeControls(`Rules for ${agent}: ${describeSource(source)}`));
   }
 }

@@ -26,9 +26,9 @@ const ANY_OTHER = '*';
 
 const NO_RULES = 'These are the defaults. To change them, set approvals.rules in the file that MANDATE_CONFIG names.';
 const WHO =
-  'An agent can never approve its own action. The approval of the person who requested it counts only with "mandate dev" or MANDATE_TRUST_NAMESPACE=yes.';
+  'An agent can never approve its own action. You can only approve your own request with "mandate dev" or MANDATE_TRUST_NAMESPACE=yes.';
 const HOOKS =
-  "For a coding client's own tools, such as tool:Bash, a rule only sets the approvers of the calls that ask: a call that the rules file allows runs without approval. For the tool of an MCP server, a rule also holds the allowed calls that reach this server.";
+  "For a coding agent's own tools, such as tool:Bash, an approval rule only applies to calls that already need approval. For an MCP tool, it also applies to calls that the rules file allows, if they reach this server.";
 
 /** Returns the minimum requirements for each kind of action, and for each tool that has its own. */
 export async function listApprovalRules(config: Config): Promise<KindRule[]> {
@@ -89,9 +89,9 @@ function listRequirements(rule: KindRule): string[] {
     rule.needsReason && 'approvals need a reason',
     rule.veto && 'one rejection ends the request',
     maxSeconds !== Infinity && `deadline within ${formatDuration(maxSeconds * 1_000)}`,
-    atHalfTime.length > 0 && `at half time also asks ${approversText(atHalfTime)}`,
+    atHalfTime.length > 0 && `escalates to ${approversText(atHalfTime)} halfway to the deadline`,
     quorum > 0 && rule.allowNone && '"approval: none" is allowed',
     quorum > 0 && rule.allowSilence && '"onTimeout: approve" is allowed',
-    minConfidence > 0 && `always asks below a confidence of ${minConfidence}`,
+    minConfidence > 0 && `always needs approval below a confidence of ${minConfidence}`,
   ].filter((text) => text !== false);
 }

@@ -22,9 +22,13 @@ import { findSourceOfNewKey, readRulesInForce, type LoadedSource } from './agent
 import { warnAboutFetches } from './fetch-warnings.ts';
 import { findMisnamedFile, prepareFindings } from './findings.ts';
 import { countText } from '../../policy/review/phrases.ts';
+import { OWN_TOOL_COVERAGE } from '../../judge/display/coverage.ts';
 
 /** `project` stands for coding agents and wrapped MCP servers, `tools` for agents with a key. */
 type Scope = 'project' | 'tools';
+
+/** A symbol, so that it stays out of the JSON, which has `meaning` instead. */
+const IS_ORDERED: unique symbol = Symbol('is ordered');
 
 /** The rules of one file, as they apply. */
 interface FileRules {
@@ -38,6 +42,7 @@ interface FileRules {
   readonly approvers: readonly string[];
   readonly mistakes: readonly string[];
   readonly meaning: string;
+  readonly [IS_ORDERED]: boolean;
   readonly note: string | undefined;
   readonly lines: readonly (RuleLine & { readonly builtIn: boolean })[];
   readonly facts: readonly (FactSource & { readonly name: string })[];
@@ -115,6 +120,7 @@ function toCallRules(
     approvers: rules.approvers ?? [],
     mistakes: faults?.split('\n') ?? [],
     meaning: describeMeaning(rules),
+    [IS_ORDERED]: rules.version !== 2,
     note: isProject ? describeRulesOff(rules) : undefined,
     lines: rules.lines
       .filter((line) => (isProject ? !isOverridden(line, rules.lines) : line.kind === 'tool'))
@@ -154,51 +160,74 @@ export function summarizeOtherRules(files: readonly CallRules[]): string[] {
   ].flatMap((text) => (text === false ? [] : [wrapText('', escapeControls(text))]));
 }
 
-const TITLES = { project: 'calls of coding agents and MCP servers', tools: 'tools of your own agents' } as const;
+const TITLES = { project: 'coding agents and MCP servers', tools: "your own agent's tools" } as const;
 const UNMATCHED = {
   project: [
-    ['allow', 'calls of coding agents, and wrapped MCP tools that only read'],
+    ['allow', "coding agents' calls, and wrapped MCP tools that are read-only"],
     ['ask', 'other wrapped MCP tools'],
   ],
-  tools: [['ask', 'tools of your own agents']],
+  tools: [['ask', "your own agent's tools"]],
 } as const;
 
 function describeMistakes({ appliesTo, isKept }: CallRules): string {
   const consequences = {
-    project: `coding agents have ${isKept ? 'its last good version' : 'only the built-in rules'}, and wrapped MCP servers run no tool`,
-    tools: 'the tools of your own agents are denied',
+    project: `coding agents use ${isKept ? 'its last valid version' : 'only the built-in rules'}, and calls to wrapped MCP servers are denied`,
+    tools: "calls to your own agent's tools are denied",
   };
-  return `Until you correct the file, ${appliesTo.map((scope) => consequences[scope]).join('; ')}.`;
+  return `The rules file is invalid. Until you fix it, ${appliesTo.map((scope) => consequences[scope]).join('; ')}.`;
 }
 
 function formatFile(rules: CallRules, isDetailed: boolean): string {
-  const { appliesTo, file, mode, approvers, mistakes, warnings, agents, note, lines, facts, tests } = rules;
+  const { appliesTo, file, mode, approvers, mistakes, agents, note, lines, facts } = rules;
   const title = appliesTo.length === 1 ? TITLES[appliesTo[0] ?? 'project'] : 'calls';
   const source = escapeControls(rules.source ?? file ?? `no ${RULES_FILE} here; create one with: mandate init`);
   const [own, builtIn] = [lines.filter((line) => !line.builtIn), lines.filter((line) => line.builtIn)];
   const unmatched = appliesTo.flatMap((scope) =>
     UNMATCHED[scope].map(([verdict, text]) => formatLabel(verdict) + text),
   );
+  const precedence = rules[IS_ORDERED]
+    ? 'Without "version: 2", an earlier rule is an exception to later ones.'
+    : 'Every matching rule applies, and deny always wins.';
   const notes = [
-    mistakes.length === 0 ? rules.meaning : describeMistakes(rules),
+    mistakes.length === 0 && precedence,
+    OWN_TOOL_COVERAGE,
     agents.length > 0 && `Agents with these rules: ${abbreviateNameList(agents)}.`,
-    mode === 'shadow' && 'The mode is shadow: the calls of coding agents are recorded, and none is stopped.',
-    approvers.length > 0 && `Unless a line names others, the approvers are ${approversText(toApprovers(approvers))}.`,
+    mode === 'shadow' && "Shadow mode is on: these rules record coding agents' calls, but don't stop them.",
+    approvers.length > 0 && `Default approvers: ${approversText(toApprovers(approvers))}.`,
     note,
   ];
   return [
     fitText('', `${colors.bold(`Rules for ${title}`)}: ${source}`),
-    ...mistakes.map((text) => fitText(`  ${colors.red('mistake')}  `, escapeControls(text))),
-    ...warnings.map((text) => fitText(`  ${colors.yellow('warning')}  `, escapeControls(text))),
     ...own.flatMap(formatLine),
     ...(facts.length === 0 ? [] : ['Facts', ...facts.map(formatFact)]),
-    ...(builtIn.length === 0 ? [] : ['Built-in rules']),
+    ...(builtIn.length === 0 ? [] : ['Built-in rules (only for coding agents and wrapped MCP servers)']),
     ...(isDetailed ? builtIn.flatMap(formatLine) : listNames(builtIn)),
-    ...(mistakes.length === 0 ? ['Without a matching line', ...unmatched] : []),
-    ...formatTests(tests),
+    ...(mistakes.length === 0 ? ['If no rule matches', ...unmatched] : []),
     '',
     ...notes.filter((text) => typeof text === 'string').map((text) => wrapText('', escapeControls(text))),
   ].join('\n');
+}
+
+/** Formats the warnings, test results and errors of each file. This project's come last, where they stay on screen. */
+export function formatChecks(files: readonly CallRules[]): string {
+  const sections = files.toReversed().flatMap((rules) => {
+    const lines = listChecks(rules);
+    if (lines.length === 0) return [];
+    // The messages only have the file's base name, which is the same in every project.
+    const heading = fitText('', `In ${escapeControls(rules.source ?? rules.file ?? 'this project')}:`);
+    return (files.length > 1 ? [heading, ...lines] : lines).join('\n');
+  });
+  return sections.join('\n\n');
+}
+
+function listChecks(rules: CallRules): string[] {
+  const { warnings, tests, mistakes } = rules;
+  return [
+    ...warnings.map((text) => fitText(`${colors.yellow('Warning:')} `, escapeControls(text))),
+    ...formatTests(tests),
+    ...(mistakes.length === 0 ? [] : [wrapText('', describeMistakes(rules))]),
+    ...mistakes.map((text) => fitText(`${colors.red('Error:')} `, escapeControls(text))),
+  ];
 }
 
 function formatLine(line: RuleLine): string[] {

@@ -46,6 +46,6 @@ function nameBudgets({ budget = [] }: Outcome): string {
 }
 
 export function comparisonText({ calls, changed }: VersionComparison): string {
-  const result = `${changed === 0 ? 'none' : changed} of ${countText(calls, 'call')} would get another verdict, other approvers or other budgets`;
+  const result = `${changed === 0 ? 'none' : changed} of ${countText(calls, 'call')} would get a different verdict, approvers or budget`;
   return `The rules file has no version. With "version: 2", ${result}.`;
 }

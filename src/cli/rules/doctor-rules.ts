@@ -34,8 +34,7 @@ export async function checkRules(config: Config): Promise<Diagnosis[]> {
 function checkSource(agent: string, source: LoadedSource | undefined): CheckOutcome {
   const detail = describeSource(source);
   const give = `mandate apply FILE --agent ${agent}`;
-  if (source?.faults)
-    return failureWithFix(`${detail}: ${source.faults.replaceAll('\n', '; ')}`, `correct ${source.file}`);
+  if (source?.faults) return failureWithFix(`${detail}: ${source.faults.replaceAll('\n', '; ')}`, `fix ${source.file}`);
   if (source?.isGone && source.file !== null)
     return warningWithFix(detail, `if the file has moved, run: mandate keys create ${agent} --rules FILE, or: ${give}`);
   // The key of a laptop's hooks needs no rules on the server.
@@ -48,7 +47,7 @@ function checkFileIsUsed(file: string, agents: RulesInForce['agents']): Diagnosi
   const isForAgents = rules.lines.some(isAboutOwnAgent);
   if (!isForAgents || agents.length === 0 || agents.some(({ source }) => source?.version === version)) return [];
   const names = abbreviateNameList(agents.map(({ agent }) => agent));
-  const detail = `${file} applies to no agent with a key; ${names} ${agents.length === 1 ? 'has' : 'have'} other rules`;
+  const detail = `${file} isn't used by any agent with a key; ${names} ${agents.length === 1 ? 'uses' : 'use'} other rules`;
   const todo = `if this project uses govern, run "mandate keys create NAME --rules ${file}", or: mandate apply ${file} --agent NAME`;
   return [{ check: 'tool rules', ...warningWithFix(detail, todo) }];
 }

@@ -26,7 +26,7 @@ export async function chooseKeyRules(agent: string, given: string | undefined, c
   // A file that an agent has only taken from the server gives way to that of a project.
   const keeps = given === undefined && earlier !== undefined && (earlier.folder === null || here.folder !== null);
   const inForce = chooseSource(keeps ? current.sources : [here, ...current.sources], agent);
-  const notes = [`Rules of ${agent}: ${describeSource(inForce)}.`];
+  const notes = [`Rules for ${agent}: ${describeSource(inForce)}.`];
   if (here.folder === null && inForce?.version !== here.version && inForce?.file !== here.file)
     notes.push(`Warning: ${here.file} does not apply to ${agent}. ${adviseOnUnusedFile(agent, here, inForce)}`);
   if (!config.mode.hostsAgents && !inForce?.file)
@@ -38,6 +38,6 @@ export async function chooseKeyRules(agent: string, given: string | undefined, c
 
 function adviseOnUnusedFile(agent: string, { file }: LoadedSource, inForce: LoadedSource | undefined): string {
   return inForce?.kind === 'file'
-    ? `Give this project's agent another name, or change the rules of ${agent} with: mandate keys create ${agent} --rules ${file}`
+    ? `Give this project's agent another name, or change the rules for ${agent} with: mandate keys create ${agent} --rules ${file}`
     : `To make it apply, run: mandate apply ${file} --agent ${agent}`;
 }

@@ -7,8 +7,8 @@ const ORDINARY_CALL = { tool: 'Bash', input: { command: 'ls' } };
 export function warnAboutLaptops(file: string, rules: RuleSet): string[] {
   const [judgement] = rules.isShadow ? [] : judgeExampleCalls([ORDINARY_CALL], rules);
   if (judgement?.line === undefined || judgement.verdict === 'allow') return [];
-  const effect = judgement.verdict === 'deny' ? 'is denied' : 'may need an approval';
+  const effect = judgement.verdict === 'deny' ? 'is denied' : 'may need approval';
   return [
-    `${file}:${judgement.line}: this line also holds on laptops, so even "ls" ${effect} there; if it is meant for your own agent, apply the file only with --agent NAME`,
+    `${file}:${judgement.line}: this rule also applies on laptops, so even "ls" ${effect} there; if it is meant for your own agent, apply the file with --agent NAME`,
   ];
 }

@@ -70,11 +70,11 @@ export function overruledText(groups: readonly OverruledGroup[]): string {
   const count = (answer: PastAnswer['result']): number =>
     groups.reduce((sum, group) => sum + (group.answer === answer ? group.count : 0), 0);
   const allowed = [
-    count('rejected') > 0 && `${countText(count('rejected'), 'call')} that people rejected`,
-    count('edited') > 0 && `${countText(count('edited'), 'call')} that people edited first`,
-    count('expired') > 0 && `${countText(count('expired'), 'call')} that expired undecided`,
+    count('rejected') > 0 && `${countText(count('rejected'), 'call')} that approvers rejected`,
+    count('edited') > 0 && `${countText(count('edited'), 'call')} that approvers edited`,
+    count('expired') > 0 && `${countText(count('expired'), 'call')} that expired without a decision`,
   ].filter((part) => part !== false);
-  const denied = `These rules would deny ${countText(count('approved'), 'call')} that people approved.`;
+  const denied = `These rules would deny ${countText(count('approved'), 'call')} that had been approved.`;
   const sorted = sortGroups(groups);
   const listGroups = (verdict: Permission): string[] =>
     sorted.filter((group) => group.verdict === verdict).flatMap(formatGroup);
@@ -86,7 +86,8 @@ export function overruledText(groups: readonly OverruledGroup[]): string {
 }
 
 function formatGroup({ count, answer, verdict, rule, examples }: OverruledGroup): string[] {
-  const cause = rule === '' ? 'no line stops them' : `${verdict === 'allow' ? 'allowed' : 'denied'} by rule ${rule}`;
+  const result = verdict === 'allow' ? 'allowed' : 'denied';
+  const cause = rule === '' ? `${result} by default` : `${result} by rule ${rule}`;
   const isObjection = answer === 'rejected' || answer === 'edited';
   return [
     fitText(`${String(count).padStart(5)} `, escapeControls(`${answer}, now ${cause}`)),

@@ -9,6 +9,7 @@ import { countText } from '../../policy/review/phrases.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { createReplay, type Candidate, type ReplayReport } from './replay.ts';
 import { readPastCalls } from '../../rules/view.ts';
+import { PRINTED_REASON } from '../../judge/display/author-reason.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withOptionalStore } from '../access/store.ts';
 import { fitText } from '../wrap-text.ts';
@@ -88,7 +89,7 @@ export function loadRecordedRules(
 }
 
 export function explainNoReplay(error: unknown): string {
-  return `the recorded calls of tools were not judged: ${errorMessage(error)}`;
+  return `couldn't replay the recorded tool calls: ${errorMessage(error)}`;
 }
 
 export function replayText(report: RecordedReport, days: number): string {
@@ -96,13 +97,13 @@ export function replayText(report: RecordedReport, days: number): string {
   const changed = sumCounts(changes);
   const result = changed === 0 ? 'no verdict would change' : `${countText(changed, 'verdict')} would change`;
   const lines = [
-    `Of ${countText(calls, 'recorded call')} of tools in ${countText(days, 'day')}, ${result}.`,
+    `Of ${countText(calls, 'tool call')} in the last ${days === 1 ? 'day' : `${days} days`}, ${result}.`,
     ...changes.flatMap(({ count, before, verdict, rule, ruleBefore, example }) => {
-      const cause = rule === ruleBefore ? nameRule(rule) : `now ${nameRule(rule)}, before ${nameRule(ruleBefore)}`;
+      const cause = rule === ruleBefore ? nameRule(rule) : `now ${nameRule(rule)}, previously ${nameRule(ruleBefore)}`;
       return formatGroup(count, `${before} → ${verdict}: ${cause}`, example);
     }),
-    ...lacking.flatMap(({ count, fact }) => formatGroup(count, `not judged: recorded without ${fact}`)),
-    ...(pruned === 0 ? [] : formatGroup(pruned, 'more not judged: pruned')),
+    ...lacking.flatMap(({ count, fact }) => formatGroup(count, `skipped: recorded without ${fact}`)),
+    ...(pruned === 0 ? [] : formatGroup(pruned, 'more skipped: already pruned')),
   ];
   const stopped = repeats + failedLookUps;
   if (watched.length > 0 || stopped > 0) {
@@ -111,19 +112,19 @@ export function replayText(report: RecordedReport, days: number): string {
     );
     lines.push(
       '',
-      `Of ${countText(sumCounts(watched) + stopped, 'watched call')}, the rules would allow ${allowed}, deny ${denied}, and ask about ${asked}.`,
-      ...watched.flatMap(({ count, verdict, rule, because, example }) =>
+      `Of ${countText(sumCounts(watched) + stopped, 'watched call')}, the rules would allow ${allowed}, deny ${denied}, and require approval for ${asked}.`,
+      ...watched.flatMap(({ count, verdict, rule, [PRINTED_REASON]: because, example }) =>
         verdict === 'allow' ? [] : formatGroup(count, `${verdict}: ${rule && `rule ${rule}: `}${because}`, example),
       ),
     );
   }
   if (stopped > 0)
     lines.push(
-      `Without "watch", ${stopped} of them would not run, whatever the rules allow:`,
+      `Without "watch", ${stopped} of them would not run, even if the rules allow them:`,
       ...(repeats > 0
-        ? formatGroup(repeats, 'repeated: an equal call has run; if that is intended, set "repeatable"')
+        ? formatGroup(repeats, 'repeated: the same call had already run; to allow duplicates, set "repeatable"')
         : []),
-      ...(failedLookUps > 0 ? formatGroup(failedLookUps, 'failed: the look-up of the context has failed') : []),
+      ...(failedLookUps > 0 ? formatGroup(failedLookUps, "failed: the facts couldn't be looked up") : []),
     );
   return lines.join('\n');
 }
@@ -136,7 +137,7 @@ function formatGroup(count: number, text: string, example?: string): string[] {
 }
 
 function nameRule(rule: string): string {
-  return rule === '' ? 'no line' : `rule ${rule}`;
+  return rule === '' ? 'no matching rule' : `rule ${rule}`;
 }
 
 function sumCounts(groups: readonly { readonly count: number }[]): number {

@@ -11,6 +11,7 @@ import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { atTime } from '../../coding-judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
+import { PRINTED_REASON, rewordForAuthor } from '../../judge/display/author-reason.ts';
 import { isBudgetRaised, OverruledCalls, type OverruledGroup } from './overruled.ts';
 
 /** The rules by which a recorded call is judged again. */
@@ -36,7 +37,7 @@ export interface ReplayReport {
   readonly overruled: readonly OverruledGroup[];
   readonly changes: readonly (Group & { readonly before: Permission; readonly ruleBefore: string })[];
   /** The verdicts of watched calls, changed or not. */
-  readonly watched: readonly (Group & { readonly because: string })[];
+  readonly watched: readonly (Group & { readonly because: string; readonly [PRINTED_REASON]: string })[];
   /** The calls that cannot be judged without a fact which no line read at their time. */
   readonly lacking: readonly { readonly count: number; readonly fact: string }[];
   /** The further calls that retention has removed. */
@@ -50,7 +51,7 @@ export interface Replay {
   report(pruned: number): ReplayReport;
 }
 
-type Verdict = Pick<Ruling, 'verdict' | 'rule' | 'line' | 'because' | 'budget'>;
+type Verdict = Pick<Ruling, 'verdict' | 'rule' | 'line' | 'because' | 'grounds' | 'budget'>;
 
 export function createReplay(): Replay {
   // Both sides spend budgets in the same way, so that only a change of a budget changes verdicts.
@@ -81,7 +82,12 @@ export function createReplay(): Replay {
           ...describe(),
         }));
       }
-      if (call.isWatched) watched.add([after.verdict, rule], () => ({ ...describe(), because: after.because }));
+      if (call.isWatched)
+        watched.add([after.verdict, rule], () => ({
+          ...describe(),
+          because: after.because,
+          [PRINTED_REASON]: rewordForAuthor(after),
+        }));
     },
     report: (pruned) => ({
       calls,
@@ -168,7 +174,8 @@ function createBudgets(): (call: PastToolCall, verdict: Verdict) => Verdict {
       return { ...use, key, uses: [...earlier, { timeMs, amount: use.amount }] };
     });
     const spent = totals.find(({ uses, max }) => uses.reduce((sum, { amount }) => sum + amount, 0) > max);
-    if (spent !== undefined) return { ...judged, verdict: 'ask', because: `the budget of ${spent.text} is spent` };
+    if (spent !== undefined)
+      return { ...judged, verdict: 'ask', because: `the budget of ${spent.text} is spent`, grounds: { code: 'other' } };
     for (const { key, uses } of totals) budgets.set(key, uses);
     return judged;
   };

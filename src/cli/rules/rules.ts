@@ -6,7 +6,7 @@ import { listTeamRules } from '../agent/setup/team.ts';
 import { EXIT } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { formatApprovalRules, listApprovalRules, formatConfiguredRules } from './approval-rules.ts';
-import { formatCallRules, listCallRules, summarizeOtherRules, type CallRules } from './call-rules.ts';
+import { formatCallRules, formatChecks, listCallRules, summarizeOtherRules, type CallRules } from './call-rules.ts';
 import { readRulesSchema, SCHEMA_FILE } from './schema-file.ts';
 
 interface RulesOptions {
@@ -51,7 +51,8 @@ Exit codes: 1 if this folder's rules file is invalid or fails a test, otherwise 
     });
 }
 
-const TEST_HINT = "Test a call with: mandate judge 'COMMAND'";
+const TEST_HINT =
+  "Test a command with: mandate judge 'COMMAND'\nTest a tool call with: mandate judge --tool NAME 'JSON'";
 const CALLS_HINT = 'Explain the built-in rules with: mandate rules --calls';
 
 async function printRules({ all = false, calls = false, json = false }: RulesOptions): Promise<void> {
@@ -59,29 +60,33 @@ async function printRules({ all = false, calls = false, json = false }: RulesOpt
   const callRules = await listCallRules(config);
   const problems = listOwnProblems(callRules);
   if (problems.length > 0) process.exitCode = EXIT.failed;
-  // That document has only the approval rules, so it would not explain the exit code.
-  if (json && !calls) for (const problem of problems) printToStderr(escapeControls(problem));
   const isBrief = !all && process.stdout.isTTY;
   const shown = isBrief ? callRules.slice(0, 1) : callRules;
   const others = summarizeOtherRules(callRules.slice(shown.length));
   const ofTeam = listTeamRules(config.dataFolder);
+  const checks = [formatChecks(shown)];
   if (calls) {
     const rest = others.length === 0 ? [] : [...others, 'Show all rules for calls with: mandate rules --calls --all'];
-    return printAnswer(json, callRules, () => joinParts([formatCallRules(shown, true)], ofTeam, [TEST_HINT, ...rest]));
+    return printAnswer(json, callRules, () =>
+      joinParts([formatCallRules(shown, true)], ofTeam, [TEST_HINT, ...rest], checks),
+    );
   }
   const approvalRules = await listApprovalRules(config);
-  return printAnswer(json, approvalRules, () => {
+  printAnswer(json, approvalRules, () => {
     const files = formatCallRules(shown, false);
     if (!isBrief)
-      return joinParts([files], ofTeam, [TEST_HINT, CALLS_HINT], [formatApprovalRules(approvalRules, config)]);
+      return joinParts([files], ofTeam, [TEST_HINT, CALLS_HINT], [formatApprovalRules(approvalRules, config)], checks);
     const allHint = `Show ${others.length === 0 ? '' : 'the other rules and '}all approval rules with: mandate rules --all`;
     return joinParts(
       [files],
       ofTeam,
       [formatConfiguredRules(approvalRules)],
       [...others, allHint, CALLS_HINT, TEST_HINT],
+      checks,
     );
   });
+  // That document has only the approval rules, so it would not explain the exit code.
+  if (json) for (const problem of problems) printToStderr(escapeControls(problem));
 }
 
 /** Leaves out the files of other agents, because another project must not fail the CI of this one. */

@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
-import { describeMeaning, listBypasses } from '../../rules/lint/line-conflicts.ts';
+import { listBypasses } from '../../rules/lint/line-conflicts.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
+import { BUILT_IN_COVERAGE } from '../../judge/display/coverage.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Fold } from '../frame/fold.tsx';
 import { BackLink, Frame, type Viewer, isOnlyApprover } from '../frame/frame.tsx';
@@ -114,13 +115,23 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
         {approvers && <>Default approvers: {escapeMisleadingCharacters(approvers.join(', '))}. </>}
         {sort !== 'agent' && "Most calls that coding agents are allowed to make aren't counted."}
       </p>
+      <p class="small hint">{describeCoverage(shown, viewer)}</p>
       <TrialForm viewer={viewer} shown={shown} tried={tried} />
       <RulesHistory changes={record.changes} viewer={viewer} />
     </Frame>
   );
 }
 
+function describeCoverage({ sort }: ShownRules, viewer: Viewer): string {
+  if (!isOnlyApprover(viewer)) return BUILT_IN_COVERAGE;
+  return sort === 'agent'
+    ? "Built-in rules only cover coding agents and connected tools, not this agent's own tools."
+    : 'Built-in rules only cover coding agents and connected tools.';
+}
+
 function describePrecedence(rules: RuleSet, { isOperator }: Viewer): string {
   if (rules.version === 2) return 'Every matching rule applies, and Deny always wins.';
-  return isOperator ? describeMeaning(rules) : 'An earlier rule is an exception to later ones.';
+  return isOperator
+    ? 'Without "version: 2", an earlier rule is an exception to later ones.'
+    : 'An earlier rule is an exception to later ones.';
 }

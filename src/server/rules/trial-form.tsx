@@ -1,6 +1,7 @@
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { rewordReason } from '../../judge/display/reword.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import { rewordForAuthor } from '../../judge/display/author-reason.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { INVALID_FIELD, InvalidFieldNote } from '../frame/field-error.tsx';
 import { FoldIf } from '../frame/fold.tsx';
@@ -86,9 +87,9 @@ export function TrialForm({ viewer, shown, tried }: TrialProps): Html {
 }
 
 function Result({ result }: { result: TrialVerdict }): Html {
-  const { verdict, rule, line, because, hasBudget, notes = [], isAmbiguous } = result;
+  const { verdict, rule, line, hasBudget, notes = [], errors = [], isAmbiguous } = result;
   // Whoever tests a rule needs its exact reason, such as which fact is missing.
-  const reason = rule === '' ? rewordReason(result) : because;
+  const reason = rule === '' ? rewordReason(result) : rewordForAuthor(result);
   const why = hasBudget ? 'allowed while the budget lasts. After that, it needs approval' : reason;
   return (
     <p class="rule-result" role="status">
@@ -103,6 +104,11 @@ function Result({ result }: { result: TrialVerdict }): Html {
           This was judged as a shell command. For a tool, enter its arguments, or <code>{'{}'}</code>.
         </small>
       )}
+      {errors.map((error) => (
+        <small>
+          <b>Error:</b> {escapeMisleadingCharacters(error)}
+        </small>
+      ))}
     </p>
   );
 }

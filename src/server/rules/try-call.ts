@@ -7,12 +7,14 @@ import type { Context } from '../../judge/context.ts';
 import { explainCall, explainTool, formatLineNotes } from '../../coding-judge/explain.ts';
 import { listFetchable } from '../../judge/facts/source.ts';
 import { createLocalContext } from '../../coding-judge/local-context.ts';
-import { judgeCall } from '../../coding-judge/rule-set.ts';
+import { judgeCall, judgeInTime, weighParts } from '../../coding-judge/rule-set.ts';
 import { toCodedReason } from '../../judge/grounds.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { judgeServerCall } from '../../coding-judge/server-call.ts';
-import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
+import { judgeTool, weighTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { findWrappedTool, type Machine } from '../../mcp/wrapped-tool.ts';
+import { explainSkippedRules } from '../../judge/skipped-rules.ts';
+import type { ClientToolCall } from '../../judge/tool-names.ts';
 import type { ShownRules } from './rule-sets.ts';
 
 /** The fields of the form, as typed. */
@@ -24,6 +26,8 @@ export interface TrialVerdict extends Pick<ToolJudgement, 'rule' | 'line' | 'bec
   readonly hasBudget: boolean;
   /** What became of each matching line, if there are several. */
   readonly notes?: readonly string[];
+  /** The `allow` rules whose conditions couldn't be evaluated. */
+  readonly errors?: readonly string[];
   /** Set if the text was judged as a shell command, although it looks like a tool. */
   readonly isAmbiguous?: boolean;
 }
@@ -49,21 +53,30 @@ export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, mac
   const { sort, id, source, loaded } = shown;
   if (sort === 'agent') {
     const [call, faults] = [{ tool, input: input ?? {}, context }, source?.faults ?? undefined];
-    const notes = faults === undefined ? formatLineNotes(explainTool(call, loaded.rules)) : [];
-    return { ...toVerdict(judgeTool(call, { ...loaded, faults })), notes };
+    const verdict = toVerdict(judgeTool(call, { ...loaded, faults }));
+    if (faults !== undefined) return verdict;
+    const errors = explainSkippedRules(loaded.rules, (each, evaluate) => weighTool(call, each, evaluate));
+    return { ...verdict, notes: formatLineNotes(explainTool(call, loaded.rules)), errors };
   }
   const folder = sort === 'project' ? dirname(id) : '/project';
   const local = createLocalContext(folder, true);
   const place: Context = mayReadFiles ? local : { ...local, readFile: () => undefined };
+  const explain = (call: ClientToolCall): Pick<TrialVerdict, 'notes' | 'errors'> => {
+    const commands = judgeInTime(call, place);
+    return {
+      notes: formatLineNotes(explainCall(call, place, loaded.rules, commands)),
+      errors: explainSkippedRules(loaded.rules, (each, evaluate) => weighParts(call, place, each, commands, evaluate)),
+    };
+  };
   const judgeOfServer = (serverTool: ServerTool, given: JsonObject): TrialVerdict => {
     const fetchable = context && listFetchable(loaded.rules.factSources, serverTool.server);
     const call = { tool: `mcp__${serverTool.server}__${serverTool.name}`, input: given, context, fetchable };
     const judged = judgeServerCall(serverTool, { given, input: given, context }, loaded, () => place);
-    return { ...toVerdict(judged), notes: formatLineNotes(explainCall(call, place, loaded.rules)) };
+    return { ...toVerdict(judged), ...explain(call) };
   };
   const judgeOfClient = (call: { tool: string; input: JsonObject }): TrialVerdict => ({
     ...toVerdict(judgeCall(call, place, loaded.rules)),
-    notes: formatLineNotes(explainCall(call, place, loaded.rules)),
+    ...explain(call),
   });
   const wrapped = machine && findWrappedTool(tool, folder, machine);
   if (wrapped !== undefined) return judgeOfServer(wrapped, input ?? {});

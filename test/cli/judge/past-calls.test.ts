@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import Database from 'libsql';
 import { afterAll, expect, it } from 'vitest';
 import { judgePastCalls, type PastReport } from '../../../src/cli/judge/past-calls.ts';
-import { nextStepText, pastReportText, pastSourcesText } from '../../../src/cli/judge/past-report.ts';
+import { nextStepText, pastProblemsText, pastReportText, pastSourcesText } from '../../../src/cli/judge/past-report.ts';
 import { toVersion2 } from '../../../src/cli/rules/compare-versions.ts';
 import { DEFAULT_RULES } from '../../../src/coding-judge/rule-set.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
@@ -183,8 +183,9 @@ it('judges the calls of each project by its own rules and folder, from any folde
     { project: api, rule: 'make' },
   ]);
   expect(pastSourcesText(report, ['Cursor']).replaceAll('\n', ' ')).toMatch(
-    /Claude Code \(2\) and Gemini CLI \(1\).*Codex and opencode.*1 file of Claude Code.*cannot read.*Cursor.*web\/mandate\.rules\.yaml has mistakes/,
+    /Claude Code \(2\) and Gemini CLI \(1\).*Codex and opencode.*can't read.*Cursor/,
   );
+  expect(pastProblemsText(report)).toMatch(/1 file from Claude Code.*web\/mandate\.rules\.yaml\s+is\s+invalid/s);
   expect(nextStepText(report, VIEW)).toMatch(/mandate init$/);
 });
 
@@ -198,7 +199,7 @@ it('reports the worst rule first, shortens long lists, and fits 80 columns', () 
   const [short, full] = [pastReportText(report, VIEW), pastReportText(report, { ...VIEW, isFull: true })];
 
   expect(short).toMatch(
-    /denied 6 and asked you about 1\..*rewrite-shared-branch.*\$ … git push --force origin main.*Jan \d+, 2021, long: git push replaces the history of main.*5 calls: skip-checks.*fix5.*fix3.*and 2 more.*publish.*30d --all$/s,
+    /denied 6 and required approval for 1\..*rewrite-shared-branch.*\$ … git push --force origin main.*Jan \d+, 2021, long: git push replaces the history of main.*5 calls: skip-checks.*fix5.*fix3.*and 2 more.*publish.*30d --all$/s,
   );
   expect(full).toMatch(/\$ git add src.*fix1/s);
   expect(`${short}\n${full}`.split('\n').filter((line) => line.length > 80)).toEqual([]);

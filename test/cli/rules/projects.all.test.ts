@@ -62,7 +62,9 @@ afterAll(async () => {
 it("names the server's file for a key from a folder without rules", async () => {
   const { stderr } = await mandate('home', ['keys', 'create', 'homeless']);
 
-  expect(stderr).toContain(`Rules of homeless: ${join(root, 'generous', 'mandate.rules.yaml')}, taken from the server`);
+  expect(stderr).toContain(
+    `Rules for homeless: ${join(root, 'generous', 'mandate.rules.yaml')}, taken from the server`,
+  );
   await json('home', 'keys', 'revoke', 'homeless');
 });
 
@@ -143,7 +145,7 @@ it('applies a file for all agents until that is undone, and shows the difference
   expect(await refund('generous')).toBe('run');
 
   const applied = await mandate('home', ['apply', '-'], STRICT);
-  expect(applied).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('Laptops with a key add') });
+  expect(applied).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('On laptops that connect with') });
   expect(await refund('generous')).toBe('denied');
 
   for (const text of ['deny:\n  - { tool: refund, wehn: x }\n', '', '# nothing\n', `a: ${'x'.repeat(200_000)}`])

@@ -55,12 +55,12 @@ it('lists changed verdicts by line with an example, and all verdicts of watched 
   const calls = [refund(10), refund(60), refund(70), refund(80, { isWatched: true }), refund(900, { isWatched: true })];
 
   expect(replayText({ ...(await replay(limit(50), limit(100), calls)), pruned: 1 }, 14).split('\n')).toEqual([
-    'Of 5 recorded calls of tools in 14 days, 3 verdicts would change.',
-    '    3 deny → allow: now rule * (line 2), before rule refund when input.amount > 50 (line 1)',
+    'Of 5 tool calls in the last 14 days, 3 verdicts would change.',
+    '    3 deny → allow: now rule * (line 2), previously rule refund when input.amount > 50 (line 1)',
     '      such as refund(amount: 60)',
-    '    1 more not judged: pruned',
+    '    1 more skipped: already pruned',
     '',
-    'Of 2 watched calls, the rules would allow 1, deny 1, and ask about 0.',
+    'Of 2 watched calls, the rules would allow 1, deny 1, and require approval for 0.',
     '    1 deny: rule refund when input.amount > 100 (line 1): too much',
     '      such as refund(amount: 900)',
   ]);
@@ -88,7 +88,7 @@ it('says which calls it would allow against the answers of people, with their re
 
   expect(changes).toMatchObject([{ count: 7, before: 'ask', verdict: 'allow' }]);
   expect(stripVTControlCharacters(overruledText(overruled)).split('\n')).toEqual([
-    'These rules would allow 3 calls that people rejected, 1 call that people edited first and 1 call that expired undecided.',
+    'These rules would allow 3 calls that approvers rejected, 1 call that approvers edited and 1 call that expired without a decision.',
     '    3 rejected, now allowed by rule refund when input.amount <= 100 (line 1)',
     '      such as refund(amount: 64)',
     expect.stringMatching(/^ {14}ben rejected it: "fraud\S+2J"$/),
@@ -101,7 +101,7 @@ it('says which calls it would allow against the answers of people, with their re
     '      such as refund(amount: 61)',
   ]);
   expect(overruledText((await replay(upTo(50), limit(50), calls)).overruled)).toMatch(
-    /^These rules would deny 1 call that people approved\.\n.*\n.*amount: 60\)$/,
+    /^These rules would deny 1 call that had been approved\.\n.*\n.*amount: 60\)$/,
   );
 });
 

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { saveKnownServer, type KnownServer } from '../../../src/config/mcp/files.ts';
 import { identifyServer, saveWrappedFile } from '../../../src/config/mcp/wrapped.ts';
 import { formatTeamFile } from '../../../src/hook/team/server.ts';
+import { OWN_TOOL_COVERAGE } from '../../../src/judge/display/coverage.ts';
 import { HOOK_FOLDER } from '../../../src/coding-judge/hook/folder.ts';
 import { TEAM_KEY_FILE } from '../../../src/coding-judge/secrets.ts';
 import { listenForTest } from '../../mcp/support/conformant.ts';
@@ -47,7 +48,7 @@ describe('mandate rules', () => {
         'deploy_publish_prevalidated_artifact, git_push, github_comment, social_post, tool_call, webhook, other irreversible actions',
         'irreversible; 2 of group:owners, ana must approve; approvals need a reason; one rejection ends the request; deadline within 1 h',
         'github_pull_request irreversible; no minimum',
-        'ledger_done reversible; 1 of ben must approve; one rejection ends the request; "approval: none" is allowed; always asks below a confidence of 0.8',
+        'ledger_done reversible; 1 of ben must approve; one rejection ends the request; "approval: none" is allowed; always needs approval below a confidence of 0.8',
         'notify_routing_update reversible; an operator must approve',
       ].join(' '),
     );
@@ -74,19 +75,19 @@ describe('mandate rules', () => {
 
     expect(text).toContain(
       [
-        '--group ops allow skip-checks allow change-guardrails',
+        'mandate.rules.yaml allow skip-checks allow change-guardrails',
         'allow tool: refund when input.amount < 100 budget: 500 of input.amount per 24h',
         'ask run: npm run release approvers: 2 of ana, group:ops; deadline: 2 h; it tags \\u001b[2J Built-in rules',
       ].join(' '),
     );
     expect(text).toMatch(/discard-uncommitted-work, drop-data, .* change-guardrails, /);
-    expect(text).toContain('The mode is shadow');
+    expect(text).toContain('Shadow mode is on');
   });
 
   it('names the mistakes of the file and the rules that apply meanwhile', async () => {
     const text = unwrap(await printRules('alow: []'));
 
-    expect(text).toMatch(/mistake mandate.rules.yaml:1:\d+: "alow" is unknown.* Built-in rules .* Until you correct/);
+    expect(text).toMatch(/Built-in rules .* Until you fix .* Error: mandate.rules.yaml:1:\d+: .*"alow"/);
   });
 
   it("prints the rules for calls as JSON, with the server's file if that is another", async () => {
@@ -107,6 +108,43 @@ describe('mandate rules', () => {
       file,
       lines: [{ verdict: 'deny', kind: 'tool', text: 'refund', builtIn: false }],
     });
+  });
+});
+
+describe('rules for your own tools', () => {
+  const rules = `version: 2
+extends: built-in
+allow:
+  - { tool: execute_sql }
+  - { tool: send_email, when: 'input.to.endsWith("@acme.com")' }
+`;
+  const judge = async (tool: string, input: object) =>
+    runHosted(
+      ['judge', '--tool', tool, JSON.stringify(input)],
+      { MANDATE_DATA: cli.folder },
+      await createProject(rules),
+    );
+
+  it("come with a note that the built-in rules don't cover them", async () => {
+    const input = { sql: 'DROP TABLE users' };
+
+    expect(await judge('execute_sql', input)).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining(OWN_TOOL_COVERAGE),
+    });
+    expect(await judge('mcp__db__execute_sql', input)).toMatchObject({ exitCode: 3 });
+    expect(unwrap(await printRules(rules))).toContain(OWN_TOOL_COVERAGE);
+  });
+
+  it('are judged with the verdict first, and a failed condition last', async () => {
+    const lines = (await judge('send_email', { to: ['a@acme.com'] })).stdout.split('\n');
+
+    expect(lines[0]).toBe('Needs approval: no rule matches this call.');
+    expect(lines.at(-1)).toMatch(/^Error: .* line 5 .*endsWith/);
+  });
+
+  it('are listed before their errors', async () => {
+    expect((await printRules(`${rules}alow: []`)).split('\n').at(-1)).toMatch(/^Error: .*alow/);
   });
 });
 
@@ -189,7 +227,7 @@ deny: [{ tool: shop/refund, when: context.owner.isLocked }]
   const { exitCode, stdout } = await runHosted(['rules'], { MANDATE_DATA: cli.folder }, project);
 
   expect(exitCode).toBe(0);
-  expect(stdout.match(/warning.*/g)).toEqual([
+  expect(stdout.match(/Warning:.*/g)).toEqual([
     expect.stringMatching(/:3: the fact "user" .* did you mean get_user\?/),
     expect.stringMatching(/:4: the fact "stock" .* add "- tool: shop\/check_stock" under "allow"/),
     expect.stringMatching(/:6: the fact "buyer" .* arguments of get_user, .* did you mean id\?/),
