@@ -11,6 +11,7 @@ import {
   type HookCall,
   type HookEvent,
 } from '../coding-judge/hook/message.ts';
+import { addWarning, describeInvalidRules } from '../coding-judge/hook/warning.ts';
 import { addMoves } from '../coding-judge/hook/moves.ts';
 import { logCall, logWait } from '../coding-judge/session/log-call.ts';
 import { createLocalContext, findProjectFolder, MAX_GIT_MS, runGit } from '../coding-judge/local-context.ts';
@@ -42,6 +43,8 @@ interface JudgedHere {
   readonly denial: string;
   /** Returns the answer for a call that may run. It tells each session once about mistakes in the rules file. */
   readonly answerAllowed: () => string;
+  /** Adds the user's warning about invalid rules files to the final answer. */
+  readonly withWarning: (answer: string) => string;
 }
 
 interface JudgeOptions {
@@ -61,7 +64,9 @@ export async function judgeHere(call: HookCall, hookFolder: string, options: Jud
     options.session ?? (await logCall(call, local, hookFolder, (folder, args) => runGit(folder, args, MAX_GIT_MS)));
   const context = { ...local, session };
   const { isVisitor } = call;
-  const loaded = isVisitor ? { rules: NO_RULES } : await loadRulesThroughCache(context.project, hookFolder);
+  const loaded: ProjectSource['loaded'] = isVisitor
+    ? { rules: NO_RULES }
+    : await loadRulesThroughCache(context.project, hookFolder);
   const { commands, projects } = surveyCall(call, context, { hookFolder, isVisitor });
   const others: ProjectRules[] = [];
   for (const { folder, restrict } of projects) others.push(restrict(await loadOtherRules(folder, hookFolder)));
@@ -73,6 +78,7 @@ export async function judgeHere(call: HookCall, hookFolder: string, options: Jud
   const other = findDecidingProject(joint, others);
   const source = other ?? { folder: context.project, loaded };
   const faults = explainAllFaults(loaded, others);
+  const warning = describeInvalidRules([{ folder: context.project, loaded }, ...others]);
   return {
     project: source.folder,
     rules: source.loaded.rules,
@@ -82,6 +88,7 @@ export async function judgeHere(call: HookCall, hookFolder: string, options: Jud
     decidedBy,
     session,
     denial: explainDenial(decision, call, faults),
+    withWarning: (answer) => addWarning(answer, warning, call, hookFolder),
     answerAllowed() {
       if (faults === undefined || call.session === '') return NO_OBJECTION;
       if (canModelReceiveContext(call.client))

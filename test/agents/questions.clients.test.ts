@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { AgentSession, AgentSessionView } from '../../src/contract/agent/session.ts';
@@ -65,6 +65,22 @@ it.runIf(HAS_TMUX)(
     expect(await listResults(place)).toEqual(['denied', false, true, false]);
   },
 );
+
+it.runIf(HAS_TMUX).for(['claude', 'codex'] as const)('shows in %s that the rules file is invalid', async (client) => {
+  const place = await open(CODING_AGENTS[client], 'version: 2\nextends: built-in\ndeny: [make]\n');
+  appendFileSync(join(place.project, 'mandate.rules.yaml'), 'deny: [tee]\n');
+  const isCodex = client === 'codex';
+  const trust = `projects={${JSON.stringify(place.project)}={trust_level="trusted"}}`;
+  await place.session([release('ran')], {
+    args: isCodex ? ['-c', trust, ...CODING_AGENTS.codex.args.slice(2)] : ['--permission-mode', 'default'],
+    async attend(screen) {
+      await screen.waitFor("your new rules don't apply");
+      await until('the call', () => place.done().length > 0);
+    },
+  });
+
+  expect(place.done()).toEqual(['ran']);
+});
 
 it.runIf(HAS_TMUX)('overrides a denial after a Yes to "# ask:", but not after a No, without a server', async () => {
   const place = await open(CODING_AGENTS.claude, RULES.replace('ask:', 'deny:'));

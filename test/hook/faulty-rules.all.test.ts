@@ -35,7 +35,7 @@ describe.each(Object.entries(ROUTES))('a hook that asks %s', (route, setUp) => {
     async () => {
       const home = new HookHome('.claude', '.gemini');
       await setUp(home);
-      home.write(RULES, 'extends: built-in\ndeny: [make deploy]\n');
+      home.write(RULES, 'extends: built-in\ndeny: [make deploy]\nask: [make release]\nwait: 1s\n');
       expect(await home.call('ls')).toBe('');
 
       home.write(RULES, 'extends: built-in\ndenny: [make deploy]\n');
@@ -47,9 +47,18 @@ describe.each(Object.entries(ROUTES))('a hook that asks %s', (route, setUp) => {
       expect(await home.call('ls')).toMatch(new RegExp(`"additionalContext":"${KEPT}.*denny`));
       expect(await home.call('ls')).toBe('');
 
+      for (const command of ['ls', 'make deploy', 'make release']) {
+        for (const attended of ['1', '0']) {
+          const ids = { prompt_id: `${command} ${attended}`, tool_use_id: 'c1', permission_mode: 'default' };
+          const env = { CLAUDE_CODE_SESSION_ATTENDED: attended };
+          const answer = await home.runHook(SETTINGS, 'PreToolUse', { ...home.message(command), ...ids }, { env });
+          expect(answer, ids.prompt_id).toMatch(/"systemMessage":".*denny/);
+        }
+      }
+
       const gemini = (event: string, message: object): Promise<string> =>
         home.runHook('home/.gemini/settings.json', event, { ...message, hook_event_name: event, session_id: 's2' });
-      expect(await gemini('BeforeTool', home.message('ls'))).toBe('');
+      expect(await gemini('BeforeTool', home.message('ls'))).toMatch(/^\{"systemMessage":/);
       expect(await gemini('AfterAgent', { cwd: home.project })).toContain(KEPT);
       expect(await gemini('AfterAgent', { cwd: home.project })).toBe('');
 

@@ -44,9 +44,9 @@ export async function answerLocalCall(message: HookCall, invocation: ScopedInvoc
   if (server.getSilence() !== 'must wait') return judgeWithoutServer(call, invocation, server);
 
   // The server has found no stop, and has left the call to people.
-  const { cause } = await judgeHere(call, hookFolder);
+  const { cause, withWarning } = await judgeHere(call, hookFolder);
   const question = askInTerminal(call, cause, terminal);
-  if (question !== undefined) return question;
+  if (question !== undefined) return withWarning(question);
   return (await server.ask({ isPatient: true })) ?? judgeWithoutServer(call, invocation, server);
 }
 
@@ -63,20 +63,21 @@ async function judgeWithoutServer(call: HookCall, invocation: ScopedInvocation, 
 
   const stop = findCopiedStop(copy?.stops ?? [], { ...call, sessionId: toSessionId(call) });
   if (stop !== undefined) return deny(stop, stop.message);
-  const { rules, decision, cause, denial, isRestrictedElsewhere, answerAllowed } = await judgeHere(call, hookFolder);
+  const judged = await judgeHere(call, hookFolder);
+  const { rules, decision, cause, denial, isRestrictedElsewhere, answerAllowed, withWarning } = judged;
   // A gateway knows only the rules of its own project.
   const isLeftToGateway = (): boolean => !isRestrictedElsewhere && isBehindGateway(hookFolder, call);
-  if (decision.needsRelay && isLeftToGateway()) return NO_OBJECTION;
-  if (decision.verdict === 'deny') return deny(cause, denial);
+  if (decision.needsRelay && isLeftToGateway()) return withWarning(NO_OBJECTION);
+  if (decision.verdict === 'deny') return withWarning(deny(cause, denial));
   if (decision.verdict === 'allow' && !mayBeRestricted(call, hookFolder, server)) {
     saveLocalCall(hookFolder, call);
-    return answerAllowed();
+    return withWarning(answerAllowed());
   }
-  if (isLeftToGateway()) return NO_OBJECTION;
+  if (isLeftToGateway()) return withWarning(NO_OBJECTION);
   const question = askInTerminal(call, cause, terminal);
-  if (question !== undefined) return question;
+  if (question !== undefined) return withWarning(question);
   const asking = { call, cause: decision.verdict === 'ask' ? cause : RESTRICTED, waitSeconds: rules.waitSeconds };
-  return askAfterStart(asking, invocation, server);
+  return withWarning(await askAfterStart(asking, invocation, server));
 }
 
 /** Starts Mandate only if people want a notification about denied calls. A changed route overrules the configuration. */

@@ -69,16 +69,16 @@ export async function answerTeamCall(call: HookCall, hook: TeamHook): Promise<st
   let before = readTeamCopy(hookFolder, team);
   let judged = await judgeForTeam(call, hookFolder, before.copy);
   const needsNoAnswer = updater !== undefined && isFree(call, judged, before.copy);
-  if (needsNoAnswer && updateInBackground(hookFolder, updater)) return judged.answerAllowed();
+  if (needsNoAnswer && updateInBackground(hookFolder, updater)) return judged.withWarning(judged.answerAllowed());
   const startedAt = Date.now();
   const id = `laptop-${startedAt}-${Math.random().toString(36).slice(2)}`;
   for (let count = 1; ; count += 1) {
     const result = await answerRound({ call, hook, before, judged, startedAt, id, isLast: count === MAX_ROUNDS });
-    if (typeof result === 'string') return result;
+    if (typeof result === 'string') return judged.withWarning(result);
     before = result.after;
     judged = await judgeForTeam(call, hookFolder, before.copy);
     // The server has seen this call as an allowed one, and has just sent its stops.
-    if (result.wasAllowed && isFree(call, judged, before.copy)) return judged.answerAllowed();
+    if (result.wasAllowed && isFree(call, judged, before.copy)) return judged.withWarning(judged.answerAllowed());
   }
 }
 

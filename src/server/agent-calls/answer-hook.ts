@@ -20,6 +20,7 @@ import {
   type HookEvent,
 } from '../../coding-judge/hook/message.ts';
 import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
+import { addWarning } from '../../coding-judge/hook/warning.ts';
 import { markTurnEnd } from '../../coding-judge/session/turn-log.ts';
 import { findProjectFolder } from '../../coding-judge/local-context.ts';
 import type { Store } from '../../store/open.ts';
@@ -105,21 +106,24 @@ export async function answerHookCall(
   const { decision, faults } = judged;
   // A hook that has given up asks again or records its own verdict.
   if (hook.signal.aborted) return HOOK_UNAVAILABLE;
+  const hookFolder = options.dataFolder && join(options.dataFolder, HOOK_FOLDER);
+  const withWarning = (answer: string): string =>
+    hook.signal.aborted ? answer : addWarning(answer, judged.warning, call, hookFolder);
   // The gateways of this machine do not serve other machines, and know only the rules of their own project.
   const isLeftToGateway = (): boolean =>
     adopted === undefined && judged.isRestrictedElsewhere !== true && options.isBehindGateway?.(call) === true;
-  if (decision.needsRelay && isLeftToGateway()) return NO_OBJECTION;
+  if (decision.needsRelay && isLeftToGateway()) return withWarning(NO_OBJECTION);
   if (decision.verdict === 'deny') {
     if (options.calls !== undefined) await withdrawDeniedCall(call, decision, options.calls);
-    return deny(decision, explainDenial(decision, call, faults));
+    return withWarning(await deny(decision, explainDenial(decision, call, faults)));
   }
   if (needsGate(call, decision, options.calls)) {
-    if (isLeftToGateway()) return NO_OBJECTION;
-    return hook.mayWait ? answerAskingCall(call, judged, options, hook) : MUST_WAIT;
+    if (isLeftToGateway()) return withWarning(NO_OBJECTION);
+    return hook.mayWait ? withWarning(await answerAskingCall(call, judged, options, hook)) : MUST_WAIT;
   }
   if (call.session !== '') allowedCalls.count({ sessionId: toSessionId(call), folder: call.folder });
   const news = canModelReceiveContext(call.client) ? takeNewFaults(toSessionId(call), faults, state) : undefined;
-  return answerAllowedCall(call, status, store, news);
+  return withWarning(await answerAllowedCall(call, status, store, news));
 }
 
 export async function answerHookEvent(event: HookEvent, hook: Hook, state: HookServerState): Promise<HookReply> {

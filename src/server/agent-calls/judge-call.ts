@@ -11,6 +11,7 @@ import { explainFaults, type HookRules } from '../../coding-judge/hook/faults.ts
 import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
 import type { HookCall } from '../../coding-judge/hook/message.ts';
 import { addMoves } from '../../coding-judge/hook/moves.ts';
+import { describeInvalidRules } from '../../coding-judge/hook/warning.ts';
 import { logCall, logWait, STARTS_NOW } from '../../coding-judge/session/log-call.ts';
 import { createLocalContext, MAX_GIT_MS } from '../../coding-judge/local-context.ts';
 import { explainAllFaults, type ProjectSource } from '../../coding-judge/projects/other-projects.ts';
@@ -26,6 +27,8 @@ export interface JudgedCall {
   readonly rules: RuleSet;
   /** What the agent reads about the mistakes in the rules file. */
   readonly faults?: string | undefined;
+  /** What the user sees about them. A hook on another machine adds its own. */
+  readonly warning?: string | undefined;
   /** Whether another project than that of the session asks about the call or denies it. */
   readonly isRestrictedElsewhere?: boolean;
   /** Returns the decision by the rules as they are then, for a call that waits. */
@@ -87,6 +90,7 @@ export async function judgeCallInProject(
     decision: toHookDecision(judged),
     rules: judged.source.loaded.rules,
     faults: explainAllFaults(judged.own?.loaded, judged.others),
+    warning: describeInvalidRules(listSources(judged)),
     isRestrictedElsewhere: judged.restricting.some((each) => each !== undefined),
     judgeAgain,
   };
