@@ -94,7 +94,6 @@ function describeServer({ server, startsOnDemand, outages }: ShownStatus): strin
 
 export function statusText(status: ShownStatus, callNames: CallNames = new Map(), hostsAgents = true): string {
   const { server, page, error, clients, team, outages } = status;
-  const names = clients.filter(({ hasHook }) => hasHook).map(({ client }) => displayNameOfCodingAgent(client));
   const listProblems = (label: string, hasHook: boolean): Row[] =>
     clients
       .filter((each) => each.problem !== undefined && each.hasHook === hasHook)
@@ -108,34 +107,49 @@ export function statusText(status: ShownStatus, callNames: CallNames = new Map()
     problems.filter((text) => !own.includes(text)).map((text) => `rules of ${agent}, ${text}`),
   );
   const problems = [...own, ...ofAgents];
-  const hooked =
-    names.length === 0
-      ? 'no coding agent. If you use one here, run: mandate init'
-      : `${names.join(', ')}. Test the hooks with: mandate doctor`;
   const local: readonly Row[] = [
-    ['Mandate', error !== undefined && server === 'unreachable' ? 'cannot be used' : describeServer(status)],
+    ['Mandate', error !== undefined && server === 'unreachable' ? 'unavailable' : describeServer(status)],
     ['web UI', page],
-    ['for colleagues', status.shared],
-    ...(error === undefined ? listActivityRows(status, callNames) : [['not known', error] as const]),
+    ['shared at', status.shared],
+    ...(error === undefined ? listActivityRows(status, callNames) : []),
   ];
+  // A member of a team needs no server of their own.
+  const showsLocal = team === undefined || server !== 'stopped';
   const rows: readonly Row[] = [
     ...(team === undefined ? [] : listTeamRows(team)),
-    // A member of a team needs no server of their own.
-    ...(team !== undefined && server === 'stopped' ? [] : local),
-    ...outages.map(({ detail, todo }): Row => ['problem', `${detail.replace(/\.$/, '')}; ${todo}`]),
+    ...(showsLocal ? local : []),
     ['rules', hostsAgents ? describeRules(status.rules, status.team !== undefined) : undefined],
     ['', status.rules.off],
-    ...(problems.length === 0 ? [] : listRows('problem', problems, 'mandate rules')),
     ...(agents.length === 0 ? [] : listRows('agents', agents, 'mandate keys')),
-    ['under rules', hostsAgents ? hooked : undefined],
-    ...listProblems('outdated', true),
-    ...listProblems('without rules', false),
+    ...(hostsAgents ? listHookRows(clients) : []),
     ...(status.notCovered ?? []).map(({ detail, todo }, index): Row => [
       index === 0 ? 'not covered' : '',
       `${detail}; ${todo}`,
     ]),
+    ...listProblems('outdated', true),
+    ...listProblems('not governed', false),
+    ...(problems.length === 0 ? [] : listRows('problem', problems, 'mandate rules')),
+    ['problem', hostsAgents ? describeInvalidFile(status.rules) : undefined],
+    ...outages.map(({ detail, todo }): Row => ['problem', `${detail.replace(/\.$/, '')}; ${todo}`]),
+    ['error', showsLocal ? error : undefined],
   ];
   return formatFields(rows.map(([label, text]) => [label, text && escapeControls(text)]));
+}
+
+/** Settings only show that a hook is installed. To see whether it runs, `doctor` has to start the client. */
+function listHookRows(clients: ShownStatus['clients']): readonly Row[] {
+  const hooked = clients.filter(({ hasHook }) => hasHook).map(({ client }) => client);
+  if (hooked.length === 0) return [['hooks', 'none active. If you use a coding agent here, run: mandate init']];
+  const names = hooked.map((client) => displayNameOfCodingAgent(client)).join(', ');
+  return [
+    ['hooks', `installed for ${names}. Check that they run with: mandate doctor`],
+    ['', hooked.includes('codex') ? "Codex ignores your rules unless you've trusted the hook in Codex." : undefined],
+  ];
+}
+
+function describeInvalidFile({ file, faults }: ShownStatus['rules']): string | undefined {
+  if (faults === undefined) return undefined;
+  return `${file} is invalid, so your new rules don't apply. See the errors with: mandate rules`;
 }
 
 function listActivityRows(status: ShownStatus, names: CallNames): readonly Row[] {
@@ -167,7 +181,7 @@ function listActivityRows(status: ShownStatus, names: CallNames): readonly Row[]
       working,
       'mandate runs, mandate runs --sessions',
     ),
-    ...(isStopped && running.length > 0 ? listRows('waits for Mandate', running, 'mandate runs') : []),
+    ...(isStopped && running.length > 0 ? listRows('waiting for Mandate', running, 'mandate runs') : []),
     ...listRows('paused', paused, 'mandate paused'),
   ];
 }
@@ -177,7 +191,7 @@ function listUndecidableRows(requests: readonly UndecidableRequest[], names: Cal
   const lines = requests.map(
     ({ requestId, title, cause }) => `${names.get(requestId) ?? title} (${shortenId(requestId)}): ${cause}`,
   );
-  return listRows('lacks approvers', lines, 'mandate inbox');
+  return listRows('too few approvers', lines, 'mandate inbox');
 }
 
 function listUnusedRows({ count, oldest }: UnusedApprovals, names: CallNames): readonly Row[] {
@@ -210,10 +224,9 @@ function listRows(label: string, lines: readonly string[], command: string): rea
 
 function describeRules({ file, goneFile, isShadow, faults, isKept }: ShownStatus['rules'], hasTeam: boolean): string {
   if (goneFile !== undefined)
-    return `${file === undefined || file === goneFile ? 'built-in' : file}, and the restrictions of ${goneFile}`;
+    return `${file === undefined || file === goneFile ? 'built-in' : file}, plus the last deny and ask rules from ${goneFile}`;
   if (file === undefined) return 'built-in. Create a rules file with: mandate init';
-  if (faults !== undefined)
-    return `${isKept ? 'the last good version' : 'built-in'}, because ${file} has mistakes. See them with: mandate doctor`;
+  if (faults !== undefined) return isKept ? `the last valid version of ${file}` : 'built-in';
   if (!isShadow) return file;
-  return `${file}, in shadow mode: ${hasTeam ? "only the team's rules hold" : 'every call is allowed'}`;
+  return `${file}, in shadow mode: ${hasTeam ? "only the team's rules are enforced" : "coding agents' calls are only recorded"}`;
 }

@@ -51,7 +51,7 @@ export function addStatusCommand(program: Command): void {
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nShows whether Mandate is running, the address of the web UI, your open requests,\nunused approvals, active agents, pauses, and the coding agents that are governed\nin this folder. It never starts Mandate.\n\nExample:\n  mandate status\n\nExit codes: 0 healthy, or not running locally; 1 unhealthy or not responding',
+      '\nShows whether Mandate is running, the address of the web UI, your open requests,\nunused approvals, active agents, pauses, and the rules and hooks\nfor this folder. It never starts Mandate.\n\nExample:\n  mandate status\n\nExit codes: 0 healthy, or not running locally; 1 unhealthy or not responding',
     )
     .action(async ({ json = false }: { json?: boolean }) => {
       const config = readConfig(process.env);
@@ -162,8 +162,8 @@ function listLostRules(agents: RulesInForce['agents'], { isLocal }: Config): Out
     .filter(({ source }) => source?.kind === 'file' && source.isGone && source.file !== null)
     .map(({ agent }) => ({
       check: 'rules',
-      detail: `the rules file of ${agent} is gone, so changes to it do not apply`,
-      todo: `revoke the agent's keys, or name the new place with: mandate keys create ${agent} --rules FILE`,
+      detail: `the rules file for ${agent} was moved or deleted, so changes to it don't apply`,
+      todo: `revoke the agent's keys, or set the new path with: mandate keys create ${agent} --rules FILE`,
     }));
 }
 

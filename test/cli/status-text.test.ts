@@ -23,6 +23,19 @@ it('calls no agent working while Mandate is not running', () => {
   expect(statusText({ ...status, server: 'stopped' })).not.toContain('working');
 });
 
+it("doesn't claim that Codex runs a hook that is only installed", () => {
+  const withHook = (client: string): string => statusText({ ...status, clients: [{ client, hasHook: true }] });
+
+  expect(withHook('codex')).toMatch(/^hooks +installed for Codex.*\n.*unless you've trusted the hook/m);
+  expect(withHook('claude')).not.toContain('trusted');
+});
+
+it('puts an invalid rules file and errors last', () => {
+  const rules = { file: 'rules.yaml', isShadow: false, faults: 'a typo' };
+
+  expect(statusText({ ...status, rules, error: 'Down' })).toMatch(/\nproblem +rules\.yaml is invalid.*\nerror +Down$/);
+});
+
 it('counts unused approvals, with the remedy and the cause of the oldest', () => {
   const call = { actionId: 'a1', agent: 'shop', title: 'refund 90', since: now, expiresAt: now, isAsked: true };
   const oldest = [{ ...call, isLater: true, error: 'There is no tool "refund".' }];

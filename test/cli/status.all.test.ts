@@ -17,8 +17,8 @@ it('reports a missing hook only in a project that uses hooks', async () => {
   home.write('home/.copilot/hooks/mandate.json', '{}');
 
   expect(before).toMatch(/^rules +.*bot.mandate\.rules\.yaml$/m);
-  expect(before + besideHooks).not.toContain('without rules');
-  expect(await home.mandate(['status'])).toMatch(/^without rules +Copilot.* is gone; run: mandate init/m);
+  expect(before + besideHooks).not.toContain('not governed');
+  expect(await home.mandate(['status'])).toMatch(/^not governed +Copilot.* is gone; run: mandate init/m);
 });
 
 it('reports no failing hook in a project that has only rules for tools', async () => {
@@ -46,11 +46,11 @@ it('tells a working hook of another version from one that judges no calls', asyn
   home.write(file, JSON.stringify(settings));
   const onlyEvents = await home.mandate(['status']);
 
-  expect(older).toMatch(/^under rules +Claude Code/m);
+  expect(older).toMatch(/^hooks +installed for Claude Code/m);
   expect(older).toMatch(/^outdated +Claude Code: .*mandate init/m);
-  expect(older).not.toContain('without rules');
+  expect(older).not.toContain('not governed');
   expect(checks).toContainEqual(expect.objectContaining({ check: 'hook claude', status: 'warn' }));
-  expect(onlyEvents).toMatch(/^without rules +Claude Code/m);
+  expect(onlyEvents).toMatch(/^not governed +Claude Code/m);
 });
 
 it('warns of an approver who does not exist, and names the open requests that wait for her', async () => {
@@ -72,7 +72,7 @@ it('warns of an approver who does not exist, and names the open requests that wa
 
   expect(rules).toMatch(/warning +mandate.rules.yaml:2: there is no person "lea"/);
   expect(status).toMatch(/^problem +line 2: there is no person "lea"/m);
-  expect(status).toMatch(/^lacks approvers +Refund 90 .*mandate people invite lea$/m);
+  expect(status).toMatch(/^too few approvers +Refund 90 .*mandate people invite lea$/m);
   expect(status).not.toMatch(/Refund 80 .*no person/);
 });
 
@@ -84,5 +84,5 @@ it('reports an error of the count of unused approvals', async () => {
   database.exec('drop table later_calls');
   database.close();
 
-  expect(await home.mandate(['status'])).toMatch(/^not known +.*later_calls/m);
+  expect(await home.mandate(['status'])).toMatch(/^error +.*later_calls/m);
 });

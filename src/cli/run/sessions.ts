@@ -21,7 +21,7 @@ export function sessionsTable(sessions: readonly AgentSession[]): string {
       String(session.asked),
       getSessionState(session, Date.now()),
     ]),
-    'No sessions of coding agents. Apply rules to the coding agents of a repository with: mandate init',
+    'No coding agent sessions. To set up a repository, run: mandate init',
   );
 }
 
@@ -33,7 +33,7 @@ function toSessionCell(sessionId: string): Cell {
 
 /** Formats a session with its calls and their results. */
 export function sessionText(session: AgentSession, calls: readonly DisplayedSessionCall[]): string {
-  const { sessionId, client, folder, startedAt, endedAt, lastCallAt, allowed, denied, asked, approved } = session;
+  const { sessionId, client, folder, startedAt, endedAt, lastCallAt, allowed, denied, asked } = session;
   const summary = formatFields([
     ['session', escapeControls(sessionId)],
     ['agent', escapeControls(displayNameOfAgent(client))],
@@ -42,7 +42,8 @@ export function sessionText(session: AgentSession, calls: readonly DisplayedSess
     ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
     ['last call', formatLocalTime(lastCallAt)],
     ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
-    ['calls', `${allowed} allowed, ${denied} denied, ${asked} needed approval, ${approved} approved`],
+    // `approved` is left out, because it misses the approvals that were given in a client's terminal.
+    ['calls', `${allowed} allowed, ${denied} denied, ${asked} needed approval`],
     ['revoke', endedAt === undefined ? `mandate agents revoke ${quoteSession(sessionId)} --reason ...` : undefined],
   ]);
   return `${summary}\n\n${callsTable(calls)}`;
@@ -75,7 +76,7 @@ function callsTable(calls: readonly DisplayedSessionCall[]): string {
       ...(hasApprovers ? [call.approvedBy?.join(', ') ?? ''] : []),
       ...(hasOutput ? [call.output ?? ''] : []),
     ]),
-    'No call was denied or needed an approval.',
+    'No calls were denied or needed approval.',
   );
 }
 

@@ -47,6 +47,10 @@ it('calls a session idle as early as the page does, and no longer lists it as wo
   expect((await cli.run(['show', KILLED])).stdout).toMatch(/^status +idle$/m);
 });
 
+it("gives no total of approvals, which would miss those in a client's terminal", async () => {
+  expect((await cli.run(['show', SESSION])).stdout).toMatch(/^calls +0 allowed, 1 denied, 0 needed approval$/m);
+});
+
 it('shows a session with its denied calls', async () => {
   const { stdout } = await cli.run(['show', SESSION]);
   const unknown = await cli.run(['show', 'claude/none']);
