@@ -45,7 +45,7 @@ export function explainTool(call: ClientToolCall, rules: RuleSet): LineNote[] {
   return explainWeighing(weighTool(call, rules), withConditions(rules));
 }
 
-/** Returns a note such as `line 4, ask refund: gives way to line 7, which is a special case of it`. */
+/** Returns a note such as `line 4, ask refund: overridden by line 7, which is a special case of it`. */
 function formatLineNote({ line, verdict, rule, why, about }: LineNote): string {
   const place = line === undefined ? 'built-in' : `line ${line}`;
   return `${place}, ${verdict} ${rule}${about === undefined ? '' : ` (for ${about})`}: ${why}`;
@@ -68,12 +68,12 @@ function explainWeighing(weighing: Weighing, rules: LineSet): LineNote[] {
 }
 
 function explainCounting({ line }: LineMatch, { matching }: Weighing, rules: LineSet): string {
-  if (line.verdict === 'allow') return line.budget === undefined ? 'counts' : 'counts, with its budget';
+  if (line.verdict === 'allow') return line.budget === undefined ? 'applies' : 'applies, with its budget';
   const [first] = matching.matches;
-  if (rules.version === 2 || first === undefined || first.line === line) return 'counts';
+  if (rules.version === 2 || first === undefined || first.line === line) return 'applies';
   return isWritten(line) && isWritten(first.line)
-    ? `counts, although ${nameLine(first.line)} comes first, because that is no exception to it`
-    : 'counts';
+    ? `applies, because ${nameLine(first.line)} comes first but isn't an exception to it`
+    : 'applies';
 }
 
 function explainYielding(match: LineMatch, weighing: Weighing, rules: LineSet): string {
@@ -81,31 +81,31 @@ function explainYielding(match: LineMatch, weighing: Weighing, rules: LineSet): 
   const other = weighing.yields.get(match)?.line;
   const winner = weighing.deciding[0];
   const stillAsked = winner?.line.verdict !== 'deny' && line.terms?.approvers && weighing.asking.includes(line);
-  const approvers = stillAsked ? '; its approvers are needed if the call asks' : '';
+  const approvers = stillAsked ? '; its approvers still decide if the call needs approval' : '';
   if (other === undefined) return winner === undefined ? '' : explainOutranked(match, winner, weighing, rules);
-  if (!isWritten(line)) return `gives way to ${nameLine(other)}, because built-in rules are defaults`;
+  if (!isWritten(line)) return `overridden by ${nameLine(other)}, because built-in rules are defaults`;
   return rules.version === 2
-    ? `gives way to ${nameLine(other)}, which is a special case of it${approvers}`
-    : `gives way to ${nameLine(other)}, which comes first in a file without version${approvers}`;
+    ? `overridden by ${nameLine(other)}, which is a special case of it${approvers}`
+    : `overridden by ${nameLine(other)}, which comes first in a file without "version: 2"${approvers}`;
 }
 
 function explainOutranked(match: LineMatch, winner: LineMatch, { matching }: Weighing, rules: LineSet): string {
-  const start = `gives way to ${nameLine(winner.line)}`;
+  const start = `overridden by ${nameLine(winner.line)}`;
   const { finding } = winner;
   const mayLift = match.line.verdict === 'allow' && rules.version === 2;
-  if (finding?.rule === 'change-guardrails') return `${start}, which only an ask line that names it makes a question`;
+  if (finding?.rule === 'change-guardrails') return `${start}, which can only be relaxed by an ask rule that names it`;
   if (winner.line.verdict === 'deny' && !isWritten(winner.line)) {
     const isSpelled = mayLift && finding !== undefined && matching.spellsOut(match, finding);
-    return isSpelled ? `${start}, ${NOT_WHOLE}` : `${start}, because it does not spell out what that forbids`;
+    return isSpelled ? `${start}, ${NOT_WHOLE}` : `${start}, because this rule doesn't spell out what that one denies`;
   }
   if (rules.version !== 2) return `${start}, which is stricter`;
-  if (winner.line.verdict === 'deny') return `${start}, because a denial always wins`;
+  if (winner.line.verdict === 'deny') return `${start}, because deny always wins`;
   return isSpecialCase(match, winner, matching, rules) && !matching.isWhole(match)
     ? `${start}, ${NOT_WHOLE}`
-    : `${start}, because its text does not show that it is a special case of that line`;
+    : `${start}, because this rule isn't written as a special case of that one`;
 }
 
-const NOT_WHOLE = 'because the command has further words; ** stands for any';
+const NOT_WHOLE = 'because the command has extra arguments; add ** to match them';
 
 function nameLine({ line, text }: RuleLine): string {
   return line === undefined ? `the built-in rule ${text}` : `line ${line}`;

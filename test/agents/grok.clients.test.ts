@@ -36,7 +36,7 @@ it('judges commands, edits and large files, and is proven by "mandate doctor"', 
   const config = join(workplace.home, '.grok/config.toml');
   appendFileSync(config, '[models]\ndefault = "scripted"\n');
   const settings = readFileSync(config, 'utf8');
-  expect(await workplace.doctor()).toMatch(/^ok: Grok Build \S+ has sent a real call/);
+  expect(await workplace.doctor()).toMatch(/^ok: Grok Build \S+ sent a real call/);
   expect(readFileSync(config, 'utf8')).toBe(settings);
 });
 

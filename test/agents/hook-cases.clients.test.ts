@@ -63,7 +63,7 @@ it('reports an opencode 2 that does not load the plugin', async (context) => {
   const file = join(workplace.home, '.config/opencode/opencode.json');
   writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, 'utf8')) as object), plugins: ['-mandate'] }));
 
-  expect(await workplace.doctor()).toMatch(/^fail: opencode 2\.\S+ has made a real call without the hook/);
+  expect(await workplace.doctor()).toMatch(/^fail: opencode 2\.\S+ made a real call without the hook/);
 });
 
 it('keeps the project of Codex for a call in the home folder, and Codex has no warning about the hooks', async (context) => {
@@ -81,7 +81,7 @@ it('proves the hook of Codex once it is trusted', async (context) => {
   expect(await workplace.doctor()).toMatch(/^warn: Codex does not trust/);
 
   await trustCodexHooks(workplace);
-  expect(await workplace.doctor()).toMatch(/^ok: Codex \S+ has sent a real call/);
+  expect(await workplace.doctor()).toMatch(/^ok: Codex \S+ sent a real call/);
 });
 
 it('lets Codex review a call without asking anyone, and the call does not run', async (context) => {
@@ -167,5 +167,5 @@ it("judges Copilot CLI once and under its name beside Claude Code's hook, and sh
 
   const sessions: unknown = JSON.parse(await workplace.mandate('runs', '--sessions', '--json'));
   expect(sessions).toMatchObject([{ client: 'copilot', denied: 1, asked: 1, approved: 1 }]);
-  expect(workplace.output()).toMatch(/waits for approval:\s+\S*http:/);
+  expect(workplace.output()).toMatch(/waiting for approval:\s+\S*http:/);
 });

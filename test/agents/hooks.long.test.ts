@@ -73,7 +73,7 @@ describe.each(agents.map(([agent, program]) => ({ name: agent.name, agent, progr
 
     it.runIf(agent.program !== 'codex')('is proven by a real call of "mandate doctor"', async () => {
       expect(await workplace.doctor()).toContain(
-        `ok: ${agent.name.replace(' 2', '')} ${agent.version} has sent a real call`,
+        `ok: ${agent.name.replace(' 2', '')} ${agent.version} sent a real call`,
       );
     });
 

@@ -10,7 +10,7 @@ import { HAS_TMUX, type Screen } from './support/screen.ts';
 import { openWorkplace, type Workplace } from './support/workplace.ts';
 
 const RULES = 'version: 2\nextends: built-in\nwait: 60s\nask:\n  - { run: tee, because: it writes the release }\n';
-const QUESTION = 'Mandate asks because of rule tee';
+const QUESTION = 'Mandate needs your approval under rule tee';
 const INTERRUPTED = 'What should Claude do instead';
 const release = (name: string): string => `echo ${name} | tee -a done.txt`;
 
@@ -74,7 +74,12 @@ it.runIf(HAS_TMUX).for(['claude', 'codex'] as const)('shows in %s that the rules
   await place.session([release('ran')], {
     args: isCodex ? ['-c', trust, ...CODING_AGENTS.codex.args.slice(2)] : ['--permission-mode', 'default'],
     async attend(screen) {
-      await screen.waitFor("your new rules don't apply");
+      const warning = "your new rules don't apply";
+      // Codex may first offer a newer model.
+      const offer = 'Use existing model';
+      await screen.waitFor(new RegExp(`${offer}|${warning}`));
+      await screen.press(['2'], () => !screen.shows(offer));
+      await screen.waitFor(warning);
       await until('the call', () => place.done().length > 0);
     },
   });

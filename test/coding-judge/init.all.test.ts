@@ -139,7 +139,7 @@ it('adds a hook for each client, changes nothing the second time, and restores e
   ]);
   expect(installed['home/.claude/settings.json']).toContain('    "permissions": { "allow": ["Bash(ls)"] },');
 
-  expect((await mandate('init', '--yes', '--no-start')).stdout).toContain('Nothing to change');
+  expect((await mandate('init', '--yes', '--no-start')).stdout).toContain('already up to date');
   expect(files()).toEqual(installed);
 
   expect((await mandate('init', '--undo')).exitCode).toBe(0);
@@ -197,7 +197,7 @@ it("writes a hook to the team's settings that works for each member", async () =
   const text = readFileSync(join(project, '.claude/settings.json'), 'utf8');
   expect(text).not.toContain(root);
   expect(readFileSync(join(project, '.gemini/settings.json'), 'utf8')).not.toContain(root);
-  expect((await mandate('init', '--yes', '--no-start')).stdout).toContain('Nothing to change');
+  expect((await mandate('init', '--yes', '--no-start')).stdout).toContain('already up to date');
 
   const [hook = ''] = hookCommands('.claude/settings.json');
   expect(runHook(hook, 'npm test', environment())).toBe('');
@@ -275,7 +275,7 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
     rmSync(join(root, 'home/.gemini/settings.json'));
     expect(await checkHooks()).toMatchObject({
       codex: 'warn: Codex does not trust the hook, and skips it',
-      gemini: `fail: the hook in ${join(root, 'home/.gemini/settings.json')} is gone, so Gemini CLI has no rules`,
+      gemini: `fail: the hook in ${join(root, 'home/.gemini/settings.json')} is gone, so Gemini CLI isn't governed`,
     });
   });
 
@@ -287,7 +287,7 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
     expect(await check()).toMatchObject({
       status: 'fail',
       detail:
-        'the last good version applies, because mandate.rules.yaml:1:1: "denny" is unknown; did you mean deny?; mandate.rules.yaml:2:1: ask must be a list',
+        'invalid, so the last valid version applies: mandate.rules.yaml:1:1: "denny" is unknown; did you mean deny?; mandate.rules.yaml:2:1: ask must be a list',
     });
     expect(await mandate('judge', 'ls')).toMatchObject({
       exitCode: 2,
@@ -298,10 +298,10 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
   it('reports hooks that fail or refuse nothing', async () => {
     const script = join(root, 'data', 'judge', 'hook.sh');
     writeFileSync(script, 'exit 1');
-    expect((await checkHooks())['claude']).toMatch(/^fail: .* fails or does not answer$/);
+    expect((await checkHooks())['claude']).toMatch(/^fail: .* failed or timed out$/);
 
     writeFileSync(script, 'exit 0');
-    expect((await checkHooks())['claude']).toMatch(/^fail: .* refuses nothing$/);
+    expect((await checkHooks())['claude']).toMatch(/^fail: .* that it should deny$/);
   });
 });
 
@@ -318,7 +318,7 @@ it('leaves settings alone that are not JSON', async () => {
 
   expect(await mandate('init', '--yes', '--no-start')).toMatchObject({
     exitCode: 1,
-    stderr: expect.stringContaining('was not changed: it is not JSON'),
+    stderr: expect.stringContaining('it is not valid JSON'),
   });
   expect(readFileSync(join(project, CLAUDE), 'utf8')).toBe('{ "hooks": ');
 });

@@ -195,7 +195,7 @@ it('follows the shadow mode, the last good version and the vanished file of the 
   await judge();
 
   writeFiles(home.root, { [`code/shop/${RULES}`]: 'deni: []' });
-  expect((await judge()).denial).toMatch(/^Denied by rule make release.*\nThe rules file of \S+shop has mistakes/s);
+  expect((await judge()).denial).toMatch(/^Denied by rule make release.*\nThe rules file of \S+shop is invalid/s);
   rmSync(home.path(`code/shop/${RULES}`));
   expect((await judge()).decision.verdict).toBe('deny');
   writeFiles(home.root, { [`code/shop/${RULES}`]: `mode: shadow\n${SHOP}` });

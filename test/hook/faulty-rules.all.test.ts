@@ -7,7 +7,7 @@ import { HookHome } from './hook-home.ts';
 
 const RULES = 'shop/mandate.rules.yaml';
 const SETTINGS = 'home/.claude/settings.json';
-const KEPT = 'The rules file has mistakes, so the last good version applies';
+const KEPT = 'The rules file is invalid, so the last valid version applies';
 
 let team: CallWorld;
 beforeAll(async () => {
@@ -76,8 +76,8 @@ it('applies the built-in rules to a file that was never good, and says so', asyn
   const home = new HookHome('.claude');
   home.write(RULES, 'denny: [make deploy]\n');
 
-  expect(await home.init()).toContain('mandate.rules.yaml has mistakes, so the built-in rules apply');
-  expect(await home.call('make deploy')).toContain('"additionalContext":"The rules file has mistakes, so the built-in');
+  expect(await home.init()).toMatch(/Next steps[^]*is invalid, so the built-in rules apply.*\n.*denny.*\s*$/);
+  expect(await home.call('make deploy')).toContain('"additionalContext":"The rules file is invalid, so the built-in');
   expect(await home.call('git push --force origin main')).toContain('rewrite-shared-branch');
 });
 

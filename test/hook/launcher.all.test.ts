@@ -51,7 +51,7 @@ it('follows upgrades by pnpm and npm and a moved package without init, and no ol
   await install(home, stored('1.10.0'), '1.10.0');
   link(home, 'global/node_modules/mandate', home.path(stored('1.10.0')));
   expect(await findJudge(home)).toBe('1.10.0');
-  expect(await run(home, stored('1.9.0'), 'init', '--yes')).toContain('keep the newer Mandate 1.10.0');
+  expect(await run(home, stored('1.9.0'), 'init', '--yes')).toContain('keep using the newer Mandate 1.10.0');
   expect(await findJudge(home)).toBe('1.10.0');
   // `init` of version 0.3.0 stops at this file.
   expect(statSync(home.path('data/judge/hook-program.cjs')).mode & 0o200).toBe(0);
@@ -67,7 +67,7 @@ it('follows upgrades by pnpm and npm and a moved package without init, and no ol
   rmSync(home.path('moved'), { recursive: true });
   link(home, 'bin/mandate', home.path(`${stored('1.9.0')}/bin/mandate.js`));
   expect(await findJudge(home)).toBe('2.0.0');
-  expect(await run(home, stored('1.9.0'), 'init', '--yes')).toContain('go back from Mandate 2.0.0 to 1.9.0');
+  expect(await run(home, stored('1.9.0'), 'init', '--yes')).toContain('downgraded from Mandate 2.0.0 to 1.9.0');
   expect(await findJudge(home)).toBe('1.9.0');
 });
 

@@ -53,7 +53,7 @@ it("asks the team's approvers, and records calls in the team's ledger", async ()
   const laptop = await connect('ana-laptop');
   expect(statSync(laptop.path('data/judge/mandate-team.key')).mode & 0o077).toBe(0);
   expect(spawnSync('grep', ['-rq', laptop.key, laptop.project, laptop.path('home')]).status).toBe(1);
-  expect(await laptop.mandate(['status'])).toContain(`hooks ask through ${team.url} as ana-laptop`);
+  expect(await laptop.mandate(['status'])).toContain(`connected to ${team.url} as ana-laptop`);
 
   expect(await laptop.call('ls')).toBe('');
   expect(await laptop.call('git commit --no-verify -m x')).toContain('Denied by rule skip-checks');
@@ -119,7 +119,7 @@ it("obeys the team's global stop", async () => {
 
   // No call has brought the stop to the laptop yet.
   expect(await laptop.mandate(['status'])).toContain('has stopped all agents');
-  expect((await laptop.doctor())['team']).toMatch(/^warn: .*stops or pauses/);
+  expect((await laptop.doctor())['team']).toMatch(/^warn: .*stop or pause/);
   expect(await laptop.call('npm publish --tag stop')).toContain('has stopped all agents');
   expect(await laptop.call('ls')).toContain('has stopped all agents');
 });
@@ -213,8 +213,8 @@ it('takes three laptops through apply, an outage and a revocation', async () => 
   expect(removed).toContain('Denied by rule change-guardrails');
   expect(listed).toBe('');
   expect(read).toContain('has revoked your agent cy-pc');
-  expect(status).toContain('2 denied calls will follow');
-  expect(status).not.toContain('every call is allowed');
+  expect(status).toContain('2 denied calls waiting to be sent');
+  expect(status).not.toContain('only recorded');
 
   await apply('deny: [make release]\n');
   expect(await Promise.all([bo.call('make deploy'), bo.call('ls')])).toEqual(['', '']);
@@ -251,7 +251,7 @@ it("names the team's page in commands that find no database on a laptop", async 
     ['mcp', 'wrap'],
   ];
 
-  expect(await laptop.mandate(['status'])).toMatch(new RegExp(`team's page +${team.url}`));
+  expect(await laptop.mandate(['status'])).toMatch(new RegExp(`team web UI +${team.url}`));
   for (const args of commands) expect(await laptop.mandate(args, { all: true })).toContain(team.url);
   expect(laptop.read('data/mandate.db')).toBeUndefined();
   expect(laptop.read('shop/.mcp.json')).not.toContain('mandate');

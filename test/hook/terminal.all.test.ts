@@ -48,7 +48,7 @@ async function read<Shown>(home: HookHome, ...args: string[]): Promise<Shown> {
 
 it('asks in the terminal, starts nothing, and records whether each call ran', async () => {
   const home = createHome();
-  expect(await home.mandate(['init', '--yes'])).toMatch(/asks you in its terminal[^]*claude --bg.*use the inbox/);
+  expect(await home.mandate(['init', '--yes'])).toMatch(/prompts you in its terminal[^]*claude --bg.*use the inbox/);
   const writeResult = (id: string, fields: object): void => {
     const line = { message: { content: [{ type: 'tool_result', tool_use_id: id }] }, ...fields };
     appendFileSync(home.path('s1.jsonl'), `${JSON.stringify(line)}\n`);
@@ -62,7 +62,8 @@ it('asks in the terminal, starts nothing, and records whether each call ran', as
   expect(JSON.parse(first).hookSpecificOutput).toEqual({
     hookEventName: 'PreToolUse',
     permissionDecision: 'ask',
-    permissionDecisionReason: 'Mandate asks because of rule ./wipe.sh: it has no backup. This cannot be undone.',
+    permissionDecisionReason:
+      'Mandate needs your approval under rule ./wipe.sh: it has no backup. This cannot be undone.',
   });
   for (const id of ['failed', 'no', 'interrupted', 'killed'])
     expect(await call(home, `./release.sh ${id}`, { tool_use_id: id })).toBe('ask');
@@ -137,7 +138,7 @@ it('leaves to the inbox what the terminal cannot decide', async () => {
 
   home.write('shop/.claude/settings.local.json', '{"hooks":{"PermissionRequest":[]}}');
   expect(await isForInbox(home, './release.sh')).toBe(true);
-  expect(await home.init()).toMatch(/in the inbox, because another hook could answer for you .*settings\.local\.json/);
+  expect(await home.init()).toMatch(/to the inbox, because another hook could answer for you .*settings\.local\.json/);
   home.write('shop/.claude/settings.local.json', '{}');
   await home.init(['--ask-in', 'inbox']);
   expect(await home.init()).toContain('--ask-in terminal');
@@ -152,7 +153,7 @@ it('leaves to the inbox what the terminal cannot decide', async () => {
 it.each([
   ['a channel', 'approvals: { notify: [slack] }', 'because requests go to the channel slack'],
   ['a route', 'routes: { approval_required/P2: [slack] }', 'because requests go to the channel slack'],
-  ['an approval rule', 'approvals: { rules: { "tool:Bash": { needsReason: true } } }', 'asks you in its terminal'],
+  ['an approval rule', 'approvals: { rules: { "tool:Bash": { needsReason: true } } }', 'prompts you in its terminal'],
 ])('leaves a call to the inbox if the configuration has %s', async (_, text, told) => {
   const home = createHome();
   home.write('mandate.yaml', text);

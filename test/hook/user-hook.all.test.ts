@@ -93,7 +93,7 @@ it('judges each call once beside the hooks of version 0.3.0, and replaces the pe
   expect(await send(home, 'fix', FORCED, { cwd: 'team' })).toBe('');
   expect(await home.mandate(['status'])).toMatch(/^outdated +Claude Code: .*settings\.local\.json/m);
 
-  expect(await home.init([], { cwd: 'fix' })).toMatch(/settings\.local\.json +will lose its hook/);
+  expect(await home.init([], { cwd: 'fix' })).toMatch(/settings\.local\.json +will have its old hook removed/);
   expect(home.read(PERSONAL)).toBeUndefined();
   expect(await send(home, 'shop', FORCED)).toContain(RULE);
 });
@@ -120,7 +120,7 @@ it('puts the hook into the project if the settings of the user are read-only, an
     chmodSync(home.path(file), 0o444);
   }
 
-  expect(await home.init([], { all: true })).toContain('hooks.json was not changed: it is read-only');
+  expect(await home.init([], { all: true })).toContain('hooks.json: it is read-only');
   home.git('-C', 'shop', 'clean', '-fdq');
   expect(home.read(USERS)).toBe('{}');
   expect(await send(home, 'shop', FORCED, { file: PERSONAL })).toContain(RULE);

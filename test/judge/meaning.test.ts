@@ -88,8 +88,8 @@ it('says why each matching line counts or gives way', () => {
     'version: 2\nask: [{ tool: pay }, git push]\nallow: [{ tool: pay, when: input.a < 5 }, git push origin wip]',
   );
   expect(formatLineNotes(explainTool({ tool: 'pay', input: { a: 1 } }, rules))).toEqual([
-    'line 2, ask pay: gives way to line 3, which is a special case of it',
-    'line 3, allow pay when input.a < 5: counts',
+    'line 2, ask pay: overridden by line 3, which is a special case of it',
+    'line 3, allow pay when input.a < 5: applies',
   ]);
-  expect(explainCall(bash('git push origin wip main'), CONTEXT, rules)[1]?.why).toContain('further words');
+  expect(explainCall(bash('git push origin wip main'), CONTEXT, rules)[1]?.why).toContain('extra arguments');
 });

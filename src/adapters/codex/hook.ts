@@ -19,5 +19,5 @@ export const hook: HookAdapter = {
     const isEarlier = readOptionalText(getUserHookFile('codex', folders.env, folders.home)).includes(earlier);
     return [createUserFile('codex', HOOKS, folders, isEarlier ? createScriptCommand : createHookCommand)];
   },
-  advise: () => 'Codex asks at its next start whether you trust the hook. Accept the hook, or Codex ignores the rules.',
+  advise: () => 'Start Codex, and trust the hook when prompted. Until you do, Codex ignores your rules.',
 };

@@ -54,7 +54,7 @@ export const task: TaskAdapter = {
   ],
 
   listLeftOut: (_env, _checkout, isSandboxed) => [
-    'the plugins and tools in your own folder of opencode',
+    'the plugins and tools in your own opencode folder',
     ...(isSandboxed ? ['MCP servers that need the network or a login'] : []),
   ],
 

@@ -129,7 +129,7 @@ function removeOwnHooks(text: string, event: string): string {
 export function parseSettings(text: string): Node {
   const errors: ParseError[] = [];
   const root = parseTree(text === '' ? '{}' : text, errors, { allowTrailingComma: true });
-  if (root?.type !== 'object' || errors.length > 0) throw new Error('it is not JSON');
+  if (root?.type !== 'object' || errors.length > 0) throw new Error('it is not valid JSON');
   return root;
 }
 

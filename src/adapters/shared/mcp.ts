@@ -54,7 +54,7 @@ export const LOCAL_FIELDS = {
 
 export const REMOTE_FIELDS = {
   // It may also begin with a variable.
-  url: z.string().regex(/^(?:https?:|[${])/i, 'Mandate needs an address with http or https'),
+  url: z.string().regex(/^(?:https?:|[${])/i, 'Mandate needs an http or https URL'),
   headers: Texts,
 };
 
@@ -63,7 +63,7 @@ export const Scopes = z.union([z.string().trim().min(1), z.array(z.string().trim
 export const Port = z.int().min(1).max(65_535).optional();
 export const Redirect = z
   .string()
-  .regex(/^http:\/\/(?:localhost|127\.0\.0\.1):\d+(?:\/|$)/, 'Mandate can only listen at a port of localhost')
+  .regex(/^http:\/\/(?:localhost|127\.0\.0\.1):\d+(?:\/|$)/, 'Mandate can only listen on a localhost port')
   .optional();
 export const TimeLimit = z.number().positive().optional();
 

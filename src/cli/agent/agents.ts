@@ -98,7 +98,7 @@ async function printAgents({ json = false }: { json?: boolean }): Promise<void> 
         each.promotion?.by.join(', ') ?? '',
         agentStateText(each),
       ]),
-      'No agents found. Give one a task with: mandate do "TASK". Or govern the one that you work with: mandate init',
+      'No agents found. Give one a task with: mandate do "TASK". Or set up your own coding agent with: mandate init',
     ),
   );
 }
@@ -113,9 +113,9 @@ function currentWorkText(
   showId = (id: string): string => id,
 ): string {
   if (watched !== undefined) return `${WATCHED}: ${watchText(watched)}`;
-  if (request !== undefined) return `waits for request ${showId(request.requestId)}`;
-  if (stage !== undefined) return `works in run ${showId(stage.runId)}`;
-  return session === undefined ? 'idle' : `works in ${sessionPlaceText(session)}`;
+  if (request !== undefined) return `waiting for request ${showId(request.requestId)}`;
+  if (stage !== undefined) return `working in run ${showId(stage.runId)}`;
+  return session === undefined ? 'idle' : `working in ${sessionPlaceText(session)}`;
 }
 
 async function printAgent(id: string, { json = false }: { json?: boolean }): Promise<void> {

@@ -36,7 +36,7 @@ import { listUnknownTools } from '../../hook/unknown-tools.ts';
 
 const HOOK_TIMEOUT_MS = 30_000;
 const REPAIR = 'run: mandate init';
-const REFUSES_ALL = 'refuses a harmless call';
+const REFUSES_ALL = 'denied a harmless call';
 
 /** Checks the rules file of this project, and the hook of each installed coding agent. */
 export async function checkProject(dataFolder: string): Promise<readonly Diagnosis[]> {
@@ -76,7 +76,7 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
 
 function checkRulesFile(file: string, { rules, faults, isKept }: HookRules): CheckOutcome {
   if (faults !== undefined)
-    return failureWithFix(`${nameFallback({ isKept })}, because ${faults.replaceAll('\n', '; ')}`, `correct ${file}`);
+    return failureWithFix(`invalid, so ${nameFallback({ isKept })}: ${faults.replaceAll('\n', '; ')}`, `fix ${file}`);
   const off = describeRulesOff(rules);
   return off === undefined ? passedCheck(file) : { status: 'warn', detail: `${file}: ${off}` };
 }
@@ -84,7 +84,7 @@ function checkRulesFile(file: string, { rules, faults, isKept }: HookRules): Che
 function checkTools(client: AgentClient, dataFolder: string): readonly Diagnosis[] {
   const tools = listUnknownTools(join(dataFolder, HOOK_FOLDER), client);
   if (tools.length === 0) return [];
-  const detail = `${displayNameOfCodingAgent(client)} has called tools that the built-in rules do not know: ${tools.join(', ')}`;
+  const detail = `${displayNameOfCodingAgent(client)} called tools that the built-in rules don't cover: ${tools.join(', ')}`;
   const todo = 'if one changes files or systems, add "- tool: NAME" to ask or deny in the rules file';
   return [{ check: `tools ${client}`, ...warningWithFix(detail, todo) }];
 }
@@ -97,7 +97,7 @@ async function checkClient(
   if (fault?.kind === 'outdated') return warningWithFix(fault.detail, fault.todo);
   if (fault?.kind === 'orphaned') return failureWithFix(fault.detail, fault.todo);
   if (fault !== undefined)
-    return failureWithFix(`${fault.detail}, so ${displayNameOfCodingAgent(client)} has no rules`, fault.todo);
+    return failureWithFix(`${fault.detail}, so ${displayNameOfCodingAgent(client)} isn't governed`, fault.todo);
   const folders = { ...given, isShared: hasTeamHook(given.project) };
   const [hook] = listHookFiles(client, folders);
   const problem = tryCommand(hook.command, folders);
@@ -123,37 +123,40 @@ function tryCommand(command: string, { project, dataFolder }: SetupFolders): str
     return status === 0 ? stdout : undefined;
   };
   const allowed = send('true');
-  if (allowed === undefined) return 'fails or does not answer';
+  if (allowed === undefined) return 'failed or timed out';
   if (allowed.includes('"deny"')) return REFUSES_ALL;
-  return send(CHECK_COMMAND)?.includes(CHECK_ANSWER) === true ? undefined : 'refuses nothing';
+  return send(CHECK_COMMAND)?.includes(CHECK_ANSWER) === true ? undefined : 'allowed a test call that it should deny';
 }
 
 /** Finds out whether the client runs a hook that works by itself. */
 async function proveHook(client: AgentClient, hook: HookFile, folders: SetupFolders): Promise<CheckOutcome> {
   const name = displayNameOfCodingAgent(client);
   const unproven = (why: string): string =>
-    `the hook in ${hook.file} answers; not checked whether ${name} runs it: ${why}`;
+    `the hook in ${hook.file} works, but Mandate couldn't check whether ${name} runs it: ${why}`;
   const { check } = ADAPTERS[client];
-  if (check === undefined) return passedCheck(unproven(`${name} makes no call without an account`));
+  if (check === undefined) return passedCheck(unproven(`${name} needs an account to make a call`));
   const program = findClientProgram(client);
   if (program === undefined) return passedCheck(unproven(`"${client}" is not on the PATH`));
   const isTrusted = await check.readTrust?.(folders.project, hook.command, process.env);
   if (isTrusted === false)
-    return warningWithFix(`${name} does not trust the hook, and skips it`, `start ${client} and accept the hook`);
+    return warningWithFix(
+      `${name} does not trust the hook, and skips it`,
+      `start ${client} and trust the hook when prompted`,
+    );
   const version = await readClientVersion(program);
   const checked = version === undefined ? undefined : { ...check, client, program, version };
   const isHooked = checked && (await makeRealCall(checked, folders.dataFolder));
-  if (isHooked === true) return passedCheck(`${name} ${version} has sent a real call to the hook in ${hook.file}`);
+  if (isHooked === true) return passedCheck(`${name} ${version} sent a real call to the hook in ${hook.file}`);
   if (isHooked === false) {
     return failureWithFix(
-      `${name} ${version} has made a real call without the hook in ${hook.file}, so it has no rules`,
-      `check that its settings and variables allow hooks, or update ${name} and Mandate`,
+      `${name} ${version} made a real call without the hook in ${hook.file}, so it isn't governed`,
+      `check that its settings and environment variables allow hooks, or update ${name} and Mandate`,
     );
   }
   const detail = unproven(
-    version === undefined ? `"${client} --version" fails` : `${name} ${version} made no test call`,
+    version === undefined ? `"${client} --version" failed` : `${name} ${version} didn't make the test call`,
   );
   return isTrusted === true
     ? passedCheck(`${name} trusts the hook; ${detail}`)
-    : warningWithFix(detail, `ask ${name} to run "${CHECK_COMMAND}", which the hook must refuse`);
+    : warningWithFix(detail, `ask ${name} to run "${CHECK_COMMAND}", which the hook should deny`);
 }

@@ -4,7 +4,7 @@ import { Option, type Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { ADAPTERS } from '../../adapters/adapters.ts';
 import { findRulesFile } from '../../rules/file.ts';
-import { isTemporalConfigured, readConfig } from '../../config/config.ts';
+import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
 import { CLIENT_IDS, joinClientNames, type AgentClient } from '../../contract/coding-clients.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { QUESTION_PLACES, type QuestionPlace } from '../../coding-judge/hook/ask-in.ts';
@@ -13,7 +13,7 @@ import { findProjectFolder } from '../../coding-judge/local-context.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { confirmChanges } from '../confirm.ts';
-import { usageError } from '../errors.ts';
+import { EXIT, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { requireOwnFolder } from '../setup/own-folder.ts';
 import { listCoverageGaps } from './check/coverage.ts';
@@ -28,7 +28,7 @@ import { forgetGoneRules, planReturnOfRules } from './setup/gone-rules.ts';
 import { hookProjects, listPersonalHookProjects, planMark } from './setup/hook-project.ts';
 import { informHooks } from './setup/inform-hooks.ts';
 import { applyChanges, type PlannedFile } from './setup/installation.ts';
-import { planHook } from './setup/plan-hook.ts';
+import { planHook, type HookPlan } from './setup/plan-hook.ts';
 import { describeQuestionPlace, saveQuestionPlace } from './setup/question-place.ts';
 import { reviewRules } from './setup/review-rules.ts';
 import { saveTeam, verifyNamedTeam } from './setup/team.ts';
@@ -50,8 +50,21 @@ interface InitOptions {
   readonly forgetRules?: boolean;
 }
 
+interface Setup {
+  readonly folders: SetupFolders;
+  readonly plans: ReadonlyMap<AgentClient, HookPlan>;
+  /** Warnings about the clients that hooks don't fully cover. */
+  readonly gaps: readonly string[];
+  /** Collects the errors, which are printed last. */
+  readonly errors: string[];
+}
+
 const PAST_DAYS = 14;
 const PAST_MS = PAST_DAYS * 24 * 3600 * 1000;
+const ON_DEMAND: readonly string[] = [
+  'Mandate starts in the background the first time a call needs the inbox, and installs Temporal if necessary.',
+  'To start it now and open the web UI, run: mandate open',
+];
 const CLIENT_NAMES = joinClientNames(CLIENT_IDS, 'or');
 
 export function addInitCommand(program: Command): void {
@@ -107,7 +120,7 @@ async function updateHooks(options: InitOptions): Promise<void> {
   if (options.undo === true) {
     undoInstallation(folders);
     if (findRunningHookServer(hookFolder) !== undefined)
-      print('Mandate is still running in the background. Stop Mandate with: mandate dev --stop');
+      print('Mandate is still running in the background. Stop it with: mandate dev --stop');
     return;
   }
   requireOwnFolder(config, 'mandate init');
@@ -115,13 +128,27 @@ async function updateHooks(options: InitOptions): Promise<void> {
   const gaps = listCoverageGaps(folders.home, clients).map(({ detail, todo }) => `${detail}; ${todo}.`);
   if (clients.length === 0) {
     for (const gap of gaps) printToStderr(gap);
-    throw usageError(`No coding agent was found. First install and start ${CLIENT_NAMES}.`, {
-      hint: 'After the first start of the coding agent, run: mandate init. To write its hook now, name it: mandate init --agent claude',
+    throw usageError(`No coding agent was found. Mandate supports ${joinClientNames(CLIENT_IDS, 'and')}.`, {
+      hint: 'Install one, start it once, and run "mandate init" again. To add its hook in advance, run for example: mandate init --agent claude',
     });
   }
+  const plans = new Map(clients.map((client) => [client, planHook(client, folders)]));
+  const errors = [...plans.values()].flatMap((plan) => plan.errors);
+  try {
+    await install({ folders, plans, gaps, errors }, options, config);
+  } finally {
+    if (errors.length > 0) {
+      printToStderr(`\n${errors.map(escapeControls).join('\n')}`);
+      process.exitCode = EXIT.failed;
+    }
+  }
+}
+
+async function install({ folders, plans, gaps, errors }: Setup, options: InitOptions, config: Config): Promise<void> {
+  const { project, dataFolder } = folders;
+  const hookFolder = join(dataFolder, HOOK_FOLDER);
   const earlierTeam = findTeamServer(hookFolder);
   const team = options.team ? ((await verifyNamedTeam(config)) ?? earlierTeam) : undefined;
-  const plans = new Map(clients.map((client) => [client, planHook(client, folders)]));
   const changes = [...plans.values()].flatMap((plan) => plan.changes);
   const hooksClaude = plans.get('claude')?.hasUserHook === true;
   const replaced = hooksClaude ? listPersonalHookProjects(project) : [];
@@ -131,31 +158,40 @@ async function updateHooks(options: InitOptions): Promise<void> {
   if (returning !== undefined) changes.push(returning);
   else if (findRulesFile(project) === undefined) changes.push(...planDefaultRules(project, options.shadow === true));
   printChanges(project, changes);
-  for (const each of replaced) print(`  ${nameFile(project, join(each, PERSONAL_HOOK)).padEnd(34)} will lose its hook`);
+  for (const each of replaced)
+    print(`  ${nameFile(project, join(each, PERSONAL_HOOK)).padEnd(34)} will have its old hook removed`);
   const hasChanges = changes.length > 0 || replaced.length > 0;
   if (hasChanges && options.yes !== true && !(await confirmChanges('Write these files?'))) return;
   // With a configured Temporal server, people start the page with "mandate serve".
   const mayStart = options.start && !isTemporalConfigured(process.env);
   // The hooks of a team's laptop start nothing, but MCP servers that were wrapped before it joined do.
   const startsServer = mayStart && team === undefined;
-  for (const note of installHookFiles(dataFolder, mayStart)) print(note);
+  const notes = installHookFiles(dataFolder, mayStart);
   if (team !== earlierTeam) saveTeam(dataFolder, team);
   applyChanges(dataFolder, project, changes);
   hookProjects(dataFolder, hooked);
-  for (const each of replaced) removePersonalHook({ ...folders, project: each });
+  for (const each of replaced) errors.push(...removePersonalHook({ ...folders, project: each }));
   if (options.notify === false) writeFileSync(join(hookFolder, QUIET_FILE), '');
   if (options.notify === true) rmSync(join(hookFolder, QUIET_FILE), { force: true });
   if (options.notify !== undefined) print(`Desktop notifications are ${options.notify ? 'on' : 'off'}.`);
-  if (team !== undefined) print(`The hooks of this user ask through ${team.url}. The key is stored in ${hookFolder}.`);
-  else if (earlierTeam !== undefined) print(`The hooks no longer ask through ${earlierTeam.url}.`);
+  if (team !== undefined) print(`Your hooks are connected to ${team.url}. The key is stored in ${hookFolder}.`);
+  else if (earlierTeam !== undefined) print(`Your hooks are no longer connected to ${earlierTeam.url}.`);
   if (hooksClaude || options.askIn !== undefined) saveQuestionPlace(hookFolder, options.askIn);
   await informHooks(config);
-  if (!hasChanges) print('Nothing to change: the hooks and the rules file are in place.');
-  const { rules } = await reviewRules(project, config, options.yes === true);
-  print(describeQuestionPlace(hookFolder, project, rules, hooksClaude));
-  const changed = clients.filter((client) => plans.get(client)?.changes.length);
-  if (hasChanges) printNextSteps(folders, rules, startsServer, changed);
-  for (const gap of gaps) print(gap);
+  const { rules, warnings } = await reviewRules(project, config, options.yes === true);
+  const changed = [...plans].filter(([, plan]) => plan.changes.length > 0).map(([client]) => client);
+  if (hasChanges) printPastCalls(folders, rules);
+  else if (errors.length === 0) print('The hooks are already up to date.');
+  printParagraph([describeQuestionPlace(hookFolder, project, rules, hooksClaude)]);
+  if (hasChanges && startsServer) printParagraph(ON_DEMAND);
+  printParagraph([...notes, ...gaps]);
+  if (hasChanges) printParagraph(listNextSteps(folders, changed));
+  printParagraph(warnings.map(escapeControls));
+  for (const { warning } of plans.values()) if (warning !== undefined) printToStderr(escapeControls(warning));
+}
+
+function printParagraph(lines: readonly string[]): void {
+  if (lines.length > 0) print(`\n${lines.join('\n')}`);
 }
 
 function print(line: string): void {
@@ -176,22 +212,19 @@ function printChanges(project: string, changes: readonly PlannedFile[]): void {
   }
 }
 
-function printNextSteps(
-  folders: SetupFolders,
-  rules: RuleSet,
-  startsServer: boolean,
-  changed: readonly AgentClient[],
-): void {
-  const { project, home } = folders;
+function printPastCalls({ project, home }: SetupFolders, rules: RuleSet): void {
   const sinceMs = Date.now() - PAST_MS;
   const report = judgePastCalls({ project, isOnlyProject: true, home, env: process.env, sinceMs }, rules);
   const view = { days: PAST_DAYS, isFull: false, project, command: `mandate judge --past ${PAST_DAYS}d --project .` };
-  if (report.calls > 0) print(`\n${pastReportText(report, view)}\n`);
-  print('The rules apply from the next start of a coding agent. Check the hooks with: mandate doctor');
-  print('Remove the hooks with: mandate init --undo');
-  if (startsServer)
-    print(
-      'Mandate starts in the background when a question first needs the inbox, and installs Temporal if necessary. To do that now and see the page, run: mandate open',
-    );
-  for (const advice of changed.flatMap((client) => ADAPTERS[client].hook.advise?.(folders) ?? [])) print(advice);
+  if (report.calls > 0) printParagraph([pastReportText(report, view)]);
+}
+
+function listNextSteps(folders: SetupFolders, changed: readonly AgentClient[]): readonly string[] {
+  const steps = [
+    'Restart any coding agent that is running, so that it loads the hook.',
+    ...changed.flatMap((client) => ADAPTERS[client].hook.advise?.(folders) ?? []),
+    'Check that the hooks work: mandate doctor',
+  ];
+  const numbered = steps.map((step, index) => `  ${index + 1}. ${step}`);
+  return ['To remove the hooks later, run: mandate init --undo', '', 'Next steps:', ...numbered];
 }

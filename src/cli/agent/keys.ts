@@ -105,7 +105,7 @@ async function createKey(agent: string, { as, expires, json = false, ...options 
     throw new CommandError('Disabled', `Agent ${agent} is deactivated and cannot have a key.`, { given: agent, hint });
   }
   if (issued !== 'issued')
-    throw new CommandError('Failed', 'The random id of the key is in use. Run the command again.');
+    throw new CommandError('Failed', 'The generated key ID is already in use. Run the command again.');
   const url = await findServerUrl(config);
   const answer = { key, url, id, agent, label, expiresAt, rules: describeSource(rules.inForce) };
   printAnswer(json, answer, () => `MANDATE_URL=${url}\nMANDATE_AGENT_KEY=${key}`);
@@ -201,9 +201,7 @@ async function revokeKeys(given: string, { as, json = false }: Options): Promise
     const by = await requireLocalOperator(as, 'keys revoke', store);
     const found = selectKeys(await listKeys(store), name);
     // Other values are not shown: they may be a mistyped key.
-    const missing = isTokenId(name)
-      ? `Key ${name} not found.`
-      : 'No key has this id or belongs to an agent of this name.';
+    const missing = isTokenId(name) ? `Key ${name} not found.` : 'No key matches this ID or agent name.';
     if (found.length === 0) throw new CommandError('UnknownKey', missing, { hint: 'List keys with: mandate keys' });
     const open = found.filter(({ revokedAt }) => revokedAt === null);
     for (const { id } of open) await store.tokens.revokeWithSessions(id, { by, time: new Date().toISOString() });

@@ -12,14 +12,14 @@ export interface HookRules extends LoadedRules {
 /** Returns what people read about a rules file that was deleted or emptied. */
 export function explainGoneFile(file: string): { readonly detail: string; readonly todo: string } {
   return {
-    detail: `${file} is ${existsSync(file) ? 'empty' : 'gone'}, so its restrictions stay and its permissions have ended`,
-    todo: 'bring it back with git or with "mandate init", or end its restrictions with: mandate init --forget-rules',
+    detail: `${file} is ${existsSync(file) ? 'empty' : 'gone'}, so its allow rules no longer apply, but its deny and ask rules still do`,
+    todo: 'restore it with git or "mandate init", or drop its rules with: mandate init --forget-rules',
   };
 }
 
 /** Names the rules that apply while a rules file has mistakes. */
 export function nameFallback({ isKept }: Pick<HookRules, 'isKept'>): string {
-  return isKept ? 'the last good version applies' : 'the built-in rules apply';
+  return isKept ? 'the last valid version applies' : 'the built-in rules apply';
 }
 
 /** Returns what an agent reads about the mistakes in the rules file, if it has any. */
@@ -28,5 +28,5 @@ export function explainFaults(
   name = 'The rules file',
 ): string | undefined {
   if (loaded.faults === undefined) return undefined;
-  return `${name} has mistakes, so ${nameFallback(loaded)}. Tell the person who runs you to correct them:\n${loaded.faults}`;
+  return `${name} is invalid, so ${nameFallback(loaded)}. Tell the user to fix it:\n${loaded.faults}`;
 }

@@ -56,12 +56,12 @@ export function releaseHookFiles(dataFolder: string): void {
 function takeCharge(folder: string, withHooks: boolean): readonly string[] {
   const newer = findNewerInCharge(folder);
   if (newer !== undefined && (!withHooks || existsSync(join(folder, JUDGE_COPY))))
-    return [`Hooks and wrapped servers keep the newer Mandate ${newer.version} in ${newer.program}.`];
+    return [`Hooks and wrapped servers will keep using the newer Mandate ${newer.version} in ${newer.program}.`];
   const earlier = readLauncherRecord(folder);
   const { version } = writeLauncher(folder, { withHooks });
   const notes: string[] = [];
   if (earlier !== undefined && compareVersions(version, earlier.version) < 0)
-    notes.push(`Hooks and wrapped servers go back from Mandate ${earlier.version} to ${version}.`);
+    notes.push(`Hooks and wrapped servers were downgraded from Mandate ${earlier.version} to ${version}.`);
   if (/[/\\]_npx[/\\]/.test(PROGRAM))
     notes.push(
       "Mandate runs from npx's cache. If npm clears it, approvals and wrapped servers fail until you run Mandate again.",

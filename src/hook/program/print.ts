@@ -16,6 +16,6 @@ export function announceWait({ client, hookFolder }: HookInvocation, notice: Wai
   showDesktopNotice(hookFolder, notice);
   // The other clients show only a fixed text from their settings while a hook runs.
   if (CODING_CLIENTS[client].answers.hasProgress !== true) return;
-  const message = `This call waits for approval: ${notice.link}`;
+  const message = `This call is waiting for approval: ${notice.link}`;
   process.stdout.write(`${JSON.stringify({ type: 'progress', message })}\n`);
 }

@@ -56,7 +56,10 @@ export async function tell(
   const silent = join(link.hookFolder, SILENT_FILE);
   const silentAt = statSync(silent, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   if (Math.abs(Date.now() - silentAt) < SILENT_FOR_MS) {
-    const answer = { failure: 'silent', message: `Your team's Mandate at ${link.team.url} does not answer.` } as const;
+    const answer = {
+      failure: 'silent',
+      message: `Your team's Mandate at ${link.team.url} is not responding.`,
+    } as const;
     return { answer, after: before };
   }
   const exchanged = await exchange(link, before, message, timeoutMs);

@@ -49,7 +49,7 @@ export async function askTeam(
 ): Promise<HookAnswer | TeamFailure> {
   if (!URL.canParse(team.url)) {
     const repair = 'Set MANDATE_URL and MANDATE_AGENT_KEY, and run "mandate init".';
-    return { failure: 'refused', message: `The file with the key for your team's Mandate is damaged. ${repair}` };
+    return { failure: 'refused', message: `The key file for your team server is damaged. ${repair}` };
   }
   const name = `Your team's Mandate at ${team.url}`;
   const signal = AbortSignal.timeout(timeoutMs);
@@ -60,14 +60,14 @@ export async function askTeam(
     const why = status === 404 ? undefined : body.error?.message;
     if (status >= 500 || status === 429)
       return { failure: 'down', message: `${name} is unavailable (status ${status}).` };
-    const unknown = `${team.url} answers with status ${status}, not as a Mandate that accepts hooks. Check the address, or update that server.`;
+    const unknown = `${team.url} responded with status ${status}, and doesn't seem to support hooks. Check the address, or update that server.`;
     if (typeof why !== 'string') return { failure: 'refused', message: unknown };
     const isRevoked = status === 401 && (body.error?.isRevoked === true || REVOKED_TEXT.test(why));
     const copy = Array.isArray(body.error?.copy?.stops) ? body.error.copy : undefined;
-    const refusal = `${name} refuses the request: ${why}`;
+    const refusal = `${name} refused the request: ${why}`;
     return { failure: 'refused', message: refusal, copy, ...(isRevoked && { isRevoked }) };
   } catch (error) {
-    if (signal.aborted) return { failure: 'silent', message: `${name} does not answer.` };
+    if (signal.aborted) return { failure: 'silent', message: `${name} is not responding.` };
     const cause = error instanceof ProxyFailure ? error.message : (error as NodeJS.ErrnoException).code;
     return { failure: 'down', message: `${name} cannot be reached (${cause}).` };
   }

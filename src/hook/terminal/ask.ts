@@ -56,7 +56,7 @@ function noteException(decision: RuleDecision): RuleDecision {
 /** Claude Code shows the command above this text, including the agent's reason. */
 function explainQuestion({ rule, because, grounds, line, isIrreversible, reason }: RuleDecision): string {
   const isException = reason !== undefined;
-  const start = isException ? 'Mandate denied this call by rule' : 'Mandate asks because of rule';
+  const start = isException ? 'Mandate denied this call by rule' : 'Mandate needs your approval under rule';
   const why = grounds?.code === 'rule_denies' ? `${grounds.prefix ?? ''}${DENIED_BY_RULE}` : because;
   const sentences = [`${start} ${rule}: ${why}.`];
   // The reasons of the built-in rules say this themselves.

@@ -112,7 +112,7 @@ it('writes each hook where the variables of its client point', async () => {
   home.write('other/config.toml', '');
   const findings = await home.doctor({ env: { ...env, CODEX_HOME: home.path('other') } });
   expect(findings['hook codex']).toMatch(/^fail: .*other\/hooks\.json is missing/);
-  expect(findings['hook copilot']).toMatch(/^ok: .*not checked whether Copilot CLI runs it/);
+  expect(findings['hook copilot']).toMatch(/^ok: .*couldn't check whether Copilot CLI runs it/);
 });
 
 it('refuses a call of Gemini CLI when the script fails', async () => {
@@ -232,7 +232,7 @@ describe('mandate init --undo', () => {
     await home.init();
     await home.init([], { cwd: 'blog' });
 
-    expect(await home.mandate(['init', '--undo'])).toContain(`kept: it also serves ${home.path('blog')}`);
+    expect(await home.mandate(['init', '--undo'])).toContain(`kept: still used by ${home.path('blog')}`);
     expect(home.read('home/.codex/hooks.json')).toContain('hook.sh');
     await home.mandate(['init', '--undo'], { cwd: 'blog' });
     expect([home.read('home/.codex/hooks.json'), home.read(CURSOR)]).toEqual([undefined, undefined]);

@@ -16,13 +16,13 @@ it('names the clients that have no hook or are too old, and takes Antigravity fo
 
   const outputs = [await home.init(), await home.mandate(['status']), Object.values(await home.doctor()).join('\n')];
   for (const output of outputs) {
-    for (const text of ['Antigravity is on this machine', 'Qwen Code is on', 'Codex 0.99.1 is too old'])
+    for (const text of ['Antigravity is installed', 'Qwen Code is installed', 'Codex 0.99.1 is too old'])
       expect(output).toContain(text);
     expect(output).not.toMatch(/Gemini CLI|Claude Code \S+ is too old/);
   }
   home.write('home/.gemini/installation_id', 'a');
   await home.init();
-  expect(await home.mandate(['status'])).toMatch(/under rules .*Gemini CLI/);
+  expect(await home.mandate(['status'])).toMatch(/installed for .*Gemini CLI/);
 });
 
 it("judges Grok Build in Claude Code's hook only while it has no hook of its own", async () => {
@@ -76,7 +76,7 @@ it('applies the rules after the data folder was deleted, as long as Mandate is i
   }
   const findings = await home.doctor();
   for (const client of Object.keys(clients))
-    expect(findings[`hook ${client}`]).toMatch(/^fail: .* refuses calls that need a person, because .* data folder/);
+    expect(findings[`hook ${client}`]).toMatch(/^fail: .* refuses calls that need approval, because .* data folder/);
 });
 
 it('keeps the command that Codex already trusts, and says why it fails without the data folder', async () => {
@@ -86,7 +86,7 @@ it('keeps the command that Codex already trusts, and says why it fails without t
   expect(earlier).not.toContain('||');
   home.write(CODEX, earlier);
 
-  expect(await home.init()).toContain('Nothing to change');
+  expect(await home.init()).toContain('already up to date');
 
   rmSync(home.path('data'), { recursive: true });
   home.write('bin/mandate', '');

@@ -25,14 +25,14 @@ it('keeps the rules on after git stash and git clean, shows what has gone, and l
   expect(await home.mandate(['judge', 'make release'])).toContain('Denied');
 
   git('worktree', 'add', '--quiet', '../fix');
-  expect(await home.mandate(['status'], { cwd: 'fix' })).toMatch(/^under rules +Claude Code/m);
+  expect(await home.mandate(['status'], { cwd: 'fix' })).toMatch(/^hooks +installed for Claude Code/m);
 
   git('clean', '-fdxq');
   expect(await home.call('make release')).toContain('Denied by rule make release');
   rmSync(home.path(HOOK));
   const status = await home.mandate(['status']);
   expect(status).toContain(`the hook in ${home.path(HOOK)} is gone`);
-  expect(status).toMatch(/mandate.rules.yaml is gone, so its restrictions stay.*--forget-rules/);
+  expect(status).toMatch(/mandate.rules.yaml is gone, so its allow rules no longer apply.*--forget-rules/);
   expect(await home.doctor()).toMatchObject({
     'hook claude': expect.stringMatching(/^fail: .* is gone/) as unknown,
     'rules file': expect.stringMatching(/^warn: .* is gone/) as unknown,
@@ -42,7 +42,7 @@ it('keeps the rules on after git stash and git clean, shows what has gone, and l
   expect(home.read(RULES)).toBe(TEXT);
 
   rmSync(home.path(RULES));
-  expect(await home.mandate(['init', '--forget-rules'])).toContain('have ended');
+  expect(await home.mandate(['init', '--forget-rules'])).toContain('no longer apply');
   expect(await home.call('make release')).toBe('');
   expect(await home.mandate(['status'])).not.toContain('is gone');
 

@@ -64,6 +64,6 @@ it('tells a budget from a question, and names the rules that replace a faulty fi
 
   home.write(RULES, 'denny: [make]');
   expect(await home.mandate(['judge', 'make'], { all: true })).toContain(
-    'the last good version applies in hooks. Counted by rule make',
+    'the last valid version applies in hooks. Counted by rule make',
   );
 });

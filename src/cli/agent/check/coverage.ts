@@ -34,7 +34,7 @@ const VERSION_TIMEOUT_MS = 10_000;
 export function listCoverageGaps(home: string, clients: readonly AgentClient[]): CoverageGap[] {
   const uncovered = listOtherClients(home).map((name) => ({
     name,
-    detail: `${name} is on this machine, and Mandate has no hook for it, so its commands and edits are not judged`,
+    detail: `${name} is installed, but Mandate has no hook for it, so your rules don't apply to its commands and edits`,
     todo: 'use its own permission settings, or another client',
   }));
   return [...clients.flatMap(checkVersion), ...uncovered];

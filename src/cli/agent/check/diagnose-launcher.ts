@@ -11,7 +11,7 @@ export function diagnoseLauncher(dataFolder: string): readonly Diagnosis[] {
   const record = readLauncherRecord(folder);
   const own = readInstalledMandate(PROGRAM);
   if (record === undefined || own === undefined || record.version === own.version) return [];
-  const detail = `the launcher in ${folder} is that of Mandate ${record.version}, but this is ${own.version}`;
+  const detail = `the launcher in ${folder} is from Mandate ${record.version}, but this is ${own.version}`;
   const newer = findNewerInCharge(folder);
   const todo =
     newer === undefined ? 'to use this version, run: mandate init' : `upgrade this one, or use ${newer.program}`;

@@ -36,12 +36,14 @@ function listGoneServers(wrapped: WrappedFile, project: string): readonly Outage
     if (replaced.includes(name)) {
       if (wrapped.project !== project || JSON.stringify(entry) === JSON.stringify(wrapped.entries[name])) return [];
       const todo = 'run: mandate mcp wrap --undo && mandate mcp wrap';
-      return [{ check, detail: `${name} has changed in ${file}, but Mandate starts it as before`, todo }];
+      return [
+        { check, detail: `${name} has changed in ${file}, but Mandate still starts it with the old settings`, todo },
+      ];
     }
     if (entry !== undefined && isUngoverned(entry))
       return [{ check, detail: `${name} in ${file} is no longer behind Mandate`, todo: 'run: mandate mcp wrap' }];
     if (wrapped.project !== project || entry !== undefined) return [];
-    const todo = 'bring it back with git, or end all wrapping here with: mandate mcp wrap --undo';
+    const todo = 'restore it with git, or unwrap all servers in this project with: mandate mcp wrap --undo';
     return [{ check, detail: `the wrapped server ${name} is gone from ${file}`, todo }];
   });
 }

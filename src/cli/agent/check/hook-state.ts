@@ -133,7 +133,7 @@ function readHook(client: AgentClient, given: Folders): Omit<ClientHook, 'isUnus
     return {
       client,
       project,
-      fault: { detail: `a settings file ${errorMessage(error)}`, todo: 'correct the file', kind: 'broken' },
+      fault: { detail: `a settings file ${errorMessage(error)}`, todo: 'fix the file', kind: 'broken' },
     };
   }
 }
@@ -154,9 +154,9 @@ function findHookFault(client: AgentClient, folders: SetupFolders): HookFault | 
       if (addHook(text) === text) continue;
       if (!stillJudges(text ?? '', client, folders.dataFolder))
         return { detail: `the hook in ${file} is missing or outdated`, todo: INIT, kind: 'missing' };
-      outdated ??= { detail: `the hook in ${file} is not that of this version`, todo: INIT, kind: 'outdated' };
+      outdated ??= { detail: `the hook in ${file} is from another version of Mandate`, todo: INIT, kind: 'outdated' };
     } catch (error) {
-      return { detail: `${file} cannot be used: ${errorMessage(error)}`, todo: 'correct the file', kind: 'broken' };
+      return { detail: `${file} cannot be used: ${errorMessage(error)}`, todo: 'fix the file', kind: 'broken' };
     }
   }
   return findOffFault(client, folders) ?? outdated;
@@ -176,7 +176,7 @@ function isOrphaned(text: string, dataFolder: string): boolean {
 function describeOrphan(file: string, text: string, dataFolder: string): HookFault {
   // The commands of version 0.2 do not turn to the installed program.
   const isJudged = /mandate(?: hook |', 'hook')/.test(text) && findClientProgram('mandate') !== undefined;
-  const refused = isJudged ? 'refuses calls that need a person' : 'cannot judge any call';
+  const refused = isJudged ? 'refuses calls that need approval' : 'cannot judge any call';
   return {
     detail: `the hook in ${file} ${refused}, because its program was deleted with the data folder ${dataFolder}`,
     todo: `${INIT}, or to remove the hook: mandate uninstall`,

@@ -24,5 +24,5 @@ export function forgetGoneRules(project: string, dataFolder: string): string {
   if (goneFile === undefined)
     return 'Nothing to forget: no rules file was deleted or emptied here. To remove a rules file, delete it first.';
   forgetRules(goneFile, dataFolder);
-  return escapeControls(`The restrictions of ${goneFile} have ended. The hooks stay in place.`);
+  return escapeControls(`The deny and ask rules from ${goneFile} no longer apply. The hooks are still installed.`);
 }

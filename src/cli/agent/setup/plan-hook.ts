@@ -2,8 +2,6 @@ import type { AgentClient } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { isReadOnly } from '../../../files/read-only.ts';
 import { displayNameOfCodingAgent } from '../../../policy/approval/agent-call-request.ts';
-import { EXIT } from '../../errors.ts';
-import { printToStderr } from '../../output.ts';
 import {
   listEarlierHookFiles,
   listHookFiles,
@@ -14,38 +12,41 @@ import {
 import { planExclusion } from './git-exclude.ts';
 import type { PlannedFile } from './installation.ts';
 
-interface HookPlan {
+export interface HookPlan {
   readonly changes: readonly PlannedFile[];
   /** Whether the user's settings will have a hook that the client runs. Otherwise, an earlier hook must stay. */
   readonly hasUserHook: boolean;
+  readonly errors: readonly string[];
+  readonly warning?: string;
 }
 
 class ReadOnlySettings extends Error {}
 
-/** Returns the changes that give a client its hook. Reports the files that cannot be changed. */
+/** Returns the changes that give a client its hook, and an error for each file that cannot be changed. */
 export function planHook(client: AgentClient, folders: SetupFolders): HookPlan {
   const [users, ...others] = listHookFiles(client, folders);
   const [personal] = listEarlierHookFiles(client, folders);
+  const errors: string[] = [];
   const planOrReport = (hook: HookFile): readonly PlannedFile[] => {
     try {
       return planFile(hook);
     } catch (error) {
-      reportUnchanged(client, hook.file, error);
+      errors.push(explainUnchanged(client, hook.file, error));
       return [];
     }
   };
   const changes = others.flatMap(planOrReport);
   try {
-    return { changes: [...planFile(users), ...changes], hasUserHook: true };
+    return { changes: [...planFile(users), ...changes], hasUserHook: true, errors };
   } catch (error) {
     // Tools such as Nix's Home Manager own the user's settings, and keep them read-only.
     if (error instanceof ReadOnlySettings && personal !== undefined) {
-      printToStderr(
-        `${users.file} is read-only, so the hook is in ${personal.file}. It misses sessions that start outside the project.`,
-      );
+      const warning = `${users.file} is read-only, so the hook is in ${personal.file}. It misses sessions that start outside the project.`;
       changes.push(...planOrReport(personal), ...planExclusion(folders.project));
-    } else reportUnchanged(client, users.file, error);
-    return { changes, hasUserHook: false };
+      return { changes, hasUserHook: false, errors, warning };
+    }
+    errors.push(explainUnchanged(client, users.file, error));
+    return { changes, hasUserHook: false, errors };
   }
 }
 
@@ -58,9 +59,6 @@ function planFile({ file, addHook }: HookFile): readonly PlannedFile[] {
   return [{ file, before, after }];
 }
 
-function reportUnchanged(client: AgentClient, file: string, error: unknown): void {
-  printToStderr(
-    `${file} was not changed: ${errorMessage(error)}. ${displayNameOfCodingAgent(client)} has no rules until you correct the file and run: mandate init`,
-  );
-  process.exitCode = EXIT.failed;
+function explainUnchanged(client: AgentClient, file: string, error: unknown): string {
+  return `Couldn't add the ${displayNameOfCodingAgent(client)} hook to ${file}: ${errorMessage(error)}. Fix the file, then run: mandate init`;
 }

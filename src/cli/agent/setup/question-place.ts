@@ -14,15 +14,15 @@ export function saveQuestionPlace(hookFolder: string, chosen: QuestionPlace | un
 /** Returns the sentences that tell a person where the questions about a project will appear. */
 export function describeQuestionPlace(hookFolder: string, project: string, rules: RuleSet, hasClaude: boolean): string {
   const team = findTeamServer(hookFolder);
-  if (team !== undefined) return `Questions appear in your team's inbox: ${team.url}`;
-  if (!hasClaude) return 'Questions appear in the inbox. List them with: mandate inbox';
+  if (team !== undefined) return `Approval requests go to your team's inbox: ${team.url}`;
+  if (!hasClaude) return 'Approval requests go to the inbox. List them with: mandate inbox';
   if (readQuestionPlace(hookFolder) === 'inbox')
-    return "Questions appear in the inbox. To answer in Claude Code's terminal, run: mandate init --ask-in terminal";
+    return "Approval requests go to the inbox. To approve calls in Claude Code's terminal, run: mandate init --ask-in terminal";
   const cause = rules.approvers === undefined ? findInboxCause(hookFolder, [project]) : 'the rules name approvers';
-  if (cause !== undefined) return `Questions appear in the inbox, because ${escapeControls(cause)}.`;
+  if (cause !== undefined) return `Approval requests go to the inbox, because ${escapeControls(cause)}.`;
   return [
-    'Claude Code asks you in its terminal when a call needs approval, or when it wants to override a denial.',
+    'Claude Code prompts you in its terminal when a call needs approval, or when it wants to override a denial.',
     'Other clients, "claude --bg", "claude --print" and rules with approvers, a deadline or a budget use the inbox.',
-    'To get every question in the inbox, run: mandate init --ask-in inbox',
+    'To send every request to the inbox, run: mandate init --ask-in inbox',
   ].join('\n');
 }

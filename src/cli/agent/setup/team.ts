@@ -42,7 +42,7 @@ export interface TeamStatus {
 /** Returns the server that the environment names for agents, after it has accepted the key. */
 export async function verifyNamedTeam({ agent: { key, url } }: Config): Promise<TeamServer | undefined> {
   if (key === undefined) return undefined;
-  const hint = 'An operator prints both variables with: mandate keys create NAME';
+  const hint = 'An operator can get both values with: mandate keys create NAME';
   if (url === undefined)
     throw usageError('MANDATE_AGENT_KEY is set, but MANDATE_URL is not.', { field: 'MANDATE_URL', hint });
   if (parseAgentKey(key) === undefined) {
@@ -98,10 +98,11 @@ export async function readTeamStatus(dataFolder: string): Promise<TeamStatus | u
 }
 
 function describeCopy({ isDamaged, isServed, agent, rules }: TeamCopy): string {
-  if (isDamaged) return 'the copy is damaged, so no call runs until the server answers';
-  if (rules.lines.length > 0) return `version ${shortenVersion(rules.version)} adds its restrictions to the project's`;
+  if (isDamaged) return 'the local copy is damaged, so all calls are refused until the server responds';
+  if (rules.lines.length > 0)
+    return `version ${shortenVersion(rules.version)}, enforced in addition to the project's rules`;
   if (agent === '') return 'not received yet. Fetch them with: mandate init';
-  return isServed ? 'no restrictions' : 'none, because the server is too old to send its rules and stops';
+  return isServed ? 'none' : 'none, because the server is too old to send its rules and stops';
 }
 
 /** Returns the lines with which `mandate rules` shows what the team's server adds on this machine. */
@@ -113,26 +114,26 @@ export function listTeamRules(dataFolder: string): string[] {
   const builtIn = rules.lines.filter(({ verdict, line }) => line === undefined && verdict !== 'allow');
   const written = rules.lines.filter(isWritten).map((each) => `  ${each.verdict} ${each.kind}: ${describeLine(each)}`);
   return [
-    `Your team's server adds the restrictions of these lines (version ${shortenVersion(rules.version)}):`,
+    `Your team's server also enforces these rules (version ${shortenVersion(rules.version)}), which can't loosen the project's:`,
     ...written.map(escapeControls),
-    ...(builtIn.length === 0 ? [] : [`  and of ${countText(builtIn.length, 'built-in rule')}`]),
+    ...(builtIn.length === 0 ? [] : [`  and ${countText(builtIn.length, 'built-in rule')}`]),
   ];
 }
 
 export function describeTeam({ url, agent, error, isRevoked }: TeamStatus): string {
-  if (error === undefined) return `hooks ask through ${url} as ${agent}`;
-  return `${isRevoked ? 'all calls' : 'calls that need an approval'} are refused. ${error}`;
+  if (error === undefined) return `connected to ${url} as ${agent}`;
+  return `${isRevoked ? 'all calls' : 'calls that need approval'} are refused. ${error}`;
 }
 
 /** Returns the lines of `mandate status` about the team, with their labels. */
 export function listTeamRows(status: TeamStatus): (readonly [string, string | undefined])[] {
   const { url, rules, stops, lateDenials } = status;
-  const late = `${countText(lateDenials, 'denied call')} will follow when the server accepts them`;
+  const late = `${countText(lateDenials, 'denied call')} waiting to be sent to the server`;
   return [
     ['team', describeTeam(status)],
-    ["team's page", url],
-    ["team's rules", rules],
-    ...stops.map((stop, index) => [index === 0 ? 'agents read' : '', stop.replaceAll('\n', ' ')] as const),
+    ['team web UI', url],
+    ['team rules', rules],
+    ...stops.map((stop, index) => [index === 0 ? 'agents are told' : '', stop.replaceAll('\n', ' ')] as const),
     ['not recorded', lateDenials === 0 ? undefined : late],
   ];
 }
@@ -146,12 +147,12 @@ export async function diagnoseTeam(dataFolder: string): Promise<readonly Diagnos
 function checkConnection(status: TeamStatus): CheckOutcome {
   const detail = describeTeam(status).replace(/\.$/, '');
   if (status.error !== undefined) {
-    const repair = 'for another address or key, set MANDATE_URL and MANDATE_AGENT_KEY, and run: mandate init';
+    const repair = 'to change the address or key, set MANDATE_URL and MANDATE_AGENT_KEY, and run: mandate init';
     return failureWithFix(detail, repair);
   }
   if (status.stops.length > 0) {
-    const todo = 'read the reasons with "mandate status"; only an operator of your team can end them';
-    return warningWithFix(`${detail}, which has stops or pauses in force`, todo);
+    const todo = 'see why with "mandate status"; only an operator can lift it';
+    return warningWithFix(`${detail}, but a stop or pause is active`, todo);
   }
   if (isSecureUrl(status.url)) return passedCheck(detail);
   const todo = 'use an https:// address, because the key is sent with each call';

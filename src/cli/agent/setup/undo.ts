@@ -39,6 +39,7 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
   const hookFiles = CLIENT_IDS.flatMap((client) => listAllHookFiles(client, { ...folders, isShared: true }));
   const rules = { file: join(project, RULES_FILE), isUsers: false, removeHook: (text: string) => text };
   const schema = { ...rules, file: join(project, SCHEMA_FILE) };
+  const errors: string[] = [];
   for (const each of [...hookFiles, ...listExclusions(project, others), ...(isLeaving ? [] : [rules, schema])]) {
     const { file, isUsers } = each;
     // Earlier versions wrote the schema too, and a rules file that stays still names it.
@@ -46,18 +47,19 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
     try {
       if (isUsers && others.length > 0) {
         if (file in files && !isLeaving)
-          report(file, `kept: it also serves ${others.join(', ')}. Run "mandate init --undo" there too.`);
+          report(file, `kept: still used by ${others.join(', ')}. Run "mandate init --undo" there too.`);
         continue;
       }
       restoreFile(each, files[file]);
       delete files[file];
     } catch (error) {
-      printToStderr(`${file} was not restored: ${errorMessage(error)}. Correct the file and run: mandate init --undo`);
-      process.exitCode = EXIT.failed;
+      errors.push(`Couldn't restore ${file}: ${errorMessage(error)}. Fix the file, then run: mandate init --undo`);
     }
   }
   const mark = unhookProject(dataFolder, project);
   if (mark !== undefined) report(mark, 'removed');
+  for (const error of errors) printToStderr(error);
+  if (errors.length > 0) process.exitCode = EXIT.failed;
   delete files[join(project, PROJECT_MARK)];
   saveInstallation(dataFolder, { files, projects });
   const hasRules = existsSync(rules.file) && !isEmptyRulesFile(loadRulesFile(rules.file));
@@ -67,8 +69,9 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
   if (others.length === 0 && !hasTeamHook(project)) saveTeam(dataFolder, undefined);
 }
 
-/** Removes the personal hook of Claude Code that version 0.3 wrote into a project. */
-export function removePersonalHook(folders: SetupFolders): void {
+/** Removes the personal hook of Claude Code that version 0.3 wrote into a project. Returns the errors. */
+export function removePersonalHook(folders: SetupFolders): readonly string[] {
+  const errors: string[] = [];
   const installation = readInstallation(folders.dataFolder);
   const files = { ...installation.files };
   for (const each of listEarlierHookFiles('claude', folders)) {
@@ -76,11 +79,13 @@ export function removePersonalHook(folders: SetupFolders): void {
       restoreFile(each, files[each.file]);
       delete files[each.file];
     } catch (error) {
-      printToStderr(`${each.file} keeps its hook: ${errorMessage(error)}. Correct the file and run: mandate init`);
-      process.exitCode = EXIT.failed;
+      errors.push(
+        `Couldn't remove the old hook from ${each.file}: ${errorMessage(error)}. Fix the file, then run: mandate init`,
+      );
     }
   }
   saveInstallation(folders.dataFolder, { ...installation, files });
+  return errors;
 }
 
 /** Returns why undoing will leave the hook in a file, or undefined if it will remove the hook. */
