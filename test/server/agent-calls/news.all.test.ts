@@ -126,8 +126,8 @@ describe('with a mistake in the rules file', () => {
   it.each(['claude', 'codex'])('tells %s once, beside a call', async (client) => {
     const sender = { client, session: 'mistaken' };
 
-    expect(printed(await world.call('ls', sender))).toEqual(beside(mistakes));
-    expect(await world.call('ls', sender)).toBe('mandate ');
+    expect(printed(await world.call('ls', sender))).toEqual({ ...beside(mistakes), systemMessage: mistakes });
+    expect(await world.call('ls', sender)).not.toContain('hookSpecificOutput');
     expect(await world.event('Stop', sender)).toBe('mandate ');
   });
 
@@ -136,8 +136,9 @@ describe('with a mistake in the rules file', () => {
     ['opencode', 'session.idle', 'block'],
   ])('tells %s once, at the end of a turn', async (client, event, decision) => {
     const sender = { client, session: 'mistaken' };
+    const warning = client === 'gemini' ? { systemMessage: mistakes } : undefined;
 
-    expect(await world.call('ls', sender)).toBe('mandate ');
+    expect(printed(await world.call('ls', sender))).toEqual(warning);
     expect(printed(await world.event(event, sender))).toEqual({ decision, reason: mistakes });
     expect(await world.event(event, sender)).toBe('mandate ');
   });
