@@ -189,7 +189,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     await task.start(['touch late.txt', `echo >> ${mandate.folder}/judge/kept-rules/a.yaml`, ...DONE]);
     await task.request('git_push');
 
-    expect(await task.events('warning')).toMatchObject([{ message: expect.stringMatching(/last good.*denny/) }]);
+    expect(await task.events('warning')).toMatchObject([{ message: expect.stringMatching(/last valid.*denny/) }]);
     expect((await task.events('call')).slice(0, 2)).toMatchObject([{ verdict: 'deny' }, { rule: 'change-guardrails' }]);
     expect(task.has('late.txt')).toBe(false);
   });

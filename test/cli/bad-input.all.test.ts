@@ -88,7 +88,7 @@ describe('a pipeline that cannot run', () => {
     [
       'a condition with wrong types',
       `name: x\ninputs: { count: { type: number } }\nstages:\n  - kind: condition\n    name: if\n    if: inputs.count == "many"\n    then: [{ ${GATE} }]\n`,
-      '6:5: stages[0].if: no such overload: double == string',
+      `6:5: stages[0].if: can't apply "==" to a number and a string`,
     ],
     [
       'an unknown kind of action',
@@ -334,7 +334,7 @@ describe('an unusable data folder', () => {
     expect(exitCode).toBe(1);
     expect(stdout).toMatch(/^fail +data folder +The data folder .*: it is a file. Set MANDATE_DATA/m);
     expect(stdout).toMatch(
-      /^fail +temporal program +TEMPORAL_CLI_PATH is .*which cannot be used: the program does not run with --version\. Set TEMPORAL_CLI_PATH to/m,
+      /^fail +Temporal CLI +Can't use TEMPORAL_CLI_PATH .*: the program does not run with --version\./m,
     );
   });
 });
@@ -399,7 +399,7 @@ describe("Temporal's own settings", () => {
       'a file that does not exist',
       ['runs'],
       { TEMPORAL_CONFIG_FILE: '/no.toml' },
-      /names \/no\.toml, which cannot be read: ENOENT.*\. Correct the path or the permissions of the file\.$/,
+      /points to \/no\.toml, which cannot be read: ENOENT.*\. Check the path and its permissions\.$/,
     ],
     [
       'a file that is none',

@@ -97,17 +97,17 @@ hardening:
     [
       'the cooldown of a tool that no kind has',
       'hardening:\n  alerts: [log]\n  cooldown: { byTool: { webhok: 5 } }',
-      '3:25: hardening.cooldown.byTool.webhok: webhok is not a kind of action; allowed: deploy_publish',
+      '3:25: hardening.cooldown.byTool.webhok: webhok is not an action kind; allowed: deploy_publish',
     ],
     [
       'such a cooldown of each agent',
       'hardening:\n  alerts: [log]\n  perAgent: { cooldown: { byTool: { constructor: 5 } } }',
-      '3:37: hardening.perAgent.cooldown.byTool.constructor: constructor is not a kind of action',
+      '3:37: hardening.perAgent.cooldown.byTool.constructor: constructor is not an action kind',
     ],
     [
       'a house rule for what is no kind',
       'approvals:\n  rules:\n    webhok: {}',
-      '3:5: approvals.rules.webhok: webhok is not a kind of action; allowed: irreversible, deploy_publish',
+      '3:5: approvals.rules.webhok: webhok is not an action kind; allowed: irreversible, deploy_publish',
     ],
     [
       'a house rule that names nobody well',
@@ -127,7 +127,7 @@ hardening:
     [
       'nobody to ask who is to be asked anyway',
       'approvals:\n  rules:\n    ledger_done: { allowNone: true, minConfidence: 0.5 }',
-      '3:5: approvals.rules.ledger_done.approvers: is missing; approvers must name the people who decide if the confidence is below minConfidence',
+      '3:5: approvals.rules.ledger_done.approvers: is missing; approvers must say who decides if the confidence is below minConfidence',
     ],
     [
       'approval rules that nobody could keep together',
@@ -162,7 +162,7 @@ hardening:
 
     expect(() => readConfig({ MANDATE_CONFIG: missing })).toThrow(
       new BadConfiguration(
-        `MANDATE_CONFIG names ${missing}, which cannot be read. Correct the path or the permissions of the file.`,
+        `MANDATE_CONFIG points to ${missing}, which cannot be read. Check the path and its permissions.`,
       ),
     );
   });

@@ -109,7 +109,7 @@ describe('a kind of the configuration file', () => {
   });
 
   it.each([
-    ['kinds: [{ name: webhook, module: ./a.mjs }]', 'kinds[0].name: webhook is the name of a built-in kind'],
+    ['kinds: [{ name: webhook, module: ./a.mjs }]', 'kinds[0].name: webhook is a built-in action kind'],
     [
       'kinds: [{ name: a, module: ./a.mjs }, { name: a, module: ./b.mjs }]',
       'kinds[1].name: a is already the name of another kind',
@@ -117,7 +117,7 @@ describe('a kind of the configuration file', () => {
     ['kinds: [{ name: plan, module: ./a.mjs }]', 'kinds[0].name: plan is a reserved name'],
     [
       'kinds: [{ name: refund, module: ./a.mjs }]\napprovals: { rules: { refnd: {} } }',
-      'refnd is not a kind of action; allowed: irreversible',
+      'refnd is not an action kind; allowed: irreversible',
     ],
   ])('is refused by its name: %s', async (text, message) => {
     await expect(configOf(text)).rejects.toThrow(message);

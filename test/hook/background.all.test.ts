@@ -132,5 +132,5 @@ it('judges calls without a server when npx has deleted the package', async () =>
 
 it('ends without calls for the given time', async () => {
   const { stderr } = await run(process.execPath, [program, 'dev', '--idle-timeout', '1s'], { env: environment() });
-  expect(stderr).toContain('Completing running actions');
+  expect(stderr).toContain('Waiting for running actions');
 });

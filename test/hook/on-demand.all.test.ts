@@ -131,5 +131,5 @@ it('ends a Mandate that only hooks have used, although they go on with calls tha
   const ended = server.finally(() => (hasEnded = true));
 
   await until('its end', async () => (await home.call('ls')) === '' && hasEnded);
-  expect((await ended).stderr).toContain('Completing running actions');
+  expect((await ended).stderr).toContain('Waiting for running actions');
 });

@@ -184,7 +184,7 @@ it('takes three laptops through apply, an outage and a revocation', async () => 
   // Its first call lets the hook's script pass reading tools by itself from then on.
   expect(await cy.call('make deploy')).toBe('');
 
-  expect(await apply("ask: [{ tool: '*' }]", '--dry-run')).toContain('team.yaml:1: this line also holds on laptops');
+  expect(await apply("ask: [{ tool: '*' }]", '--dry-run')).toContain('team.yaml:1: this rule also applies on laptops');
   await apply('# the password is hunter2\nallow: [make clean]\ndeny: [make deploy, { read: customers.csv }]\n');
   expect(await ana.call('make deploy')).toContain("Denied by rule make deploy: on your team's server");
   expect(await ana.call('make clean')).toContain('Denied by rule make clean');

@@ -39,7 +39,7 @@ it('announces a waiting call on the desktop, in the terminal and in the status, 
   });
   expect(await home.mandate(['status'])).toMatch(/your inbox +npm publish \(shop, .* left\)/);
   expect(notice).toContain(
-    `Claude Code waits for approval in shop ${status.page}/requests/${await approve()}\nnpm publish`,
+    `Claude Code is waiting for approval in shop ${status.page}/requests/${await approve()}\nnpm publish`,
   );
   expect(await first).toBe('');
 
@@ -57,7 +57,7 @@ it('announces a waiting call on the desktop, in the terminal and in the status, 
   home.write('shop/new.yaml', 'deny: [npm publish]');
   expect(await home.mandate(['judge', '--past', '1d'])).not.toContain('These rules would');
   expect(await home.mandate(['judge', '--past', '1d', '--rules', 'new.yaml'])).toMatch(
-    /^These rules would allow 1 call that people rejected.*gem push.*not released yet.*would deny 1 call.*npm publish/s,
+    /^These rules would allow 1 call that approvers rejected.*gem push.*not released yet.*would deny 1 call.*npm publish/s,
   );
 
   await home.mandate(['stop-all', '--reason', 'test']);

@@ -173,7 +173,7 @@ describe('a line', () => {
 
     const tried = tryCall(shown, trial, { mayReadFiles: false, machine: undefined });
 
-    expect(tried).toMatchObject({ verdict: 'allow', notes: ['line 10, allow refund: counts', expect.any(String)] });
+    expect(tried).toMatchObject({ verdict: 'allow', notes: ['line 10, allow refund: applies', expect.any(String)] });
   });
 });
 

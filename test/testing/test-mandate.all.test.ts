@@ -151,7 +151,7 @@ describe.concurrent("a test's Mandate", () => {
     const actions = [{ kind: 'payout', approval: { approvers: [{ id: 'lea' }] } }];
     const run = await strict.start(aRun([anAgentStage([aProposal({ action }), DONE], { actions })]));
 
-    await expect(run.waitForRequest()).rejects.toThrow(/without a request\..*lacks BANK_TOKEN/s);
+    await expect(run.waitForRequest()).rejects.toThrow(/without a request\..*is missing BANK_TOKEN/s);
   });
 
   it('lets the chosen deadline pass, and leaves the others', async () => {
@@ -203,7 +203,7 @@ describe.concurrent("a test's Mandate", () => {
     await mandate.client.workflow.start('governedRun', { taskQueue: 'mandate', workflowId: 'order-17', args: [input] });
     const run = mandate.getRun('order-17');
 
-    await expect(run.waitForRequest()).rejects.toThrow(/ended as failed without a request\.\nStage work: .*3/);
+    await expect(run.waitForRequest()).rejects.toThrow(/ended \(failed\) without a request\.\nStage work: .*3/);
     const log = await mandate.library.log(run.runId, 'work');
     expect(log).toContain(`home is ${path.dirname(mandate.dataFolder)}`);
     expect(log).not.toContain(`home is ${homedir()}\n`);

@@ -158,7 +158,7 @@ async function printKeys({ json = false }: Options): Promise<void> {
     ...(watched.has(key.agent) && { isWatched: true }),
   }));
   const sources = [...rules].map(
-    ([agent, text]) => `\n${fitText(escapeControls(`Rules of ${agent}: `), escapeControls(text))}`,
+    ([agent, text]) => `\n${fitText(escapeControls(`Rules for ${agent}: `), escapeControls(text))}`,
   );
   printAnswer(
     json,

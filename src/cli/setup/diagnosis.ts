@@ -7,7 +7,7 @@ export interface Diagnosis {
   readonly detail: string;
   /** The command or setting that fixes it. */
   readonly todo?: string;
-  /** Set if there is nothing to check, because the feature is not set up or the check was skipped. */
+  /** Set if there is nothing to check, because the feature is not set up. */
   readonly unused?: true;
   /** Set if the check depends on another one, which has failed. */
   readonly skipped?: true;
@@ -24,8 +24,9 @@ export function unusedFeature(detail: string): CheckOutcome {
   return { status: 'ok', detail, unused: true };
 }
 
+/** Fails, so that a script doesn't mistake it for a check that passed. */
 export function skippedCheck(reason: string): CheckOutcome {
-  return { ...unusedFeature(`not checked, because ${reason}`), skipped: true };
+  return { status: 'fail', detail: `not checked, because ${reason}`, skipped: true };
 }
 
 export function warningWithFix(detail: string, todo: string): CheckOutcome {

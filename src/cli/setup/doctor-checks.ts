@@ -178,7 +178,7 @@ async function checkDraftSigningKey(
     if (status !== undefined && status.alive.length > 0)
       return passedCheck('the running executors have their signing keys');
     // No executor can start without Temporal, whatever keys it has.
-    if (!isTemporalUp) return skippedCheck('executors cannot start without Temporal');
+    if (!isTemporalUp) return unusedFeature('not checked, because executors cannot start without Temporal');
     const todo = 'on each executor, set: MANDATE_DRAFT_KEYS=first:$(openssl rand -hex 32)';
     return failureWithFix('MANDATE_DRAFT_KEYS is not set, but executors need these keys to sign actions', todo);
   }

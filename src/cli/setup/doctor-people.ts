@@ -97,7 +97,7 @@ export async function checkToken(config: Config): Promise<CheckOutcome> {
   if (known?.state === 'valid') return passedCheck(`MANDATE_TOKEN (${id}) belongs to ${known.owner}`);
   return warningWithFix(
     `MANDATE_TOKEN (${id}) ${known === undefined ? "isn't in this database" : `is no longer valid: ${known.state}`}`,
-    'create a new token with: mandate tokens create PERSON',
+    'ask an operator for a new token. If you are an operator and are locked out, run: mandate tokens create PERSON --recover',
   );
 }
 

@@ -34,12 +34,13 @@ const LABELS: ReadonlyMap<string, string> = new Map([
 
 /** Puts problems last, where they stay on screen. Without `all`, routine checks are only named. */
 export function formatFindings(findings: readonly Diagnosis[], all: boolean): string {
-  const withStatus = (wanted: Diagnosis['status']): Diagnosis[] => findings.filter(({ status }) => status === wanted);
+  const skipped = findings.filter((each) => each.skipped);
+  const performed = findings.filter((each) => !each.skipped);
+  const withStatus = (wanted: Diagnosis['status']): Diagnosis[] => performed.filter(({ status }) => status === wanted);
   const [failures, warnings, passed] = [withStatus('fail'), withStatus('warn'), withStatus('ok')];
   const brief = all ? [] : passed.filter(({ check, unused }) => unused === true || ROUTINE.has(check));
   const routine = brief.filter((each) => !each.unused);
-  const unused = brief.filter((each) => each.unused && !each.skipped);
-  const skipped = brief.filter((each) => each.skipped);
+  const unused = brief.filter((each) => each.unused);
   return [
     [
       ...listNames('Passed:     ', routine),
@@ -61,9 +62,8 @@ function summarize(failures: number, warnings: number): string {
   return colors.bold(`${count(failures, 'problem')}${warnings === 0 ? '' : `, ${count(warnings, 'warning')}`}.`);
 }
 
-function formatFinding({ check, status, detail, todo, skipped }: Diagnosis): string {
-  const marks = { ok: colors.green('ok  '), warn: colors.yellow('warn'), fail: colors.red('fail') };
-  const mark = skipped ? 'skip' : marks[status];
+function formatFinding({ check, status, detail, todo }: Diagnosis): string {
+  const mark = { ok: colors.green('ok  '), warn: colors.yellow('warn'), fail: colors.red('fail') }[status];
   const fix = todo === undefined ? '' : `\n${fitText('      fix: ', escapeControls(todo))}`;
   return fitText(`${mark}  ${getLabel(check).padEnd(18)}  `, escapeControls(detail)) + fix;
 }

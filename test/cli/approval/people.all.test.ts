@@ -94,7 +94,7 @@ describe('mandate people', () => {
     expect(await cli.json(link('known', '17'))).toMatchObject({ outcome: 'linked', id: 'known', subject: '17' });
     expect(await cli.run(link('owner', '17'))).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringContaining('linked with another person'),
+      stderr: expect.stringContaining('linked to another person'),
     });
   });
 
@@ -221,7 +221,7 @@ describe('mandate tokens', () => {
     [['create', 'owner', '--label', 'a\nb'], 2, '--label "a\\nb" is invalid: use one line of at most 100 characters.'],
     [['list', 'absent'], 1, 'Person or agent "absent" not found'],
     [['revoke', '0123456789abcdef'], 1, 'Token 0123456789abcdef not found'],
-    [['revoke', 'laptop'], 2, 'The id of a token must have 16 hex digits. List the ids of tokens with: mandate tokens'],
+    [['revoke', 'laptop'], 2, 'A token ID has 16 hex digits. List tokens with: mandate tokens'],
   ])('refuses %j', async (args, exitCode, why) => {
     const ended = await cli.run(['tokens', ...args]);
 
@@ -246,12 +246,12 @@ describe('mandate doctor', () => {
     await other.remove();
 
     expect(before.stdout).toMatch(
-      /^warn +trust +.*no person has a valid token\n +fix: run "mandate people add PERSON", then: mandate tokens create PERSON$/m,
+      /^warn +trust +.*nobody has a valid token\n +fix: run "mandate people add PERSON", then: mandate tokens create PERSON$/m,
     );
-    expect(after.stdout).toMatch(/^ok +trust +decisions need a proof of identity; 1 of 1 people have a valid token$/m);
+    expect(after.stdout).toMatch(/^ok +trust +approvers must authenticate; 1 of 1 people have a valid token$/m);
     expect(after.stdout).toMatch(new RegExp(`^ok +token +MANDATE_TOKEN is ${id} of ada$`, 'm'));
-    expect(trusted.stdout).toMatch(/^ok +trust +decisions need no proof of identity \(MANDATE_TRUST_NAMESPACE=yes\)/m);
-    expect(revoked.stdout).toMatch(/^warn +token +.* which this database lists as revoked\n +fix: create another/m);
+    expect(trusted.stdout).toMatch(/^ok +trust +approvers aren't authenticated \(MANDATE_TRUST_NAMESPACE=yes\)/m);
+    expect(revoked.stdout).toMatch(/^warn +token +.* is no longer valid: revoked\n +fix: .*a new token/m);
     expect(after.stdout).not.toContain(token);
   });
 

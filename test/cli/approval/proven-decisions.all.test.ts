@@ -283,7 +283,7 @@ describe('mandate run on an embedded server that is not trusted', () => {
     });
     await alone.remove();
 
-    expect(run.stderr).toContain('Decisions on this server need a proof of identity, such as a personal token');
+    expect(run.stderr).toContain('Approvers must authenticate');
     expect(run.stderr).toContain('approved by gus');
     expect(run.exitCode).toBe(0);
     expect(run.stdout + run.stderr).not.toContain(token.slice(21));

@@ -28,7 +28,7 @@ it("says what the hook does with a coding agent's tool", async () => {
   expect(await compare(home, 'mcp__github__close_issue', {})).toEqual(['deny', 'deny']);
   expect(await compare(home, 'Read', { file_path: '.env' })).toEqual(['deny', 'deny']);
   expect(await compare(home, 'Bash', { command: `${FORCED} # ask: it has a password` })).toEqual(['ask', 'ask']);
-  expect(await home.mandate(['judge', '--tool', 'search', '{}'])).toContain('a person decides');
+  expect(await home.mandate(['judge', '--tool', 'search', '{}'])).toMatch(/^Needs approval/);
   expect(await home.mandate(['judge', '--tool', 'search', '{}', '--agent', 'codex'])).toMatch(/^Allowed/);
 });
 
@@ -49,7 +49,7 @@ it("follows an operator's approval rule and pause", async () => {
   const env = { MANDATE_CONFIG: home.path('config.yaml') };
 
   const raised = await home.mandate(['judge', '--tool', 'mcp__github__create_issue'], { env });
-  expect(raised).toMatch(/^A person decides: an approval is required by/);
+  expect(raised).toMatch(/^Needs approval: an approval is required by/);
 
   const stops = [{ rule: 'paused', because: 'an audit', message: 'Paused.', agent: 'claude' }];
   home.write('data/judge/stops.json', JSON.stringify({ database: '', stops }));
@@ -60,10 +60,10 @@ it("follows an operator's approval rule and pause", async () => {
 
 it('tells a budget from a question, and names the rules that replace a faulty file', async () => {
   const home = await createHome('version: 2\nallow: [{ run: make, budget: { max: 3, per: 1h } }]\n');
-  expect(await home.mandate(['judge', 'make'])).toMatch(/^Counted by rule make: beyond its budget/);
+  expect(await home.mandate(['judge', 'make'])).toMatch(/^Allowed by rule make while its budget lasts/);
 
   home.write(RULES, 'denny: [make]');
   expect(await home.mandate(['judge', 'make'], { all: true })).toContain(
-    'the last valid version applies in hooks. Counted by rule make',
+    'the last valid version applies in hooks. Allowed by rule make',
   );
 });

@@ -60,14 +60,14 @@ it('judges a call with facts, and names the facts that it lacks', async () => {
   const call = ['judge', '--tool', 'refund', '{"amount": 5}'];
 
   expect(await json([...call, '--context', '{"order": {"status": "new"}}'])).toMatchObject({ verdict: 'allow' });
-  expect((await mandate(call)).stdout).toMatch(/denied.*context\.order\.status\. Give them with: --context/s);
+  expect((await mandate(call)).stdout).toMatch(/Denied.*context\.order\.status\. Pass them with: --context/s);
   expect(await mandate([...call, '--context', '[]'])).toMatchObject({ exitCode: 2, stdout: '' });
 });
 
 it('lists no change for unchanged rules, and what they do with watched calls', async () => {
   const { stdout } = await mandate(['judge', '--past', '14d']);
 
-  expect(stdout).toContain('Of 4 recorded calls of tools in 14 days, no verdict would change.');
+  expect(stdout).toContain('Of 4 tool calls in the last 14 days, no verdict would change.');
   expect(stdout).toContain('Of 1 watched call, the rules would allow 0, deny 1');
 });
 
@@ -75,7 +75,7 @@ it('reports the sessions of all projects or of one, and creates no data folder',
   const [home, blog] = [join(root, 'new-user'), join(root, 'blog')];
   const fresh = { HOME: home, MANDATE_DATA: join(home, 'data') };
   const past = ['judge', '--past', '30d'];
-  expect((await mandate(past, fresh)).stdout).toMatch(/^No sessions.*Claude Code.*mandate init$/s);
+  expect((await mandate(past, fresh)).stdout).toMatch(/^No coding agent sessions.*Claude Code.*mandate init$/s);
 
   const content = [{ type: 'tool_use', id: 'c1', name: 'Bash', input: { command: 'npm publish' } }];
   mkdirSync(join(home, '.claude/projects/blog'), { recursive: true });
@@ -104,7 +104,7 @@ it('counts the recorded calls that version 2 would judge otherwise', async () =>
   write('allow: [{ tool: refund, when: input.amount < 65 }]\ndeny: [{ tool: refund }]', 'ordered.yaml');
   const { stdout } = await mandate(['judge', '--past', '14d', '--rules', 'ordered.yaml', '--agent', 'support']);
 
-  expect(stdout.replaceAll('\n', ' ')).toContain('With "version: 2", 2 of 4 calls would get another verdict');
+  expect(stdout.replaceAll('\n', ' ')).toContain('With "version: 2", 2 of 4 calls would get a different verdict');
 });
 
 it('judges a call at another time, and says why each line counts', async () => {
@@ -119,7 +119,7 @@ it('judges a call at another time, and says why each line counts', async () => {
     expect(await judge('2021-01-07T22:30Z')).toMatchObject({ exitCode: 0 });
     expect(await judge('2021-01-07T23:30Z')).toMatchObject({
       exitCode: 3,
-      stdout: expect.stringMatching(/line 2, allow .*a\s+denial\s+always\s+wins/s),
+      stdout: expect.stringMatching(/line 2, allow .*deny\s+always\s+wins/s),
     });
     expect(await judge('2021-02-30T12:00Z')).toMatchObject({ exitCode: 2, stdout: '' });
   }
@@ -176,7 +176,7 @@ it('says first that a raised limit would allow a rejected call, also over the AP
   await json(['reject', id, '--reason', 'paid twice'], team);
   const past = ['judge', '--past', '1d', '--rules', 'high.yaml', '--agent', 'credits'];
   const apply = ['apply', 'high.yaml', '--agent', 'credits'];
-  const first = /^These rules would allow 1 call that people rejected\..*amount: 80.*"paid twice".*1 ask → allow/s;
+  const first = /^These rules would allow 1 call that approvers rejected\..*amount: 80.*"paid twice".*1 ask → allow/s;
   const overruled = [{ count: 1, answer: 'rejected', examples: [{ requestId: id, by: 'ana', reason: 'paid twice' }] }];
 
   expect((await mandate(past)).stdout).toMatch(first);

@@ -42,7 +42,7 @@ it('lets an invited colleague approve at the shared address, also after a restar
   const { shared } = await json(home, 'dev', '--detach', '--listen', ANY_PORT);
   const replaced = await json(home, 'people', 'invite', 'ada');
   const { link, role } = await json(home, 'people', 'invite', 'ada');
-  expect(await home.mandate(['people', 'invite', 'Ada'], { all: true })).toContain('ada exists already');
+  expect(await home.mandate(['people', 'invite', 'Ada'], { all: true })).toContain('ada already exists');
   expect(await home.mandate(['people'])).toMatch(/^ada +person/m);
   const env = { MANDATE_URL: shared, MANDATE_TOKEN: link.split('#')[1] };
 
@@ -62,7 +62,7 @@ it('lets an invited colleague approve at the shared address, also after a restar
   };
   const { id } = await refund();
   const invitation = await home.mandate(['people', 'invite', 'max'], { all: true });
-  expect(invitation).toContain('is no operator');
+  expect(invitation).toContain('is not an operator');
   await until('the stand-in', async () => (await json(home, 'inbox', id)).approvers.includes('max'));
   const cookie = cookieOf(await post(`${shared}/sign-in`, { token }));
   const html = await until('the request', async () => {

@@ -64,7 +64,7 @@ it('reports an unreachable database once, and skips the checks that need it', as
     { check: 'database', status: 'fail' },
   ]);
   for (const check of ['retention', 'executor', 'phones', 'deliveries', 'trust', 'rule'])
-    expect(found[check]).toMatchObject({ skipped: true });
+    expect(found[check]).toMatchObject({ status: 'fail', skipped: true });
   expect(formatFindings(findings, false)).toMatch(/^Skipped: +retention, executor/m);
 });
 

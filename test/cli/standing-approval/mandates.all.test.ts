@@ -252,7 +252,7 @@ describe('mandate standing grant', () => {
 
       expect({ exitCode, stdout }).toEqual({
         exitCode: 3,
-        stdout: `Standing approval ${id} was not granted: its request ended as rejected.`,
+        stdout: `Standing approval ${id} was not granted: its request's status is rejected.`,
       });
       expect(await mandate.recorded(`mandate/${id}`)).not.toContain('mandate.withdrawn');
     });

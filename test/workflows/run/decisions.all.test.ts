@@ -211,12 +211,7 @@ describe('in a trusted namespace', () => {
       await ownWorkflow(request).signal('Approve', ANA);
       await run.signal('__temporal_reserved');
 
-      for (const cause of [
-        '"approved" is unknown',
-        'input of the signal is missing',
-        'pause (Invalid)',
-        '"Approve" is unknown',
-      ])
+      for (const cause of ['"approved" is unknown', 'signal has no input', 'pause (Invalid)', '"Approve" is unknown'])
         await run.waitForDetails(cause);
       expect(await run.waitForDetails('(NotAnApprover)')).toContain('from \\[mal](https');
       expect(await ownWorkflow(request).waitForDetails('(NotAnApprover)')).toContain(request.text);
