@@ -209,7 +209,7 @@ describe('an invalid command line', () => {
     [
       'a stage without its run',
       () => ['run', '--from', 'publish'],
-      '--from needs an earlier run. Name it with --of, and find its id with: mandate runs',
+      '--from needs an earlier run. Name it with --of, and find its ID with: mandate runs',
     ],
     ['a pipeline to resume', () => gate('--resume', 'x'), RESUME_FAULT],
     ['another mode for a run to resume', () => ['run', '--resume', 'x', '--enforcement', 'shadow'], RESUME_FAULT],

@@ -70,7 +70,7 @@ it('warns of an approver who does not exist, and names the open requests that wa
 
   const status = await home.mandate(['status']);
 
-  expect(rules).toMatch(/warning +mandate.rules.yaml:2: there is no user "lea"/);
+  expect(rules).toMatch(/Warning: mandate.rules.yaml:2: there is no user "lea"/);
   expect(status).toMatch(/^problem +line 2: there is no user "lea"/m);
   expect(status).toMatch(/^too few approvers +Refund 90 .*mandate people invite lea$/m);
   expect(status).not.toMatch(/Refund 80 .*no user/);

@@ -45,7 +45,7 @@ it('signs in while wrapping, renews once for two sessions, and names the command
 
   expect(await runSignIn(world, project, ['wrap', '--yes'])).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringContaining('These may change something: order'),
+    stdout: expect.stringContaining('These can make changes: order'),
   });
   const folder = join(world.cli.folder, 'mcp', 'logins');
   const file = join(folder, listLogins()[0] ?? '');

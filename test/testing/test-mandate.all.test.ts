@@ -217,7 +217,7 @@ describe.concurrent("a test's Mandate", () => {
 
   it.each([
     [{ env: { DATABASE_URL: 'postgres://real' } }, 'cannot set DATABASE_URL'],
-    [{ kinds: { webhook: createRefundKind('north', []) } }, 'built-in kind'],
+    [{ kinds: { webhook: createRefundKind('north', []) } }, 'built-in action kind'],
     [{ config: { approvals: { rules: { refnud: {} } } } }, 'refnud is not an action kind'],
     [{ group: {} }, 'group'],
   ])('refuses mistaken options: %#', async (options, message) => {
