@@ -20,6 +20,8 @@ interface Answers {
   readonly hasContext?: true;
   /** Set if the client shows a line that the hook prints while it waits. */
   readonly hasProgress?: true;
+  /** Set if the client shows an answer's `systemMessage` to the user. */
+  readonly hasSystemMessage?: true;
 }
 
 /** How an agent could get around the hook of a client. */
@@ -117,7 +119,7 @@ const ROWS = {
     gitBashTools: ['Bash', 'Monitor'],
     loginFiles: ['.credentials.json'],
     notes: /\/\.claude[\w-]*\/(?:(?:plans|todos|tasks|teams|agent-memory|projects\/[^/]+\/memory)\/|CLAUDE\.md$)/,
-    answers: { ...COMMON_ANSWERS, hasContext: true },
+    answers: { ...COMMON_ANSWERS, hasContext: true, hasSystemMessage: true },
     guards: {
       files: [
         [
@@ -160,7 +162,7 @@ const ROWS = {
     attended: 'with a terminal',
     loginFiles: ['auth.json'],
     notes: /\/\.codex\/(?:memories|plans)\//,
-    answers: { ...COMMON_ANSWERS, hasContext: true },
+    answers: { ...COMMON_ANSWERS, hasContext: true, hasSystemMessage: true },
     guards: {
       files: [[/\/\.codex(?:\/(?:hooks\.json|config\.toml|rules(?:\/.*)?))?$/i, 'the hooks and permissions of Codex']],
       programs: /^codex$/,
@@ -195,6 +197,7 @@ const ROWS = {
     answers: {
       refuse: (reason) => ({ decision: 'deny', reason }),
       keepWorking: (reason) => ({ decision: 'deny', reason }),
+      hasSystemMessage: true,
     },
     guards: {
       files: [

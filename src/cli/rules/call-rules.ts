@@ -4,7 +4,7 @@ import type { Config } from '../../config/config.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import { explainGoneFile, type HookRules } from '../../coding-judge/hook/faults.ts';
 import type { FactSource } from '../../judge/facts/source.ts';
-import { describeMeaning } from '../../rules/lint/line-conflicts.ts';
+import { describeMeaning, ORDERED_PRECEDENCE } from '../../rules/lint/line-conflicts.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import { describeBudget, listBudgets } from '../../judge/budget.ts';
 import { describeLine, type RuleLine } from '../../judge/rule-line.ts';
@@ -185,9 +185,7 @@ function formatFile(rules: CallRules, isDetailed: boolean): string {
   const unmatched = appliesTo.flatMap((scope) =>
     UNMATCHED[scope].map(([verdict, text]) => formatLabel(verdict) + text),
   );
-  const precedence = rules[IS_ORDERED]
-    ? 'Without "version: 2", an earlier rule is an exception to later ones.'
-    : 'Every matching rule applies, and deny always wins.';
+  const precedence = rules[IS_ORDERED] ? ORDERED_PRECEDENCE : 'Every matching rule applies, and deny always wins.';
   const notes = [
     mistakes.length === 0 && precedence,
     OWN_TOOL_COVERAGE,

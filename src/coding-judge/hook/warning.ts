@@ -1,12 +1,11 @@
 import { join } from 'node:path';
+import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { replaceFile } from '../../files/replace-file.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { nameFallback, type HookRules } from './faults.ts';
-import { NO_OBJECTION, type AgentClient, type HookSession } from './message.ts';
+import { NO_OBJECTION, type HookSession } from './message.ts';
 
-/** The clients that display the `systemMessage` of a hook's answer. */
-const DISPLAYING_CLIENTS: readonly AgentClient[] = ['claude', 'codex', 'gemini'];
 /** Lists the turns that have shown a warning. The server and the hook's program share it. */
 const WARNED_FILE = 'warned-turns';
 const MAX_TURNS = 100;
@@ -38,7 +37,7 @@ export function addWarning(
   { client, session, turn, subagent }: HookSession,
   hookFolder: string | undefined,
 ): string {
-  if (warning === undefined || !DISPLAYING_CLIENTS.includes(client)) return answer;
+  if (warning === undefined || !CODING_CLIENTS[client].answers.hasSystemMessage) return answer;
   // A subagent's output may be collapsed, so its warning doesn't replace the main agent's.
   const key = JSON.stringify([session, turn, subagent, warning]);
   if (hookFolder !== undefined && !recordWarning(hookFolder, key)) return answer;

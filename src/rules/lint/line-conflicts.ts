@@ -100,7 +100,9 @@ function cite(line: RuleLine): string {
   return `${quoteLine(line)} on line ${line.line}`;
 }
 
-/** Returns in a sentence how the lines of a file combine. */
+export const ORDERED_PRECEDENCE = 'Without "version: 2", an earlier rule is an exception to later ones.';
+
+/** Returns how the rules of a file combine, for `meaning` in `--json`. Scripts may compare it, so its wording stays. */
 export function describeMeaning({ version }: RuleSet): string {
   return version === 2
     ? 'A denial always wins, and every matching line counts.'

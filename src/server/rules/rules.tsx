@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { listBypasses } from '../../rules/lint/line-conflicts.ts';
+import { listBypasses, ORDERED_PRECEDENCE } from '../../rules/lint/line-conflicts.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { BUILT_IN_COVERAGE } from '../../judge/display/coverage.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -131,7 +131,5 @@ function describeCoverage({ sort }: ShownRules, viewer: Viewer): string {
 
 function describePrecedence(rules: RuleSet, { isOperator }: Viewer): string {
   if (rules.version === 2) return 'Every matching rule applies, and Deny always wins.';
-  return isOperator
-    ? 'Without "version: 2", an earlier rule is an exception to later ones.'
-    : 'An earlier rule is an exception to later ones.';
+  return isOperator ? ORDERED_PRECEDENCE : 'An earlier rule is an exception to later ones.';
 }
