@@ -8,14 +8,14 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: 'No worker is running, so runs and requests do not continue. Run: mandate worker --roles worker'
+          summary: 'No worker is running, so runs and requests are stalled. Run: mandate worker --roles worker'
 
       - alert: MandateProcessDown
         expr: up{job="mandate"} == 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} does not answer. Read its log.'
+          summary: '{{ $labels.instance }} is not responding. Check its log.'
 
       - alert: MandateNotReady
         expr: mandate_ready == 0
@@ -39,7 +39,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: 'Calls of agents or other requests fail at {{ $labels.instance }}. Run: mandate doctor'
+          summary: 'Agent calls or other requests are failing at {{ $labels.instance }}. Run: mandate doctor'
 
       - alert: MandateStoppedItself
         expr: max(mandate_stopped_itself) == 1
@@ -52,7 +52,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: 'Approved actions wait, and no executor is running. Run: mandate worker --roles executor'
+          summary: 'Approved actions are waiting, but no executor is running. Run: mandate worker --roles executor'
 
       - alert: MandateOutcomeUnknown
         expr: max(mandate_effects_unknown_oldest_seconds) > 3600

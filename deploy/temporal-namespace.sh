@@ -7,7 +7,7 @@ tries=0
 until temporal operator cluster health >/dev/null 2>&1; do
   tries=$((tries + 1))
   if [ "$tries" -ge 60 ]; then
-    echo "The Temporal server at $TEMPORAL_ADDRESS does not answer; see its log." >&2
+    echo "The Temporal server at $TEMPORAL_ADDRESS is not responding; see its log." >&2
     exit 1
   fi
   sleep 2

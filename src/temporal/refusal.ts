@@ -6,7 +6,7 @@ const NATIVE_STATUS = [
   [GRPC.PERMISSION_DENIED, /\bcode: (?:PermissionDenied|'The caller does not have permission)/],
 ] as const;
 
-/** Returns what to do if Temporal has answered, but rejected the credentials. Returns undefined for other errors. */
+/** Returns what to do if Temporal has answered, but refuses the credentials. Returns undefined for other errors. */
 export function explainRefusal(error: unknown, address?: string): string | undefined {
   const server = address === undefined ? 'The Temporal server' : `The Temporal server at ${address}`;
   const code = getGrpcCode(error) ?? findNativeCode(error);

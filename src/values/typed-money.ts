@@ -70,7 +70,7 @@ export function refuseAmount(edited: Json, before: Json | undefined, unit: Typed
 /** Says in which unit programs and `--edit` write an amount with `cents: true`. */
 export function explainCents(currency: string | undefined): string {
   const example = formatMoney(9990, { currency: isKnownCurrency(currency) ? currency : undefined, isInCents: true });
-  return `The tool counts in the smallest unit of the currency: write 9990 for ${example}.`;
+  return `The tool expects the smallest unit of the currency: write 9990 for ${example}.`;
 }
 
 /** An agent that asks for 0.125 EUR shows that its tool takes three decimals. Those of BTC are not known. */

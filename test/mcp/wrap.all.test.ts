@@ -132,7 +132,7 @@ describe('mandate mcp wrap', () => {
 
     renameSync(home.project, home.path('store'));
     const moved = { cwd: 'store' };
-    expect(await home.mandate(['status'], moved)).toMatch(/bank in .* is no longer behind Mandate/);
+    expect(await home.mandate(['status'], moved)).toMatch(/bank in .* is no longer wrapped/);
     await home.mandate(['mcp', 'wrap', '--yes'], moved);
     expect([listLocal('shop'), listLocal('store')]).toEqual([[], ['bank', 'declined', 'mandate']]);
     await home.mandate(['mcp', 'wrap', '--undo'], moved);

@@ -15,13 +15,13 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, role: worker }
             exp_annotations:
-              summary: 'No worker is running, so runs and requests do not continue. Run: mandate worker --roles worker'
+              summary: 'No worker is running, so runs and requests are stalled. Run: mandate worker --roles worker'
       - { alertname: MandateProcessDown, eval_time: 3m }
       - alertname: MandateProcessDown
         eval_time: 4m
         exp_alerts:
           - exp_labels: { severity: warning, job: mandate, instance: 'w:9464' }
-            exp_annotations: { summary: 'w:9464 does not answer. Read its log.' }
+            exp_annotations: { summary: 'w:9464 is not responding. Check its log.' }
       - { alertname: MandateNotReady, eval_time: 6m }
       - alertname: MandateNotReady
         eval_time: 7m
@@ -41,7 +41,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: 'Approved actions wait, and no executor is running. Run: mandate worker --roles executor'
+              summary: 'Approved actions are waiting, but no executor is running. Run: mandate worker --roles executor'
       - { alertname: MandateExecutorMissing, eval_time: 10m }
 
   - interval: 1m
@@ -124,5 +124,5 @@ tests:
         eval_time: 7m
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
-            exp_annotations: { summary: 'Calls of agents or other requests fail at a. Run: mandate doctor' }
+            exp_annotations: { summary: 'Agent calls or other requests are failing at a. Run: mandate doctor' }
       - { alertname: MandateCallsFailing, eval_time: 17m }

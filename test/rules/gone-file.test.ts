@@ -131,9 +131,9 @@ it('names each wrapped server that has gone', () => {
   expect(list()).toEqual([]);
 
   git(project, 'worktree', 'add', '../fix');
-  expect(list(join(project, '../fix'))).toEqual([expect.stringMatching(/fix\/.mcp.json is no longer behind Mandate$/)]);
+  expect(list(join(project, '../fix'))).toEqual([expect.stringMatching(/fix\/.mcp.json is no longer wrapped$/)]);
   git(project, 'stash');
-  expect(list()).toEqual([`shop in ${file} is no longer behind Mandate`]);
+  expect(list()).toEqual([`shop in ${file} is no longer wrapped`]);
   rmSync(file);
   expect(list()).toEqual([`the wrapped server shop is gone from ${file}`]);
 });

@@ -39,7 +39,7 @@ export function judgeVerifiedAttestation(question: AttestationQuestion): Attesta
   if (statement.scope !== scope)
     return refuseAttestation(
       'other_scope',
-      `the attestation covers the restriction ${statement.scope}, not ${scope}; sign a new attestation with "mandate attest"`,
+      `the attestation covers the scope ${statement.scope}, not ${scope}; sign a new attestation with "mandate attest"`,
     );
   if (statement.digest !== digest)
     return refuseAttestation(

@@ -54,5 +54,5 @@ export function explainRemoval({ type, body }: LedgerEntry, { row, state }: List
   if (edit !== undefined) return `an edit by ${edit.by} removed this vote`;
   // A take-back also ends the approval of the others in a quorum.
   if (vote.verdict === 'approve' && takenBack !== undefined) return takenBack;
-  return vote.counts ? undefined : 'this vote no longer counts';
+  return vote.counts ? undefined : 'this vote no longer applies';
 }

@@ -43,7 +43,7 @@ const TERMINAL_RUN = ['{call} ran after the question in the terminal', 'done'] a
 const TEMPORARY_FAILURE = ['The action {what} failed temporarily', 'failed'] as const;
 const PARTIAL_WITHDRAWALS = {
   too_late: ['{agent} withdrew {call} after it had started', 'unknown'],
-  continuing: ['{agent} withdrew {call} in one session, but another still waits for it', 'open'],
+  continuing: ['{agent} withdrew {call} in one session, but another is still waiting for it', 'open'],
 } as const;
 
 // By the status of a run, stage, agent, request or action, or by a verdict.

@@ -41,7 +41,7 @@ function listGoneServers(wrapped: WrappedFile, project: string): readonly Outage
       ];
     }
     if (entry !== undefined && isUngoverned(entry))
-      return [{ check, detail: `${name} in ${file} is no longer behind Mandate`, todo: 'run: mandate mcp wrap' }];
+      return [{ check, detail: `${name} in ${file} is no longer wrapped`, todo: 'run: mandate mcp wrap' }];
     if (wrapped.project !== project || entry !== undefined) return [];
     const todo = 'restore it with git, or unwrap all servers in this project with: mandate mcp wrap --undo';
     return [{ check, detail: `the wrapped server ${name} is gone from ${file}`, todo }];
