@@ -19,7 +19,7 @@ describeOnPostgresql('a client whose workers have lost their database', (fresh) 
     const told = {
       type: 'Unavailable',
       message: expect.stringMatching(
-        /^The workers cannot reach the database\. PostgreSQL at .* does not answer/,
+        /^The workers cannot reach the database\. PostgreSQL at .* isn't responding/,
       ) as string,
     };
     expect(await Promise.allSettled([mandate.inbox(), mandate.show('any')])).toMatchObject([

@@ -328,7 +328,7 @@ describe('a database URL', () => {
     const error = await openStore({ url }).catch((error: unknown) => error);
 
     expect(error).toBeInstanceOf(StoreUnavailable);
-    expect(everythingIn(error)).toContain('127.0.0.1:1/mandate does not answer');
+    expect(everythingIn(error)).toContain("127.0.0.1:1/mandate isn't responding");
     expect(everythingIn(error)).not.toContain('s3cret');
   });
 

@@ -104,7 +104,7 @@ function explainTransientDatabaseError(where: string, error: unknown, retryDurat
     case '57014':
       return `${where} did not finish a query in time (${retryDuration}). Look for locks and slow queries in pg_stat_activity.`;
     default:
-      return `${where} does not answer (${retryDuration}). Check that the database is running and reachable from this machine.`;
+      return `${where} isn't responding (${retryDuration}). Check that the database is running and reachable from this machine.`;
   }
 }
 
