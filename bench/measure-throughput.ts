@@ -37,6 +37,6 @@ export async function measureThroughput(
   });
   return [
     { name: 'gated actions at saturation', unit: '1/s', ...middle('perSecond'), goal: { atLeast: 0.35 } },
-    { name: 'worker CPU per action', unit: 'ms', ...middle('cpuMs'), goal: { atMost: 4.1 } },
+    { name: 'worker CPU per action', unit: 'ms', ...middle('cpuMs'), goal: { atMost: 3 } },
   ];
 }

@@ -106,10 +106,14 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
     folder,
     file,
     deps,
-    propose: (request, { trustNamespace = true } = {}) =>
+    propose: async (request, { trustNamespace = true } = {}) =>
       openActionRequest(
         request,
-        { ...callOf(request.draftId), execution: request.draftId },
+        {
+          ...callOf(request.draftId),
+          execution: request.draftId,
+          isNew: (await store.requests.get(request.draftId)) === undefined,
+        },
         { ...requests, trustNamespace },
       ),
     async tell(draftId, kind, payload) {

@@ -38,9 +38,10 @@ export interface RequestActivities {
 export function createRequestActivities(deps: RequestDeps): RequestActivities {
   return {
     async open(input) {
-      const call = { ...requireCallFromWorkflow(), execution: input.execution };
-      const requestId = requestIdOf(call.workflowId);
+      const activityCall = requireCallFromWorkflow();
+      const requestId = requestIdOf(activityCall.workflowId);
       const existing = await deps.store.requests.get(requestId);
+      const call = { ...activityCall, execution: input.execution, isNew: existing === undefined };
       const progress = await openRequest(input, existing, call, deps);
       const runWorkflowId = await deps.store.requests.findRunWorkflowId(requestId);
       const findRun = (): Promise<string | undefined> => Promise.resolve(runWorkflowId);

@@ -78,11 +78,13 @@ export async function claimDraft(
       const signed = await createSignedDraft(draft, existing.state, deps);
       const found = await lookUpHeldDraft(draft, signed, call, deps);
       if (found !== undefined) return found;
+      const proposer = await deps.store.agents.findProposingAgent(id);
       const approved: DraftToJudge = {
         ...signed,
         declared: draft.request.declared,
         asked: question?.approval.terms ?? 'none',
         mandate: draft.mandate,
+        proposer: proposer?.spec,
       };
       const judged = await judgeDraft(approved, deps, abortAfter(JUDGE_MS));
       if (!judged.ok) return await recordRefusal(existing, judged.refusal, call, deps);
@@ -90,7 +92,7 @@ export async function claimDraft(
       if (replaced !== undefined) return await recordRefusal(existing, replaced, call, deps);
       // Reported first, because a claim is never removed, and cannot be used without the Temporal server.
       await report(existing.version);
-      const runEnded = await checkProposingRun(id, deps);
+      const runEnded = await checkProposingRun(approved, deps);
       if (runEnded !== undefined) return await recordRefusal(existing, runEnded, call, deps);
       const claimed = await tryClaim(existing, signed, judged, draft, call, deps);
       if (claimed !== 'changed') {

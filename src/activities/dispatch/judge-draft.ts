@@ -3,6 +3,7 @@ import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { AttestationStatement, NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import type { Draft, SignedDraft } from '../../contract/dispatch/draft.ts';
+import type { AgentRecord } from '../../policy/agent/record.ts';
 import { toEarlierRejectionError } from '../../policy/approval/earlier-rejection.ts';
 import { verifySignedDraft } from '../../policy/dispatch/draft.ts';
 import { findObstacle, type ClaimFacts, type Obstacle } from '../../policy/dispatch/obstacle.ts';
@@ -19,6 +20,8 @@ export interface DraftToJudge extends SignedDraft {
   readonly asked: ApprovalTerms | 'none';
   /** The standing approval that covers the draft, if people were not asked. */
   readonly mandate?: string | undefined;
+  /** The run and stage whose agent proposed the draft. A standalone action has none. */
+  readonly proposer: Pick<AgentRecord['spec'], 'runId' | 'stage'> | undefined;
 }
 
 export interface ExecutableDraft {
@@ -92,10 +95,12 @@ async function judgeWithCheck(
 }
 
 /** Refuses an action whose governed run has ended. A standalone action may name any run, so it isn't checked. */
-export async function checkProposingRun(draftId: string, deps: ExecutorDeps): Promise<DraftRefusal | undefined> {
-  const proposer = await deps.store.agents.findProposingAgent(draftId);
+export async function checkProposingRun(
+  { proposer }: DraftToJudge,
+  deps: ExecutorDeps,
+): Promise<DraftRefusal | undefined> {
   if (proposer === undefined) return undefined;
-  const { runId } = proposer.spec;
+  const { runId } = proposer;
   if (!(await deps.hasRunEnded(runId))) return undefined;
   return {
     result: 'run_ended',
@@ -149,7 +154,7 @@ async function checkNonDelegableClasses(
 async function readFacts(ready: ReadyAction, input: DraftToJudge, deps: ExecutorDeps): Promise<ClaimFacts> {
   const { draft, declared, asked, mandate } = input;
   const { id: draftId, agent, run } = draft;
-  const stage = (await deps.store.agents.findProposingAgent(draftId))?.spec.stage;
+  const stage = input.proposer?.stage;
   const approved = { draftId, agent, run, action: getAction(draft), declared, ready, asked, mandate, stage };
   return readClaimFacts({ ...approved, expiresAtMs: Date.parse(draft.expiresAt) }, deps);
 }

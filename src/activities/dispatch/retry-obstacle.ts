@@ -46,13 +46,13 @@ export async function findRetryObstacle(
 }
 
 async function askTemporal(
-  { draft, version }: ClaimedDraft,
+  { draft, approved, version }: ClaimedDraft,
   untilMs: number,
   deps: ExecutorDeps,
   link: ActivityLink,
 ): Promise<string | undefined> {
   if (!(await reportClaimWithRetries(link, version, untilMs))) return UNCONFIRMED;
-  if ((await checkProposingRun(draft.id, deps)) !== undefined) return `run ${draft.run} has ended`;
+  if ((await checkProposingRun(approved, deps)) !== undefined) return `run ${draft.run} has ended`;
   return (await link.isCancelRequested()) ? 'the action was cancelled' : findInterruption(link);
 }
 
