@@ -52,7 +52,7 @@ describe.each(Object.entries(ROUTES))('a hook that asks %s', (route, setUp) => {
           const ids = { prompt_id: `${command} ${attended}`, tool_use_id: 'c1', permission_mode: 'default' };
           const env = { CLAUDE_CODE_SESSION_ATTENDED: attended };
           const answer = await home.runHook(SETTINGS, 'PreToolUse', { ...home.message(command), ...ids }, { env });
-          expect(answer, ids.prompt_id).toMatch(/"systemMessage":".*denny/);
+          expect(answer).toMatch(/"systemMessage":".*denny/);
         }
       }
 

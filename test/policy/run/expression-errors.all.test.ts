@@ -54,7 +54,7 @@ const SPELLINGS: Record<string, string[]> = {
 it.each(Object.entries(SPELLINGS))('suggests %s, which works', (suggestion, attempts) => {
   for (const attempt of attempts) {
     const typed = inferExpressionType(attempt, NAMES, { hasTime: true });
-    expect(typed.ok ? '' : typed.message.split(' write ')[1], attempt).toContain(suggestion);
+    expect(typed.ok ? '' : typed.message.split(' write ')[1]).toContain(suggestion);
   }
   expect(inferExpressionType(suggestion, NAMES, { hasTime: true })).toMatchObject({ ok: true });
   // Only rules, which are strict, have timestamp().
