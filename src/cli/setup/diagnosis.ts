@@ -37,7 +37,7 @@ export function failureWithFix(detail: string, todo: string): CheckOutcome {
   return { status: 'fail', detail, todo };
 }
 
-export async function runCheck(
+export async function runDiagnostic(
   checkName: string,
   performCheck: () => CheckOutcome | Promise<CheckOutcome>,
 ): Promise<Diagnosis> {

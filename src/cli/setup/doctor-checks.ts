@@ -27,7 +27,7 @@ import { checkTemporalCliPath, checkTemporalServer } from './doctor-temporal.ts'
 import {
   failureWithFix,
   passedCheck,
-  runCheck,
+  runDiagnostic,
   skippedCheck,
   unusedFeature,
   warningWithFix,
@@ -56,35 +56,36 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   const isStopped = await isServiceStopped(config);
   const [server, database] = await Promise.all([
     isStopped ? [] : checkTemporalServer(config, env),
-    runCheck('database', () => checkDatabase(config)),
+    runDiagnostic('database', () => checkDatabase(config)),
   ]);
   const isTemporalUp = !server.some(
     ({ check, status }) => ['server', 'namespace'].includes(check) && status === 'fail',
   );
   const isDatabaseUp = database.status !== 'fail';
   // Each of these checks would wait for the database again, and then repeat its error.
-  const runWithDatabase: typeof runCheck = (name, check) => runCheck(name, isDatabaseUp ? check : () => NEEDS_DATABASE);
+  const runWithDatabase: typeof runDiagnostic = (name, check) =>
+    runDiagnostic(name, isDatabaseUp ? check : () => NEEDS_DATABASE);
   return [
     { check: 'settings', ...passedCheck(`data folder ${config.dataFolder}`) },
-    await runCheck('data folder', () => checkExistingFolder(config)),
+    await runDiagnostic('data folder', () => checkExistingFolder(config)),
     ...(await checkOutages(config, isDatabaseUp)),
     ...server,
-    await runCheck('temporal program', () => checkTemporalCliPath(env)),
+    await runDiagnostic('temporal program', () => checkTemporalCliPath(env)),
     database,
-    ...(config.isTraced ? [await runCheck('traces', () => checkTraces(config))] : []),
+    ...(config.isTraced ? [await runDiagnostic('traces', () => checkTraces(config))] : []),
     await runWithDatabase('retention', () => checkRetention(config)),
     await runWithDatabase('executor', () => checkExecutorAvailability(config, env)),
-    await runCheck('draft key', () => checkDraftSigningKey(config, env, { isTemporalUp, isDatabaseUp })),
-    await runCheck('kinds', () => checkConfiguredActionKinds(config)),
-    await runCheck('web hooks', () => checkWebhooks(config)),
-    await runCheck('channels', () => listNotificationChannels(config)),
+    await runDiagnostic('draft key', () => checkDraftSigningKey(config, env, { isTemporalUp, isDatabaseUp })),
+    await runDiagnostic('kinds', () => checkConfiguredActionKinds(config)),
+    await runDiagnostic('web hooks', () => checkWebhooks(config)),
+    await runDiagnostic('channels', () => listNotificationChannels(config)),
     await runWithDatabase('phones', () => listLinkedPhones(config)),
     await runWithDatabase('slack', () => checkSlack(config)),
     ...(usesGithubEvents(config) ? [await runWithDatabase('github', () => checkGithubEvents(config))] : []),
     await runWithDatabase('deliveries', () => checkPendingRetries(config)),
-    await runCheck('mail out', () => checkSmtpLogin(config.mail)),
-    await runCheck('mail in', () => checkImapLogin(config.mail)),
-    await runCheck('sign-in', () => checkSignIn(config)),
+    await runDiagnostic('mail out', () => checkSmtpLogin(config.mail)),
+    await runDiagnostic('mail in', () => checkImapLogin(config.mail)),
+    await runDiagnostic('sign-in', () => checkSignIn(config)),
     await runWithDatabase('trust', () => checkTokens(config, env)),
     ...(config.token === undefined ? [] : [await runWithDatabase('token', () => checkToken(config))]),
     ...(isDatabaseUp ? await checkRequiredApprovers(config) : []),

@@ -10,7 +10,7 @@ import { errorMessage } from '../../contract/text.ts';
 import {
   failureWithFix,
   passedCheck,
-  runCheck,
+  runDiagnostic,
   skippedCheck,
   unusedFeature,
   warningWithFix,
@@ -45,14 +45,14 @@ export async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv
   }
   const { connection, namespace, address, source } = environment;
   try {
-    const namespaceCheck = await runCheck('namespace', async () => {
+    const namespaceCheck = await runDiagnostic('namespace', async () => {
       await requireNamespace(namespace, connection.workflowService.describeNamespace({ namespace }));
       return passedCheck(namespace);
     });
-    const runInNamespace: typeof runCheck = (name, check) =>
-      runCheck(name, namespaceCheck.status === 'ok' ? check : () => skippedCheck('the namespace is unavailable'));
+    const runInNamespace: typeof runDiagnostic = (name, check) =>
+      runDiagnostic(name, namespaceCheck.status === 'ok' ? check : () => skippedCheck('the namespace is unavailable'));
     return [
-      await runCheck('server', async () => {
+      await runDiagnostic('server', async () => {
         const { serverVersion } = await connection.workflowService.getSystemInfo({});
         return passedCheck(
           `Temporal ${serverVersion} at ${address} (${source === 'given' || config.isLocal ? source : 'embedded'})`,
