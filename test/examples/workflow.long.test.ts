@@ -101,6 +101,19 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     expect(await npm('test', 'replay')).toMatchObject({ exitCode: 0 });
   });
 
+  it('lets other terminals check its pipeline and get a new sign-in link', async () => {
+    const { child, waitFor } = start();
+    const line = await waitFor(/other terminals +(export .*)\n/);
+
+    const checked = await npm('exec', '--call', `${line}; mandate check pipeline.yaml`);
+    const opened = await npm('exec', '--call', 'MANDATE_DATA=.mandate-data mandate open --json');
+    await stop();
+    await child;
+
+    expect(checked).toMatchObject({ exitCode: 0 });
+    expect(opened.all).toContain('/sign-in#');
+  });
+
   it('refuses a second start, and continues its run after Mandate was killed', async () => {
     const first = start();
     first.type('approve');

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { removeCredentialsOfOtherRoles } from '../../config/config.ts';
+import { removeCredentialsOfOtherRoles, type Config } from '../../config/config.ts';
 import { takeCredentials } from '../../config/kinds.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import { usageError } from '../errors.ts';
 
 export const PROJECT_DATA = '.mandate-data';
@@ -30,6 +31,16 @@ export function enterProject(env: NodeJS.ProcessEnv, folder: string): NodeJS.Pro
   const withDatabase = { ...env };
   for (const name of DATABASE) delete env[name];
   return withDatabase;
+}
+
+/** Returns the line that points another terminal at a running project. */
+export function formatProjectExports({ dataFolder, configFile = '' }: Config, address: string): string {
+  return `export MANDATE_DATA=${quoteForShell(dataFolder)} MANDATE_CONFIG=${quoteForShell(configFile)} TEMPORAL_ADDRESS=${address}`;
+}
+
+/** A project asks for decisions in its terminal, and routine log lines such as sign-ins would land in the prompt. */
+export function withQuietLog(config: Config): Config {
+  return { ...config, log: { ...config.log, level: config.log.level ?? 'WARN' } };
 }
 
 /** Returns the environment of the user's worker and client. An agent must not hold the credentials for its actions. */

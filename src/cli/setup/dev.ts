@@ -9,7 +9,7 @@ import { openEnvironment } from '../../dev/embedded-environment.ts';
 import { findDevServer, type DevServer } from '../../dev/environment.ts';
 import { readSharingState } from '../../dev/sharing.ts';
 import { reserveStablePorts } from '../../dev/stable-ports.ts';
-import { quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { warnAboutLimits } from '../../config/implicit-limits.ts';
 import { warnAboutTraces } from '../../temporal/trace-support.ts';
 import { warnAboutStop } from '../access/reader.ts';
@@ -18,7 +18,7 @@ import { endOnDemand } from '../../hook/on-demand.ts';
 import { releaseServerStart } from '../../hook/start-in-background.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatFields } from '../output.ts';
-import { enterProject, PROJECT_CLI, PROJECT_DATA } from '../project/settings.ts';
+import { enterProject, formatProjectExports, PROJECT_CLI, PROJECT_DATA, withQuietLog } from '../project/settings.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';
@@ -131,7 +131,8 @@ async function runDevServer(options: DevOptions): Promise<void> {
     const signals = [once(process, 'SIGINT'), once(process, 'SIGTERM')];
     const { page: port } = await reserveStablePorts(config.dataFolder, ['page']);
     const usage = createUsageWatch(config);
-    const page = await startApproverPage(environment, config, { host: '127.0.0.1', port }, usage.onServed);
+    const pageConfig = projectEnv === undefined ? config : withQuietLog(config);
+    const page = await startApproverPage(environment, pageConfig, { host: '127.0.0.1', port }, usage.onServed);
     try {
       await printAddresses({ ...environment, pid: process.pid }, page.shown, config, options);
       const { createMandate } = await import('../../client.ts');
@@ -235,7 +236,7 @@ async function printAddresses(
     ['Mandate UI', signIn ?? page],
     ['for colleagues', shared],
     ['Temporal UI', uiAddress],
-    ['other terminals', `export MANDATE_DATA=${quoteForShell(dataFolder)} TEMPORAL_ADDRESS=${address}`],
+    ['other terminals', formatProjectExports(config, address)],
   ] as const;
   const shown = { address, ...omitUndefined({ uiAddress }), dataFolder, page, ...omitUndefined({ signIn, shared }) };
   printAnswer(json, shown, () => formatFields(project ? projectRows : serverRows));
