@@ -85,6 +85,7 @@ function showNew(rows, fresh) {
   if (!link) return;
   link.hidden = count === 0;
   link.textContent = count === 1 ? 'Show 1 new request' : `Show ${count} new requests`;
+  rows.querySelector('.empty')?.toggleAttribute('hidden', count > 0);
 }
 
 // Notifications. Phones show them only for a service worker, and browsers ask only after a press.

@@ -21,7 +21,7 @@ describe.skipIf(inject('chromium') === '')('notifications of the browser', () =>
   let world: PageInBrowser;
   beforeAll(async () => {
     // The headless shell shows no notifications.
-    world = await startPageInBrowser(['ana', 'ben'], { roles: ['worker'], executablePath: inject('chromium') });
+    world = await startPageInBrowser(['ana', 'ben', 'cleo'], { roles: ['worker'], executablePath: inject('chromium') });
   });
   afterAll(() => world?.stop());
 
@@ -40,5 +40,17 @@ describe.skipIf(inject('chromium') === '')('notifications of the browser', () =>
 
     await until('the notification', () => page.evaluate('window.hasShown'));
     expect(await titles()).toEqual(['1 request is waiting for you']);
+  });
+
+  it('replace the notice of an empty inbox when a request arrives', async () => {
+    const page = await world.signIn('cleo');
+    await Promise.all([page.waitForResponse('**/events'), page.goto(`${world.url}/inbox`)]);
+    const notice = page.getByText('Nothing needs your decision');
+    await notice.waitFor();
+
+    await createMandate(world.mandate.client).ask(aRequest({ approvers: [{ id: 'cleo' }] }));
+
+    await page.getByText('Show 1 new request').waitFor();
+    expect(await notice.isVisible()).toBe(false);
   });
 });
