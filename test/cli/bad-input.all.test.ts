@@ -63,12 +63,12 @@ describe('a pipeline that cannot run', () => {
     [
       'a condition with an unknown name',
       `name: x\ninputs: { late: { type: boolean } }\nstages:\n  - kind: condition\n    name: if\n    if: inputs.lat\n    then: [{ ${GATE} }]\n`,
-      '6:5: stages[0].if: inputs.lat is not known here; did you mean inputs.late?',
+      '6:5: stages[0].if: inputs.lat is not defined; did you mean inputs.late?',
     ],
     [
       'a default with an unknown name',
       `name: x\ninputs:\n  who: { type: string, default: '{{inputs.other}}' }\nstages: [{ ${GATE} }]\n`,
-      '3:24: inputs.who.default: {{inputs.other}} is not known here; known: run.id, run.requester',
+      '3:24: inputs.who.default: {{inputs.other}} is not defined; available: run.id, run.requester',
     ],
     [
       'a default path that does not exist',
@@ -460,6 +460,6 @@ describe('a production worker', () => {
     });
 
     expect(exitCode).toBe(1);
-    expect(stderr).toBe('mandate: The database has no tables of Mandate yet. Run: mandate migrate');
+    expect(stderr).toBe('mandate: The database is not set up yet. Run: mandate migrate');
   });
 });

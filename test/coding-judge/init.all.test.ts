@@ -287,7 +287,7 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
     expect(await check()).toMatchObject({
       status: 'fail',
       detail:
-        'invalid, so the last valid version applies: mandate.rules.yaml:1:1: "denny" is unknown; did you mean deny?; mandate.rules.yaml:2:1: ask must be a list',
+        'invalid, so the last valid version applies in hooks: mandate.rules.yaml:1:1: "denny" is unknown; did you mean deny?; mandate.rules.yaml:2:1: ask must be a list',
     });
     expect(await mandate('judge', 'ls')).toMatchObject({
       exitCode: 2,

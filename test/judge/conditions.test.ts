@@ -57,7 +57,7 @@ it.each<[string, JsonObject, boolean]>([
 it('names the types that it cannot compare', () => {
   expect(evaluateCondition('input.id == 7', { id: '7' })).toEqual({
     ok: false,
-    message: 'a text is compared with a number',
+    message: "can't compare a string with a number",
   });
 });
 

@@ -125,7 +125,7 @@ ask:
     ['ask:\n- tool: a\n  title: For {{ context.user.name }}', /:3:.*cannot read context/],
     ['ask:\n- tool: a\n  title: For {{ inputs.name }}', /did you mean input\?/],
     ['ask:\n- tool: a\n  title: For {{ input.name', /never closed.*\{\{input\.amount\}\}/],
-    ['ask:\n- tool: a\n  title: For {{ run.id }}', /\{\{run\.id\}\} is not known/],
+    ['ask:\n- tool: a\n  title: For {{ run.id }}', /\{\{run\.id\}\} is not defined/],
     ['deny: [{ tool: a, title: No }]', /only works in an ask or allow rule/],
     ['deny: [{ run: git push, when: context.isFrozen }]', /only a tool rule can read context/],
   ])('is refused: %j', (text, message) => expect(() => load(text)).toThrow(message));

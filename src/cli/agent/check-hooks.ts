@@ -76,7 +76,10 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
 
 function checkRulesFile(file: string, { rules, faults, isKept }: HookRules): CheckOutcome {
   if (faults !== undefined)
-    return failureWithFix(`invalid, so ${nameFallback({ isKept })}: ${faults.replaceAll('\n', '; ')}`, `fix ${file}`);
+    return failureWithFix(
+      `invalid, so ${nameFallback({ isKept })} in hooks: ${faults.replaceAll('\n', '; ')}`,
+      `edit ${file}`,
+    );
   const off = describeRulesOff(rules);
   return off === undefined ? passedCheck(file) : { status: 'warn', detail: `${file}: ${off}` };
 }

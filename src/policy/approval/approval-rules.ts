@@ -211,7 +211,7 @@ export function findRuleViolation(
   if (rule.where.length === 0 || (rule.allowNone && requestTerms === 'none')) return undefined;
   const needed = `${requiredApproversText(rule)}${known.trustNamespace ? '' : ' other than the requester'}`;
   const see = `; this requirement is set in ${rule.where.join(' and ')}; show all approval rules with: mandate rules`;
-  if (requestTerms === 'none') return `approval: must ask ${needed}, given none${see}`;
+  if (requestTerms === 'none') return `approval: must ask ${needed}, but is set to none${see}`;
 
   const opened = openApproval(requestTerms, 0);
   if (!opened.ok) return opened.message;

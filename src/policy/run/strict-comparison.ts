@@ -91,12 +91,12 @@ export class Unordered extends Error {}
 
 function compare(a: unknown, b: unknown): bigint {
   const type = nameType(a);
-  if (type !== nameType(b)) throw new Error(`${type} is compared with ${nameType(b)}`);
+  if (type !== nameType(b)) throw new Error(`can't compare ${type} with ${nameType(b)}`);
   if (/^(?:null|a list|an object)$/.test(type)) throw new Error(`${type} has no order`);
   if (Number.isNaN(a) || Number.isNaN(b)) throw new Unordered('NaN cannot be ordered');
   // By its letters, "1200.00" comes before "500.00".
   if ([a, b].some((each) => typeof each === 'string' && NUMERIC.test(each)))
-    throw new Unordered('a number in a text cannot be ordered; convert it with double()');
+    throw new Unordered('a number in a string cannot be ordered; convert it with double()');
   const [ours, theirs] = [a, b] as [number, number];
   return ours < theirs ? -1n : BigInt(ours > theirs);
 }
@@ -104,7 +104,7 @@ function compare(a: unknown, b: unknown): bigint {
 function isEqual(a: unknown, b: unknown): boolean {
   if (a === null || b === null) return a === b;
   const type = nameType(a);
-  if (type !== nameType(b)) throw new Error(`${type} is compared with ${nameType(b)}`);
+  if (type !== nameType(b)) throw new Error(`can't compare ${type} with ${nameType(b)}`);
   if (type === 'a time' || type === 'a duration') return Number(a) === Number(b);
   if (typeof a !== 'object' || typeof b !== 'object') return type === 'a number' ? Number(a) === Number(b) : a === b;
   const [ours, theirs] = [toMap(a), toMap(b)];
@@ -116,7 +116,7 @@ function isEqual(a: unknown, b: unknown): boolean {
 function isAmong(value: unknown, among: unknown): boolean {
   if (typeof among === 'string') throw new Error(IN_STRING);
   if (typeof among !== 'object' || among === null)
-    throw new Error(`"in" needs a list or an object, given ${nameType(among)}`);
+    throw new Error(`"in" needs a list or an object, but got ${nameType(among)}`);
   // The keys of JSON are texts.
   if (!Array.isArray(among) && typeof value === 'string') return toMap(among).has(value);
   const members: readonly unknown[] = Array.isArray(among) ? among : [...toMap(among).keys()];
@@ -135,8 +135,8 @@ function nameType(value: unknown): string {
   if (value instanceof Date) return 'a time';
   if (value instanceof Duration) return 'a duration';
   const names: Partial<Record<string, string>> = {
-    string: 'a text',
-    boolean: 'true or false',
+    string: 'a string',
+    boolean: 'a boolean',
     number: 'a number',
     bigint: 'a number',
   };

@@ -98,7 +98,7 @@ export function describeUnknownName(names: TemplateContext, name: string, writte
   for (let rest = name; ;) {
     const member = findLongestName(memberNames(value).filter((each) => rest.startsWith(`${each}.`)));
     if (member === undefined)
-      return `${written} is not known here; ${suggestNames(known, rest.replace(/\..*/, ''), value)}`;
+      return `${written} is not defined; ${suggestNames(known, rest.replace(/\..*/, ''), value)}`;
     value = readMember(value, member);
     known += `${member}.`;
     rest = rest.slice(member.length + 1);
@@ -114,7 +114,7 @@ function suggestNames(prefix: string, unknownPart: string, value: Json): string 
     return inside.length === 0 ? [name] : inside.map((member) => `${name}.${member}`);
   });
   const shown = names.slice(0, 20).map((name) => prefix + name);
-  return `known: ${shown.join(', ') || 'nothing'}${names.length > 20 ? ', ...' : ''}`;
+  return `available: ${shown.join(', ') || 'nothing'}${names.length > 20 ? ', ...' : ''}`;
 }
 
 function findLongestName(names: readonly string[]): string | undefined {

@@ -54,7 +54,7 @@ export async function migrate(
 export async function requireCompatibleSchema(database: Database): Promise<void> {
   const { missing } = requireCompatibleMigrations(await database.read(readAppliedMigrations), MIGRATIONS);
   if (missing.length === Object.keys(MIGRATIONS).length)
-    throw new SchemaMismatch('The database has no tables of Mandate yet. Run: mandate migrate');
+    throw new SchemaMismatch('The database is not set up yet. Run: mandate migrate');
   if (missing.length > 0) {
     throw new SchemaMismatch(`The database is outdated: it lacks ${describeMigrations(missing)}. Run: mandate migrate`);
   }

@@ -87,7 +87,7 @@ describeOnEachDatabase('the record of a run', (fresh) => {
 
     await expect(new RunOnStore(store).open(aRunRequest(stages))).rejects.toMatchObject({
       message:
-        'Run run-1: pipeline.stages[1].actions[0].approval: must ask 1 person, given none; ' +
+        'Run run-1: pipeline.stages[1].actions[0].approval: must ask 1 person, but is set to none; ' +
         'this requirement is set in approvals.rules.irreversible (default); show all approval rules with: mandate rules',
     });
     expect(await store.runs.get('run-1')).toBeUndefined();

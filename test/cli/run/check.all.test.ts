@@ -57,8 +57,8 @@ it('prints the stages of a pipeline, or all its errors with suggestions', async 
   );
   expect(refused).toMatchObject({ exitCode: 2, stdout: '' });
   expect(refused.stderr.split('\n')).toEqual([
-    `mandate: ${bad}:8:5: stages[0].in: inputs.fiels is not known here; did you mean inputs.files?`,
-    `mandate: ${bad}:18:5: stages[1].if: stages.raed is not known here; did you mean stages.read?`,
+    `mandate: ${bad}:8:5: stages[0].in: inputs.fiels is not defined; did you mean inputs.files?`,
+    `mandate: ${bad}:18:5: stages[1].if: stages.raed is not defined; did you mean stages.read?`,
   ]);
   expect(misspelt.stderr).toContain('stages[0].stages[0].agent.objectiv: unknown field; did you mean objective?');
 });

@@ -43,7 +43,7 @@ describe('without a rule', () => {
     const byGus = aRequest({ approvers: people('gus'), rule: { requesterMayDecide: true } });
 
     expect(findRuleViolation(undone, 'none', known)).toBe(
-      'approval: must ask 1 person other than the requester, given none; this requirement is set in approvals.rules.irreversible (default); show all approval rules with: mandate rules',
+      'approval: must ask 1 person other than the requester, but is set to none; this requirement is set in approvals.rules.irreversible (default); show all approval rules with: mandate rules',
     );
     expect(findRuleViolation(undone, byGus, known)).toBe(
       'rule.quorum: must require 1 person other than the requester, given 1; replace "gus", who may decide too, or raise the quorum; ' +
@@ -60,7 +60,7 @@ describe('without a rule', () => {
     expect(findRuleViolation(undone, aRequest({ approvers: people('agent-7'), rule }), trusted)).toContain(
       'none of the approvers may decide',
     );
-    expect(findRuleViolation(undone, 'none', trusted)).toContain('must ask 1 person, given none');
+    expect(findRuleViolation(undone, 'none', trusted)).toContain('must ask 1 person, but is set to none');
   });
 });
 

@@ -146,7 +146,7 @@ describe('a condition', () => {
 
     expect(failed.status).toBe('failed');
     expect(failed.stages[1]?.error).toMatch(
-      /^if: stages\.review\.outputs\.verdict\.severity is not known here; known: nothing/,
+      /^if: stages\.review\.outputs\.verdict\.severity is not defined; available: nothing/,
     );
   });
 

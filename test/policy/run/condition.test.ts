@@ -40,9 +40,9 @@ it.each([
 
 describe('an invalid condition is rejected before the run starts', () => {
   it.each([
-    ['inputs.cuont == 3', 'inputs.cuont is not known here; did you mean inputs.count?'],
-    ['input.count == 3', 'input.count is not known here; did you mean inputs?'],
-    ['stages.reveiw.status == "failed"', 'stages.reveiw.status is not known here; did you mean stages.review?'],
+    ['inputs.cuont == 3', 'inputs.cuont is not defined; did you mean inputs.count?'],
+    ['input.count == 3', 'input.count is not defined; did you mean inputs?'],
+    ['stages.reveiw.status == "failed"', 'stages.reveiw.status is not defined; did you mean stages.review?'],
     ['inputs.name > 3', `can't apply ">" to a string and a number`],
     ['inputs.count', 'must return a bool, returns a double'],
     ['inputs.count ==', 'Unexpected token: EOF'],
@@ -79,7 +79,7 @@ describe('an output that is missing during the run', () => {
   it('is named in the error if the condition needs it', () => {
     expect(evaluateExpression('stages.one.outputs.r.ok', names)).toEqual({
       ok: false,
-      message: 'stages.one.outputs.r.ok is not known here; known: nothing',
+      message: 'stages.one.outputs.r.ok is not defined; available: nothing',
     });
   });
 });

@@ -81,7 +81,7 @@ describe('the inputs of a run', () => {
       faults: [
         {
           path: 'pipeline.inputs.title.default',
-          message: expect.stringContaining('{{inputs.other}} is not known here'),
+          message: expect.stringContaining('{{inputs.other}} is not defined'),
         },
       ],
     });

@@ -68,7 +68,7 @@ describe('templates', () => {
 
     expect(run).toMatchObject({
       status: 'failed',
-      stages: [{ status: 'completed' }, { error: expect.stringMatching(/^\{\{artifacts\.docs\}\} is not known here/) }],
+      stages: [{ status: 'completed' }, { error: expect.stringMatching(/^\{\{artifacts\.docs\}\} is not defined/) }],
     });
   });
 

@@ -128,7 +128,7 @@ describe('a pipeline', () => {
     [
       'a vote of an unknown stage',
       { kind: 'gate' as const, name: 'open', votes: { of: ['wrok'] } },
-      'pipeline.stages[1].votes.of[0]: stages.wrok is not known here; did you mean stages.work?',
+      'pipeline.stages[1].votes.of[0]: stages.wrok is not defined; did you mean stages.work?',
     ],
     [
       'a vote of an agent without this output',
@@ -144,7 +144,7 @@ describe('a pipeline', () => {
     [
       'an unknown name inside a list',
       each({ in: '["a"]', stages: [aGate({ title: '{{itme}}' })] }),
-      'pipeline.stages[1].stages[0].approval: {{itme}} is not known here; did you mean item?',
+      'pipeline.stages[1].stages[0].approval: {{itme}} is not defined; did you mean item?',
     ],
     [
       'a branch that refers to a parallel one',
@@ -153,7 +153,7 @@ describe('a pipeline', () => {
         name: 'side',
         branches: [[anAgentStage([], { name: 'beside' })], [aGate({ title: '{{stages.beside.status}}' })]],
       },
-      'pipeline.stages[1].branches[1][0].approval: {{stages.beside.status}} is not known here; known: stages.work.status',
+      'pipeline.stages[1].branches[1][0].approval: {{stages.beside.status}} is not defined; available: stages.work.status',
     ],
   ])('is rejected for %s', (_, stage, fault) => {
     expect(faultsOf(admit(anAgentStage(), stage))).toEqual([expect.stringContaining(fault)]);

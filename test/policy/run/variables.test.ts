@@ -50,9 +50,9 @@ it('inputs are never treated as templates', () => {
 });
 
 it.each<[string, Variables, string]>([
-  ['names a later one', { a: '{{variables.b}}', b: 'x' }, 'a: {{variables.b}} is not known here; known: nothing'],
-  ['names a stage', { a: { cel: 'stages.ask.status == "x"' } }, 'a.cel: stages.ask.status is not known here; known: '],
-  ['misspells an input', { a: { cel: 'inputs.fiels' } }, 'a.cel: inputs.fiels is not known here; did you mean inputs'],
+  ['names a later one', { a: '{{variables.b}}', b: 'x' }, 'a: {{variables.b}} is not defined; available: nothing'],
+  ['names a stage', { a: { cel: 'stages.ask.status == "x"' } }, 'a.cel: stages.ask.status is not defined; available: '],
+  ['misspells an input', { a: { cel: 'inputs.fiels' } }, 'a.cel: inputs.fiels is not defined; did you mean inputs'],
   ['mixes types', { a: { cel: 'inputs.severity > 3' } }, `a.cel: can't apply ">"`],
   ['returns no number', { a: { cel: '1 / (inputs.count - 2)' } }, 'a.cel: returns Infinity, which is not a number'],
   ['misspells cel', { a: { cell: 'true' } as never }, 'a.cell: unknown field; did you mean cel?'],
@@ -81,7 +81,7 @@ it('variables have known types, and a mistake in one is reported once', () => {
     `pipeline.stages[0].if: can't apply ">" to a boolean and a number`,
   ]);
   expect(faultsOf(aRequest({ urgent: variables.urgent }, condition('variables.urgnet')))).toEqual([
-    'pipeline.stages[0].if: variables.urgnet is not known here; did you mean variables.urgent?',
+    'pipeline.stages[0].if: variables.urgnet is not defined; did you mean variables.urgent?',
   ]);
   expect(faultsOf(aRequest(variables, condition('variables.worse'), anAgentStage()))).toHaveLength(1);
 });

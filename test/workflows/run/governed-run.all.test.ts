@@ -54,7 +54,7 @@ describe('a gate', () => {
     const report = await finish(aRunRequest(stages));
 
     expect(report).toMatchObject({ status: 'failed', approvals: [] });
-    expect(report.stages[1]?.error).toMatch(/^\{\{artifacts\.docs\}\} is not known here/);
+    expect(report.stages[1]?.error).toMatch(/^\{\{artifacts\.docs\}\} is not defined/);
   });
 
   it('rejects the run when a person rejects', async () => {

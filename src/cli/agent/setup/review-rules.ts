@@ -24,7 +24,7 @@ export async function reviewRules(project: string, config: Config, isConfirmed: 
   if (file === undefined) return { rules: given.rules, warnings: [] };
   const name = relative(process.cwd(), file);
   if (given.faults !== undefined) {
-    const heading = `${name} is invalid, so ${nameFallback(given)} until you fix it:`;
+    const heading = `${name} is invalid, so ${nameFallback(given)} in hooks, and any governed tools that use it are denied:`;
     return { rules: given.rules, warnings: [heading, ...given.faults.split('\n')] };
   }
   const off = describeRulesOff(given.rules);
