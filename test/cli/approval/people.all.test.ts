@@ -249,7 +249,7 @@ describe('mandate doctor', () => {
       /^warn +trust +.*nobody has a valid token\n +fix: run "mandate people add PERSON", then: mandate tokens create PERSON$/m,
     );
     expect(after.stdout).toMatch(/^ok +trust +approvers must authenticate; 1 of 1 people have a valid token$/m);
-    expect(after.stdout).toMatch(new RegExp(`^ok +token +MANDATE_TOKEN is ${id} of ada$`, 'm'));
+    expect(after.stdout).toMatch(new RegExp(`^ok +token +MANDATE_TOKEN \\(${id}\\) belongs to ada$`, 'm'));
     expect(trusted.stdout).toMatch(/^ok +trust +approvers aren't authenticated \(MANDATE_TRUST_NAMESPACE=yes\)/m);
     expect(revoked.stdout).toMatch(/^warn +token +.* is no longer valid: revoked\n +fix: .*a new token/m);
     expect(after.stdout).not.toContain(token);

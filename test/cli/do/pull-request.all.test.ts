@@ -203,7 +203,7 @@ it('starts nothing without a reason or a way to deliver, and says why', async ()
 
   await expectEnd(pr, 0, 'nothing open on pull request #12');
   await expectEnd([], 2, 'The task is empty');
-  await expectEnd(['--pr', 'twelve'], 2, 'use the number');
+  await expectEnd(['--pr', 'twelve'], 2, 'use a pull request number');
   await expectEnd(['--pr', 'https://gitlab.example/octo/site/pull/12'], 2, 'set MANDATE_GITHUB_URL');
   await expectEnd([...pr, '--issue', '42'], 2, '--issue');
   await expectEnd(['--issue', '42'], 1, 'has no issue #42');

@@ -20,7 +20,7 @@ import { until } from '../../support/until.ts';
 
 let mandate: Mandate;
 let receiver: Receiver;
-let sweeps: readonly BackgroundTask[] = [];
+let sweeps: BackgroundTask[] = [];
 const troubles: unknown[] = [];
 beforeAll(async () => {
   receiver = await startReceiver();
@@ -110,6 +110,8 @@ describe('an action whose workflow was terminated', () => {
 });
 
 it('an action whose workflow was deleted ends, and one whose workflow runs is left alone, once all are compared', async () => {
+  // Temporal terminates a workflow before it deletes it, and these sweeps could catch it in between.
+  for (const each of sweeps.splice(0)) await each.stop();
   const asked = { approval: { approvers: [{ id: 'ana' }] } };
   const [deleted, running] = [await to('/ok', asked), await to('/ok', asked)];
   for (const each of [deleted, running]) await requestOf(each);
