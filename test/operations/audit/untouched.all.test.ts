@@ -65,7 +65,7 @@ describeOnSqlite('the data of a released format', (fresh) => {
     expect(await auditDatabase(store)).toMatchObject({ ok: true, signatures: { valid: 1 } });
   });
 
-  it.each([1, 2, 3, 4, 5, 6, 7])('verifies in format %d, before and after its erasure', async (format) => {
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])('verifies in format %d, before and after its erasure', async (format) => {
     const { store } = await openRecorded(fresh, format);
 
     const before = await auditDatabase(store);
