@@ -1,4 +1,4 @@
-import { chown, copyFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
+import { chmod, chown, copyFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { execa } from 'execa';
@@ -81,7 +81,10 @@ async function installPrograms(home: string): Promise<string> {
   await execa({ cwd: checkout })`cp -R package.json bin dist tools node_modules ${installed}`;
 
   const bin = path.join(installed, 'bin');
-  await copyFile(await buildPinnedTemporal(), path.join(bin, 'temporal'));
+  const temporal = path.join(bin, 'temporal');
+  await copyFile(await buildPinnedTemporal(), temporal);
+  // Only its owner can run the file in the cache, and a copy keeps that mode.
+  await chmod(temporal, 0o755);
   // Homebrew's Node finds its libraries by its own path, so it's only copied if the user changes.
   await (process.getuid?.() === 0 ? copyFile : symlink)(process.execPath, path.join(bin, 'node'));
   await symlink('mandate.js', path.join(bin, 'mandate'));
