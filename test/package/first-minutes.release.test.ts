@@ -8,7 +8,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { installNpmPackages } from '../support/npm-packages.ts';
 import { ONLINE } from '../support/registries.ts';
-import { useOwnTemporal } from './temporal-clients-guide.ts';
 import { Reader } from './tutorial.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -102,9 +101,7 @@ it.each([[[...TUTORIALS, 'tools']], [TUTORIALS.toReversed()]])(
     const reader = await Reader.create(path.join(installed, 'bin', 'mandate.js'));
 
     for (const name of names) {
-      const page = read(installed, 'docs', 'start', `${name}.md`).replace('/path/to/mandate-*.tgz', tarball);
-      const steps = await reader.follow(name === 'governed-run' ? await useOwnTemporal(page, reader) : page);
-      await reader.stopServers();
+      const steps = await reader.follow(read(installed, 'docs', 'start', `${name}.md`));
       expect(steps).toBeGreaterThan(0);
     }
     if (names.at(-1) !== 'tools') return;

@@ -39,7 +39,7 @@ export async function followTemporalClientsGuide(modules: string): Promise<strin
 }
 
 /** Gives the reader the `temporal` command, and returns the page with free ports in place of Temporal's usual ones. */
-export async function useOwnTemporal(page: string, reader: Reader): Promise<string> {
+async function useOwnTemporal(page: string, reader: Reader): Promise<string> {
   const temporal = await ensureTemporal({
     env: process.env,
     cacheFolder: getCacheFolder(process.env),
