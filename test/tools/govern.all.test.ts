@@ -25,7 +25,10 @@ allow:
   - { tool: ping }
   - { tool: note, irreversible: false }
   - { tool: cancel }`;
-const RULES = readFileSync(`${EXAMPLE}mandate.rules.yaml`, 'utf8').replace('allow:', MORE_RULES);
+const RULES = readFileSync(`${EXAMPLE}mandate.rules.yaml`, 'utf8')
+  .replace('allow:', MORE_RULES)
+  // All tests share this budget, and each released version spends more of it.
+  .replace('max: 500,', 'max: 50000,');
 
 let world: CallWorld;
 beforeAll(async () => {
