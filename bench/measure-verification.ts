@@ -19,6 +19,7 @@ const COPIES_AT_ONCE = 1_000;
 interface Sample {
   readonly row: Tables['requests'];
   readonly session: string;
+  readonly callFacts: readonly Tables['call_facts'][];
   readonly facts: readonly LedgerFact[];
 }
 
@@ -65,21 +66,24 @@ async function createRequests(folder: string, count: number): Promise<void> {
     await migrate(database);
     const entries = await createLedger(database).listEntries();
     const rows = await database.read((db) => db.selectFrom('requests').selectAll().execute());
+    const allCallFacts = await database.read((db) => db.selectFrom('call_facts').selectAll().execute());
     const samples = rows.flatMap((row): Sample | [] => {
       const { draft, question } = JSON.parse(row.state) as RequestState;
       if (draft?.call === undefined || (draft.mandate ?? question?.approvedIn) !== undefined) return [];
       const own = entries.filter(({ entryId }) => entryId.includes(row.id));
       const facts = own.map(({ entryId, run, agent, type, time, body }) => ({ entryId, run, agent, type, time, body }));
-      return { row, session: draft.call.sessionId, facts };
+      const callFacts = allCallFacts.filter(({ requestId }) => requestId === row.id);
+      return { row, session: draft.call.sessionId, callFacts, facts };
     });
     for (let start = 0; start < count; start += COPIES_AT_ONCE) {
       const numbers = Array.from({ length: Math.min(COPIES_AT_ONCE, count - start) }, (_, index) => start + index);
       const copies = numbers.map((number) => copySample(samples[number % samples.length] as Sample, number));
       await database.write(async (tx) => {
-        for (const { row } of copies) {
+        for (const { row, callFacts } of copies) {
           await tx.insertInto('requests').values(row).execute();
           const keys = listKeyRows(JSON.parse(row.state) as RequestState);
           if (keys.length > 0) await tx.insertInto('request_keys').values(keys).execute();
+          if (callFacts.length > 0) await tx.insertInto('call_facts').values(callFacts).execute();
         }
         await appendFacts(
           database,
