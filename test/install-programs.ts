@@ -1,5 +1,6 @@
 // Installs the programs and packages of the long tests ahead. A test would also install them, but that takes the
-// processor from the tests beside it, which then miss their deadlines.
+// processor from the tests beside it, which then miss their deadlines. With the argument `guarantees`, it only
+// installs what those need.
 import pLimit from 'p-limit';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import { ensureTemporal } from '../src/dev/temporal-binary.ts';
@@ -23,6 +24,8 @@ import { INTEGRATIONS, PYTHON_INTEGRATIONS } from './temporal-plugin/integration
 const { env } = process;
 const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
 
+const installTemporal = () => ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress });
+
 const INSTALLATIONS: readonly (() => Promise<unknown>)[] = [
   installFrameworks,
   () => installPythonPackages(PYTHON_FRAMEWORKS),
@@ -37,11 +40,12 @@ const INSTALLATIONS: readonly (() => Promise<unknown>)[] = [
   installPlaywrightServer,
   installConformanceSuite,
   installOAuthExample,
-  () => ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress }),
+  installTemporal,
   installNtfy,
   installCompose,
   () => findPrometheus('promtool'),
 ];
 
+const needed = process.argv[2] === 'guarantees' ? [installTemporal] : INSTALLATIONS;
 // Several at once, because each waits for its registry for much of its time.
-await pLimit(5).map(INSTALLATIONS, (install) => install());
+await pLimit(5).map(needed, (install) => install());

@@ -1,4 +1,5 @@
 // Runs the tests that CI adds to `npm test`. Names the failed, flaky and costly files.
+// Usage: run-tests.ts guarantees|rest|all [FILE...]
 import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import pLimit from 'p-limit';
@@ -6,9 +7,11 @@ import { createVitest, type TestModule } from 'vitest/node';
 import { SlowestFiles } from '../../test/support/slowest-files.ts';
 import { mayRepeat } from './may-repeat.ts';
 
-const MODE = 'ci';
 const SHOWN_FILES = 10;
 const SHOWN_CAUSE = 1_000;
+
+const [set = 'all', ...filters] = process.argv.slice(2);
+const mode = `ci-${set}`;
 
 // Vitest and its set-ups change the variables of this process.
 const env = { ...process.env };
@@ -18,9 +21,9 @@ const flaky = new Set<TestModule>();
 const failures: TestModule[] = [];
 
 const reporters = ['default', new SlowestFiles(), { onTestModuleEnd }];
-const vitest = await createVitest('test', { mode: MODE, watch: false, reporters });
+const vitest = await createVitest('test', { mode, watch: false, reporters });
 try {
-  const { testModules, unhandledErrors } = await vitest.start(process.argv.slice(2));
+  const { testModules, unhandledErrors } = await vitest.start(filters);
   await Promise.all(repetitions);
   printSummary();
   const hasPassed = testModules.every((file) => flaky.has(file) || ['passed', 'skipped'].includes(file.state()));
@@ -47,7 +50,7 @@ async function handleFailure(file: TestModule): Promise<void> {
 async function passesAgain({ moduleId, relativeModuleId }: TestModule): Promise<boolean> {
   console.log(`Repeating ${relativeModuleId}, once`);
   const options = { env, extendEnv: false, preferLocal: true, reject: false, all: true } as const;
-  const { failed, all } = await execa('vitest', ['run', '--mode', MODE, moduleId], options);
+  const { failed, all } = await execa('vitest', ['run', '--mode', mode, moduleId], options);
   if (failed) console.log(all);
   return !failed;
 }
@@ -59,6 +62,10 @@ function printSummary(): void {
     console.log(`FAILED: ${file.relativeModuleId}\n${describeCause(file).slice(0, SHOWN_CAUSE)}`);
   if (failures.length > SHOWN_FILES)
     console.log(`These are the first ${SHOWN_FILES} of ${failures.length} failed files.`);
+  if (failures.length > 0) {
+    const names = failures.map((file) => file.relativeModuleId).join(' ');
+    console.log(`To rerun the failed files:\n.ci/with-postgresql npx vitest run --mode ${mode} ${names}`);
+  }
 }
 
 function describeCause(file: TestModule): string {

@@ -47,6 +47,7 @@ it('goes on after a failure of the soak, repeats nothing, and lists ten files', 
   expect(stdout).toMatch(/FAILED: soak\.test\.mjs\nfails once\nexpected false to be true/);
   expect(stdout.match(/^FAILED: /gm)).toHaveLength(10);
   expect(stdout).toContain('10 of 11');
+  expect(stdout).toMatch(/npx vitest run --mode ci-all(?: \w+\.test\.mjs){11}$/m);
   expect(stdout).not.toContain('Repeating');
   expect(exitCode).toBe(1);
 });

@@ -1,6 +1,7 @@
 // The name of a test file gives its tier, and Vitest's `--mode` selects tiers. CONTRIBUTING.md says what each has.
 import { readdirSync, readFileSync } from 'node:fs';
 import type { TestUserConfig } from 'vitest/config';
+import { GUARANTEES } from './guarantees.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -67,19 +68,13 @@ export function selectTier(mode: string): TestUserConfig {
       return { include: [EVERY], exclude: [LONG, RELEASE, CLIENTS], globalSetup: ALL_SETUP };
     case 'long':
       return { ...PATIENT, include: [LONG], provide: { omitsRepetitions: true } };
-    // What CI runs after `npm test`. In one run, other files use the processor while a long test waits for a timer.
-    case 'ci':
-      return {
-        // Some systems refuse the sandbox to an ordinary user, whose `npm test` then skips it.
-        include: [ALL, LONG, 'test/agent-runtime/sandbox*.test.ts', ...listCoreFilesOnPostgresql()],
-        globalSetup: LONG_SETUP,
-        // With more, the processor is as busy, and tests miss deadlines of the product.
-        maxWorkers: 5,
-        provide: {
-          omittedCases: { database: 'SQLite', files: [...listCoreFilesOnPostgresql(), ...SQLITE_AT_RELEASE] },
-          omitsRepetitions: true,
-        },
-      };
+    // CI runs these after `npm test`.
+    case 'ci-guarantees':
+      return { ...getCiSettings(), include: [...GUARANTEES, ...listRepeatedCoreFiles()], globalSetup: ALL_SETUP };
+    case 'ci-rest':
+      return { ...getCiSettings(), include: [ALL, LONG], exclude: GUARANTEES, globalSetup: LONG_SETUP };
+    case 'ci-all':
+      return { ...getCiSettings(), include: [ALL, LONG, ...listRepeatedCoreFiles()], globalSetup: LONG_SETUP };
     case 'release':
       return {
         ...PATIENT,
@@ -92,6 +87,26 @@ export function selectTier(mode: string): TestUserConfig {
     default:
       return { ...PATIENT, include: [EVERY] };
   }
+}
+
+function getCiSettings(): TestUserConfig {
+  return {
+    // With more, the processor is as busy, and tests miss deadlines of the product.
+    maxWorkers: 5,
+    provide: {
+      omittedCases: { database: 'SQLite', files: [...listCoreFilesOnPostgresql(), ...SQLITE_AT_RELEASE] },
+      omitsRepetitions: true,
+    },
+  };
+}
+
+/** Returns the files in which `npm test` may have skipped cases. Some systems refuse the sandbox to an ordinary user. */
+function listRepeatedCoreFiles(): string[] {
+  return [
+    'test/agent-runtime/sandbox.test.ts',
+    'test/agent-runtime/sandbox-settings.test.ts',
+    ...listCoreFilesOnPostgresql(),
+  ];
 }
 
 /** Returns whether a file belongs to `npm test`. */
