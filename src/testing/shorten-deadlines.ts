@@ -1,15 +1,12 @@
 import { MandateError } from '../client/error.ts';
 import { findClosestName } from '../values/closest-name.ts';
+import { readExplicitTtl } from '../contract/dispatch/ttl.ts';
 import type { ActionRule, ApprovalSettings, Pipeline, Stage } from '../contract/run/pipeline.ts';
-import { advanceRequest, nextDueMs, nextReminderMs } from '../policy/approval/deadline.ts';
-import type { ApprovalState } from '../policy/approval/state.ts';
+import { advanceRequest, nextDueMs, nextReminderMs, openUndecidedRequest, type Timing } from '../policy/approval/deadline.ts';
 import { listAllStages } from '../policy/run/stage-paths.ts';
 
 // A longer timeout would no longer pass "within seconds".
 const MAX_TIMEOUT_SECONDS = 15;
-
-/** What determines when the events of a request happen. */
-export type Timing = Pick<ApprovalSettings, 'timeoutSeconds' | 'onTimeout' | 'escalation' | 'reminders'>;
 
 interface Deadline {
   /** `STAGE/KIND`, `STAGE/plan` and so on. */
@@ -24,13 +21,13 @@ export function shortenDeadlines(pipeline: Pipeline, names: readonly string[]): 
   const copy = structuredClone(pipeline);
   const stages = listAllStages(copy, 1).map(({ stage }) => stage);
   for (const { name, approval, action } of new Set(findDeadlines(names, stages))) {
-    const short = shortenTiming(approval, action?.ttlSeconds);
+    const short = shortenTiming(approval, action && readExplicitTtl(action));
     if (short === undefined)
       throw createError(
         `the events of ${name} are too close to each other to happen in order within seconds; use skipTime on its request`,
       );
     Object.assign(approval, short.timing);
-    if (action !== undefined) action.ttlSeconds = short.ttlSeconds;
+    if (action !== undefined && short.ttlSeconds !== Infinity) action.ttlSeconds = short.ttlSeconds;
   }
   return copy;
 }
@@ -104,11 +101,8 @@ export function shortenTiming(
 
 /** Returns what happens to a request that is never decided, with one line for each moment, and when that ends. */
 function simulate(timing: Timing, ttlSeconds: number): { readonly events: string; readonly endSeconds: number } {
-  const { timeoutSeconds, onTimeout, reminders } = timing;
-  // Deadlines depend on no other terms.
-  const terms = { timeoutSeconds, onTimeout, escalation: timing.escalation.map((level) => ({ ...level, to: [] })) };
-  const opened = { terms, status: 'pending', approvers: [], level: 0, levelReachedAtMs: 0, clockMs: 0 };
-  let state = { ...opened, deadlineMs: timeoutSeconds * 1_000 } as unknown as ApprovalState;
+  const { reminders } = timing;
+  let state = openUndecidedRequest(timing);
   const ttlMs = ttlSeconds * 1_000;
   const lines: string[] = [];
   let nowMs = 0;

@@ -24,7 +24,7 @@ function shorten(approval: object, ttlSeconds = '24h') {
 describe('the times of a shortened deadline', () => {
   // The default reminders are at 0.5 and 0.9 of the timeout.
   it.each([
-    ['the defaults', {}, '24h', { timeout: 1, levels: [], ttl: 1 }],
+    ['an action that expires at its deadline', {}, '24h', { timeout: 1, levels: [], ttl: 1 }],
     ['an action that outlives its request', { onTimeout: 'suspend' }, '2d', { timeout: 1, levels: [], ttl: 172_800 }],
     ['a level before the first reminder', { escalation: [aLevel('10m')] }, '24h', { timeout: 3, levels: [1], ttl: 3 }],
     ['a level between the reminders', { escalation: [aLevel('13h')] }, '24h', { timeout: 3, levels: [2], ttl: 3 }],
@@ -38,6 +38,14 @@ describe('the times of a shortened deadline', () => {
     ],
   ])('keep the order of events with %s', (_, approval, ttl, expected) => {
     expect(shorten(approval, ttl)).toEqual(expected);
+  });
+
+  it('leave an unset ttlSeconds unset', () => {
+    const stage = anAgentStage([], { actions: [{ kind: 'webhook', approval: { approvers, onTimeout: 'suspend' } }] });
+
+    expect(shortenDeadlines(Pipeline.parse({ name: 'test', stages: [stage] }), ['work']).stages).toMatchObject([
+      { actions: [{ approval: { timeoutSeconds: 1 }, ttlSeconds: 86_400, hasDefaultTtl: true }] },
+    ]);
   });
 
   it('are refused if whole seconds cannot keep the order', () => {

@@ -172,8 +172,7 @@ describe.concurrent("a test's Mandate", () => {
 
   it('refuses a pipeline that only its shortened copy would get past the approval rules', async () => {
     const stage = aRefund('B-3', { timeoutSeconds: '3d' });
-    const actions = stage.kind === 'agent' ? stage.actions?.map((each) => ({ ...each, ttlSeconds: '3d' })) : [];
-    const starting = strict.start(aRun([{ ...stage, actions } as Stages[number]], { shortenDeadlines: ['work'] }));
+    const starting = strict.start(aRun([stage], { shortenDeadlines: ['work'] }));
 
     await expect(starting).rejects.toThrow('must end the request within 172800 seconds');
   });

@@ -25,6 +25,7 @@ import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
 import type { ActionFacts } from '../../policy/call/logged-call.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
+import { getExpiryMs } from '../../policy/dispatch/ttl.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { refuseCallEdit } from './call-edit.ts';
 import { describeEdit, followTitle } from './edited-title.ts';
@@ -296,7 +297,7 @@ function applyDueEvents(state: RequestState, changes: RequestChanges, nowMs: num
   asked?.advanceTo(nowMs);
   const now = applyRequestEndToDraft({ ...state, ...omitUndefined({ question: asked?.question }) }, changes);
   const { draft } = now;
-  if (draft === undefined || nowMs < draft.expiresAtMs) return now;
+  if (draft === undefined || nowMs < getExpiryMs(draft)) return now;
   if (draft.status !== 'pending' && draft.status !== 'approved') return now;
   // An expired action must not stay in inboxes.
   const open = now.question && new ApprovalLifecycle(now, now.question, changes);

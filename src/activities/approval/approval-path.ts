@@ -2,6 +2,7 @@ import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
+import { DEFAULT_TTL_SECONDS } from '../../contract/dispatch/ttl.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
@@ -154,7 +155,8 @@ function addUncheckedNote(request: DispatchInput, unchecked: string | undefined)
 }
 
 /** Returns the draft as an executor would get it after an approval, without a signature. */
-function createUnsignedDraft({ draftId: id, action, agent, run, ttlSeconds }: DispatchInput, nowMs: number): Draft {
+function createUnsignedDraft(input: DispatchInput, nowMs: number): Draft {
+  const { draftId: id, action, agent, run, ttlSeconds = DEFAULT_TTL_SECONDS } = input;
   const [createdAt = '', expiresAt = ''] = [nowMs, nowMs + ttlSeconds * 1_000].map((ms) => new Date(ms).toISOString());
   return { id, ...action, agent, run, createdAt, expiresAt, digest: digestOf(action), keyId: 'unsigned' };
 }

@@ -9,6 +9,7 @@ import { openApproval } from '../../policy/approval/opening.ts';
 import { createEmptyChanges, type RequestChanges, type RequestState } from '../../policy/approval/request-state.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { createDraft, isEndedAfterExecution } from '../../policy/dispatch/draft-state.ts';
+import { digestDispatchInput } from '../../policy/dispatch/ttl.ts';
 import { readErrorCause } from '../../policy/legacy-sentences.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { createRunRecord } from '../../policy/run/record.ts';
@@ -73,7 +74,7 @@ async function recordActionEnd(workflow: CompletedWorkflow, { store, limits }: R
   } as const;
   const identity = { requestId: draftId, workflowId, createdAtMs: startedMs };
   await store.requests.restoreRequestEnd(
-    { id: draftId, call: `restore/${execution}`, nowMs: Date.now(), execution, given: digestOf({ ...input }) },
+    { id: draftId, call: `restore/${execution}`, nowMs: Date.now(), execution, given: digestDispatchInput(input) },
     isEndedAfterExecution(status) ? effect : undefined,
     limits,
     (existing) => {

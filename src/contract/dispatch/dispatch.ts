@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { Action } from '../action.ts';
 import { UnusedApproval } from '../call/unused-approval.ts';
 import { JsonObject } from '../json.ts';
-import { ActionRule } from '../run/pipeline.ts';
+import { ActionTerms } from '../run/pipeline.ts';
 import { Line, PrincipalId, Title } from '../text.ts';
 import { ErrorCause } from './error-cause.ts';
 import { NonDelegable } from './non-delegable.ts';
@@ -61,7 +61,7 @@ export const DispatchInput = z.strictObject({
   confidence: z.number().min(0).max(1).exactOptional(),
   /** Restricted effects that the proposer declares. They add to the detected ones and never remove any. */
   declared: z.array(NonDelegable).max(10).default([]),
-  ...ActionRule.omit({ kind: true }).shape,
+  ...ActionTerms.shape,
 });
 export type DispatchInput = z.infer<typeof DispatchInput>;
 export type DispatchRequest = z.input<typeof DispatchInput>;

@@ -1,6 +1,17 @@
 import type { OnTimeout } from '../../contract/approval/terms.ts';
+import type { ApprovalSettings } from '../../contract/run/pipeline.ts';
 import { eligibleApprovers } from './quorum.ts';
 import { currentApprovers, isEnded, mergeApprovers, listValidVotes, type ApprovalState } from './state.ts';
+
+/** What determines when the events of a request happen. */
+export type Timing = Pick<ApprovalSettings, 'timeoutSeconds' | 'onTimeout' | 'escalation' | 'reminders'>;
+
+/** Returns a request that opens at time 0, to simulate its deadlines. They depend on no other terms. */
+export function openUndecidedRequest({ timeoutSeconds, onTimeout, escalation }: Timing): ApprovalState {
+  const terms = { timeoutSeconds, onTimeout, escalation: escalation.map((level) => ({ ...level, to: [] })) };
+  const opened = { terms, status: 'pending', approvers: [], level: 0, levelReachedAtMs: 0, clockMs: 0 };
+  return { ...opened, deadlineMs: timeoutSeconds * 1_000 } as unknown as ApprovalState;
+}
 
 /** Advances a request to `nowMs` and applies all escalations and deadlines up to then in order. */
 export function advanceRequest(state: ApprovalState, nowMs: number): ApprovalState {

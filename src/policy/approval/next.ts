@@ -1,5 +1,6 @@
 import type { NextRequestStep } from '../../contract/approval/request-progress.ts';
 import { toDispatchOutcome, isFinalStatus, type DraftState } from '../dispatch/draft-state.ts';
+import { getExpiryMs } from '../dispatch/ttl.ts';
 import { toApprovalResult } from './inbox-item.ts';
 import { ApprovalLifecycle } from './approval-lifecycle.ts';
 import { createEmptyChanges, type RequestState } from './request-state.ts';
@@ -49,7 +50,7 @@ export function nextRequestStep(state: RequestState, nowMs: number): NextRequest
         : { do: 'look up', ...executionTimeLimits(draft), atMs: draft.lookAtMs };
     default:
       // People are asked now, because the standing approval did not cover the draft.
-      return question === undefined ? { do: 'wait', untilMs: nowMs } : createWaitStep(state, draft.expiresAtMs);
+      return question === undefined ? { do: 'wait', untilMs: nowMs } : createWaitStep(state, getExpiryMs(draft));
   }
 }
 

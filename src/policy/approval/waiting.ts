@@ -3,6 +3,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { WaitingMessage } from '../../contract/run/run-progress.ts';
 import { truncate } from '../../contract/text.ts';
 import { isFinalStatus } from '../dispatch/draft-state.ts';
+import { getExpiryMs } from '../dispatch/ttl.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { nextDueMs, eligibleApproversWithoutVote, timeoutOutcome } from './deadline.ts';
 import { remainingVotes } from './quorum.ts';
@@ -62,6 +63,6 @@ export function describeNextEvent({ question, draft }: RequestState, untilMs: nu
   const approval = question?.approval;
   if (untilMs === approval?.deadlineMs)
     return `deadline: ${timeoutEffectText({ onTimeout: timeoutOutcome(approval), runId: question?.subject.run })}`;
-  if (approval === undefined || untilMs === draft?.expiresAtMs) return 'the action expires';
+  if (approval === undefined || (draft !== undefined && untilMs === getExpiryMs(draft))) return 'the action expires';
   return untilMs === nextDueMs(approval) ? 'more approvers are asked' : 'approvers are reminded';
 }

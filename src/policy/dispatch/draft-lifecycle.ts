@@ -5,6 +5,7 @@ import type { Deferral, DispatchOutcome, DraftStatus } from '../../contract/disp
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import type { LimitAlert } from '../../contract/dispatch/limits.ts';
 import type { AttestationStatement } from '../../contract/dispatch/non-delegable.ts';
+import { readExplicitTtl } from '../../contract/dispatch/ttl.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { AlertWording, NotificationClass } from '../../contract/notification.ts';
@@ -24,6 +25,7 @@ import {
   type Outcome,
 } from './draft-state.ts';
 import { createExpiryNotification, hasExpiredUnused, UNUSED_EXPIRY } from './expiry.ts';
+import { getExpiryAfterApproval } from './ttl.ts';
 
 const LIMIT_MESSAGES: Record<LimitAlert, (kind: string) => string> = {
   breaker_opened: (kind) =>
@@ -70,6 +72,7 @@ export class DraftLifecycle {
       needsApproval,
       createdAt: new Date(createdAtMs).toISOString(),
       expiresAt: new Date(this.draft.expiresAtMs).toISOString(),
+      ...(readExplicitTtl(this.draft.request) === undefined && { approvalRenewsExpiry: true }),
       ...omitUndefined({ title, stage, approvedIn }),
       ...(declared.length === 0 ? {} : { declared }),
     });
@@ -327,7 +330,9 @@ export class DraftLifecycle {
     for (const each of alerts) this.addNotification(each, kind, LIMIT_MESSAGES[each](kind), {});
   }
 
-  private markApproved({ action, digests }: ApprovalState, approvalFields: Partial<DraftState>): void {
+  private markApproved(approval: ApprovalState, approvalFields: Partial<DraftState>): void {
+    const { action, digests, endedAtMs = approval.clockMs } = approval;
+    this.draft = { ...this.draft, expiresAtMs: getExpiryAfterApproval(this.draft, endedAtMs) };
     const digest = digests.at(-1) ?? '';
     const before = currentDigest(this.draft);
     if (digest === before) return this.setStatus('approved', approvalFields);

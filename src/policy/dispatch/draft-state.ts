@@ -9,6 +9,7 @@ import type {
 } from '../../contract/dispatch/dispatch.ts';
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import type { ActionError, ErrorCause } from '../../contract/dispatch/error-cause.ts';
+import { DEFAULT_TTL_SECONDS } from '../../contract/dispatch/ttl.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { CallState } from '../call/call-state.ts';
@@ -16,6 +17,7 @@ import type { CallState } from '../call/call-state.ts';
 /** An action that is approved and executed, as plain JSON. */
 export interface DraftState {
   readonly request: DispatchInput;
+  /** While the action is pending, read it with `getExpiryMs`. */
   readonly expiresAtMs: number;
   readonly status: DraftStatus;
   /** The edited action. Undefined if the action was not edited. */
@@ -67,7 +69,7 @@ export function toSettled(outcome: Outcome): { readonly receipt: JsonObject } | 
 export function createDraft(request: DispatchInput, createdAtMs: number): DraftState {
   return {
     request,
-    expiresAtMs: createdAtMs + request.ttlSeconds * 1_000,
+    expiresAtMs: createdAtMs + (request.ttlSeconds ?? DEFAULT_TTL_SECONDS) * 1_000,
     status: 'pending',
     digests: [digestOf(request.action)],
     waits: 0,

@@ -95,6 +95,20 @@ it('warns about an agent that is not restarted while people decide', async () =>
   expect(await cli.run(['check', file])).toMatchObject({ exitCode: 0, stderr: '' });
 });
 
+it('warns if ttlSeconds defeats onTimeout', async () => {
+  const file = join(cli.folder, 'expires.yaml');
+  const agent = { id: 'teller', command: ['tell'], objective: 'Tell.', repeatable: true };
+  const actions = [
+    { kind: 'webhook', approval: { approvers: [{ id: 'ana' }], onTimeout: 'suspend' }, ttlSeconds: '1d' },
+  ];
+  await writeFile(file, JSON.stringify({ name: 'tell', stages: [{ kind: 'agent', name: 'tell', agent, actions }] }));
+
+  expect(await cli.run(['check', file])).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringMatching(/^tell: webhook expires .* remove ttlSeconds/),
+  });
+});
+
 const EXAMPLES = fileURLToPath(new URL('../../../examples', import.meta.url));
 const templates = readdirSync(EXAMPLES).filter((name) => existsSync(join(EXAMPLES, name, 'pipeline.yaml')));
 
