@@ -4,7 +4,7 @@ import { z } from 'zod';
 const Ticket = z.object({ url: z.string(), key: z.string() });
 
 export const kind = defineKind({
-  // Strict: an unknown field would be approved and have no effect.
+  // Strict, so that the agent is told about a misspelled field.
   target: z.strictObject({ queue: z.string().regex(/^[a-z]+$/) }),
   payload: z.strictObject({ title: z.string().min(1).max(200), text: z.string().max(10_000) }),
   undo: 'partly: The ticket can be closed, but everyone on the queue has been notified.',

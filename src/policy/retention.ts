@@ -112,7 +112,7 @@ function emptyReason(approval: ApprovalState, vote: Omit<Vote, 'atMs'>): Pick<Vo
   return reason === TAKEN_BACK ? {} : { reason: `${TAKEN_BACK}: ${REMOVED}` };
 }
 
-function emptyDraft({ request, edited, call, ...draft }: DraftState): DraftState {
+function emptyDraft({ request, edited, call, adjustments: _adjustments, ...draft }: DraftState): DraftState {
   const { reason: _reason, concern: _concern, found: _found, ...kept } = request;
   return {
     ...draft,

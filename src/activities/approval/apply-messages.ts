@@ -4,6 +4,7 @@ import type { JudgedMessages, JudgeInput } from '../../contract/approval/request
 import type { DecisionAnswer, EditAdmission } from '../../contract/approval/request.ts';
 import type { Approver } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import { tryExpandEdits } from '../../policy/approval/edit-paths.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -272,7 +273,7 @@ function judgeDecision(
   const { question } = asked;
   const editJudge = {
     check: (action: Action) => vetEdit(action, state, circumstances),
-    describe: (action: Action) => describeEdit(question, state.draft, action),
+    describe: (action: Action, adjustments?: Adjustments) => describeEdit(question, state.draft, action, adjustments),
   };
   const answer = asked.applyDecision(wire, verified, atMs, editJudge, isSignal);
   const { facts } = circumstances;
@@ -282,14 +283,14 @@ function judgeDecision(
 }
 
 /** Refuses edits that would restore an action that people have rejected in the run, or evade a rule for calls. */
-function vetEdit(action: Action, { draft }: RequestState, { rejected, facts }: Circumstances): EditAdmission {
+function vetEdit(action: Action, state: RequestState, { rejected, facts }: Circumstances): EditAdmission {
   const earlier = rejected.get(digestOf(action));
   if (earlier !== undefined) {
     const reason = earlierRejectionText(earlier);
     return { ok: false, reason, cause: { because: reason, grounds: { code: 'rejected_earlier' } } };
   }
-  const refusal = refuseCallEdit(draft, action, facts?.context);
-  return refusal === undefined ? checkEditedActionForApproval(action) : { ok: false, ...refusal };
+  const refusal = refuseCallEdit(state.draft, action, facts?.context);
+  return refusal === undefined ? checkEditedActionForApproval(action, state) : { ok: false, ...refusal };
 }
 
 function applyDueEvents(state: RequestState, changes: RequestChanges, nowMs: number): RequestState {

@@ -1,9 +1,11 @@
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import { DEFAULT_TTL_SECONDS } from '../../contract/dispatch/ttl.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { toAdjustmentsField } from '../../policy/dispatch/adjustments.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import { ActionApproval } from '../../contract/run/pipeline.ts';
@@ -39,6 +41,7 @@ interface ApprovalPathOptions {
   /** Standing approvals to ignore. */
   readonly notCoveredBy?: readonly string[] | undefined;
   readonly isProven: boolean;
+  readonly adjustments: Adjustments | undefined;
 }
 
 export function findApprovalPath(
@@ -59,13 +62,13 @@ async function choosePath(
   mustAsk: boolean,
   deps: RequestDeps,
   nowMs: number,
-  { mayUseStandingApproval, notCoveredBy, isProven }: ApprovalPathOptions,
+  { mayUseStandingApproval, notCoveredBy, isProven, adjustments }: ApprovalPathOptions,
 ): Promise<ApprovalPath> {
   const { action, approval, agent, run, declared, draftId, confidence } = input;
   const concern =
     input.concern ?? explainLowConfidence(action, confidence, deps) ?? explainRoutingUpdateApproval(action, deps);
   const request = { ...input, ...omitUndefined({ concern }) };
-  const admitted = checkActionForApproval(action);
+  const admitted = checkActionForApproval(action, adjustments);
   if (!admitted.ok) return { kind: 'refused', reason: admitted.reason };
   const earlier = await findRejection(run, digestOf(action), deps.store);
   if (earlier !== undefined) {
@@ -83,7 +86,8 @@ async function choosePath(
     return ruleFault === undefined ? { kind: 'free' } : { kind: 'refused', reason: ruleFault };
   }
   if (!isProven && !admitted.reversible) return { kind: 'refused', reason: explainMissingProof(request) };
-  const { obstacle, unchecked, details } = (await deps.checkAction?.(createUnsignedDraft(input, nowMs))) ?? {};
+  const unsigned = { ...createUnsignedDraft(input, nowMs), ...omitUndefined({ adjustments }) };
+  const { obstacle, unchecked, details } = (await deps.checkAction?.(unsigned)) ?? {};
   if (obstacle !== undefined)
     return { kind: 'refused', reason: `"${admitted.summary}" cannot be executed: ${obstacle}` };
   const stated = approval === 'none' ? createDefaultApprovalTerms(request, admitted, deps) : approval;
@@ -115,10 +119,10 @@ export async function findPathForUncoveredDraft(
   if (draft?.status !== 'pending' || question !== undefined) return undefined;
   if (isCall(state)) return findCallPath(state.draft, nowMs, deps);
   const isProven = await isRunRequesterTrusted(draft.request.run, deps);
-  const { notCoveredBy } = draft;
+  const { notCoveredBy, adjustments } = draft;
   // Drafts that an earlier version reopened lack this field.
   const mayUseStandingApproval = notCoveredBy !== undefined;
-  return findApprovalPath(draft.request, deps, nowMs, { mayUseStandingApproval, notCoveredBy, isProven });
+  return findApprovalPath(draft.request, deps, nowMs, { mayUseStandingApproval, notCoveredBy, isProven, adjustments });
 }
 
 export function applyApprovalPath(
@@ -210,7 +214,7 @@ function toApprovalRequest(
 function buildApprovalContext(
   { agent, title, reason, concern, found }: DispatchInput,
   approval: ActionApproval,
-  { summary, undo }: AdmittedAction,
+  { summary, undo, adjustments }: AdmittedAction,
   nonDelegable: readonly string[],
 ): JsonObject {
   return {
@@ -218,6 +222,7 @@ function buildApprovalContext(
     // Only a title that the agent wrote is marked with its author.
     ...(title === undefined || approval.title !== undefined ? {} : { titledBy: agent, summary }),
     ...omitUndefined({ reason, concern, found, undo }),
+    ...toAdjustmentsField(adjustments),
     ...(nonDelegable.length === 0 ? {} : { nonDelegable: [...nonDelegable] }),
   };
 }

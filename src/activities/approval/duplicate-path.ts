@@ -13,13 +13,13 @@ const MAX_NAMED = 3;
 /** Returns the path that `choose` finds. A restarted agent's possible duplicate needs an approver, who is warned. */
 export async function askAboutDuplicates(
   { draftId, stage }: DispatchInput,
-  { agents }: Pick<Store, 'agents'>,
+  { agents, requests }: Pick<Store, 'agents' | 'requests'>,
   choose: (mustAsk: boolean) => Promise<ApprovalPath>,
 ): Promise<ApprovalPath> {
   const earlier = stage === undefined ? [] : await agents.listDuplicatedActions(draftId);
   const path = await choose(earlier.length > 0);
   if (earlier.length === 0) return path;
-  const named = nameDuplicates(earlier);
+  const named = await nameDuplicates(earlier, requests);
   if (path.kind === 'refused')
     return { ...path, reason: `${named} It needs approval, which can't be requested. ${path.reason}` };
   if (path.kind !== 'asked') return path;
@@ -30,16 +30,18 @@ export async function askAboutDuplicates(
   return { ...path, question: prependWarning(path.question, { code: 'similar_action', text }) };
 }
 
-function nameDuplicates(earlier: readonly EarlierAction[]): string {
+async function nameDuplicates(earlier: readonly EarlierAction[], requests: Store['requests']): Promise<string> {
   const completedFirst = earlier.toSorted(
     (a, b) => Number(b.status === 'completed') - Number(a.status === 'completed'),
   );
-  const sentences = completedFirst.slice(0, MAX_NAMED).map(({ actionId, action, status }) => {
+  const sentences: string[] = [];
+  for (const { actionId, action, status } of completedFirst.slice(0, MAX_NAMED)) {
+    const stored = await requests.get(actionId);
     // The kind's summary says what the action does, whatever the agent called it.
-    const admitted = checkActionForApproval(action);
+    const admitted = checkActionForApproval(action, stored?.state.draft?.adjustments);
     const name = admitted.ok ? redactSecrets(admitted.summary) : action.kind;
-    return `Possible duplicate of “${name}”, which ${describeEarlierStatus(status)} (action ${actionId}).`;
-  });
+    sentences.push(`Possible duplicate of “${name}”, which ${describeEarlierStatus(status)} (action ${actionId}).`);
+  }
   const more = earlier.length - sentences.length;
   if (more > 0) sentences.push(`This stage has ${countText(more, 'more similar action')}.`);
   return sentences.join(' ');

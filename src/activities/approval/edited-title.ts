@@ -1,6 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
+import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { toValidTitle, truncate } from '../../contract/text.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
@@ -9,6 +10,7 @@ import { renderTitle } from '../../judge/title.ts';
 import { findShow } from '../../judge/tool-rules.ts';
 import type { ApprovalQuestion, RequestState } from '../../policy/approval/request-state.ts';
 import { findChanges, getTool } from '../../policy/call/call-request.ts';
+import { toAdjustmentsField } from '../../policy/dispatch/adjustments.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 import { checkActionForApproval } from '../dispatch/admission.ts';
 import { summarizeCall, summarizeValues } from '../../kinds/tool-call.ts';
@@ -27,16 +29,22 @@ export function describeEdit(
   { subject, approval }: ApprovalQuestion,
   draft: DraftState | undefined,
   edited: Action,
+  adjustments?: Adjustments,
 ): Subject {
   const { titleBeforeEdit, ...context } = subject.context;
   const title = typeof titleBeforeEdit === 'string' ? titleBeforeEdit : subject.title;
   const [before, after] = [approval.terms.action, omitSessionApproval(edited, approval.terms.action, draft)];
+  if (adjustments !== undefined) {
+    delete context['schemaAdjustments'];
+    Object.assign(context, toAdjustmentsField(adjustments));
+  }
+  const summarize: Describe = (action) => summarizeAction(action, action === before ? draft?.adjustments : adjustments);
   const summary = typeof context['summary'] === 'string' ? summarize(after) : undefined;
   if (summary !== undefined) context['summary'] = summary;
   const changes = findChanges(before.payload, after.payload);
   if (changes === undefined) return { ...subject, title, context };
 
-  const remade = remakeTitle(title, listDescribers(draft), before, after);
+  const remade = remakeTitle(title, listDescribers(draft), summarize, before, after);
   const mark =
     remade === title ? ` (edited: ${shorten(summarizeChanges(changes, after, draft), MAX_CHANGES)})` : ' (edited)';
   const marked = toValidTitle(shorten(remade, MAX_TITLE - mark.length) + mark);
@@ -68,8 +76,14 @@ export function followTitle(before: RequestState, after: RequestState): RequestS
 }
 
 /** Describes the edited action if one of the describers has made the title. A warning before that text is kept. */
-function remakeTitle(title: string, describers: readonly Describe[], before: Action, after: Action): string {
-  for (const describe of describers) {
+function remakeTitle(
+  title: string,
+  describers: readonly Describe[],
+  summarize: Describe,
+  before: Action,
+  after: Action,
+): string {
+  for (const describe of [...describers, summarize]) {
     const made = describe(before);
     if (made !== undefined && title.endsWith(made))
       return title.slice(0, -made.length) + (describe(after) ?? summarize(after) ?? made);
@@ -78,7 +92,7 @@ function remakeTitle(title: string, describers: readonly Describe[], before: Act
 }
 
 function listDescribers(draft: DraftState | undefined): Describe[] {
-  if (draft?.call?.rules === undefined) return [summarize];
+  if (draft?.call?.rules === undefined) return [];
   const { line: deciding, rules } = draft.call;
   const { lines } = JSON.parse(rules) as RuleSet;
   // Beyond a budget, the title is that of another line.
@@ -86,22 +100,19 @@ function listDescribers(draft: DraftState | undefined): Describe[] {
   const tool = getTool(draft);
   // So can be the `show` that has formatted its values.
   const shows = [...new Set([...titled.map(({ show }) => show).filter((show) => show !== undefined), undefined])];
-  return [
-    ...titled.flatMap((line) =>
-      shows.map(
-        (show): Describe =>
-          (action) =>
-            renderTitle({ ...line, show }, { tool, input: action.payload }),
-      ),
+  return titled.flatMap((line) =>
+    shows.map(
+      (show): Describe =>
+        (action) =>
+          renderTitle({ ...line, show }, { tool, input: action.payload }),
     ),
-    summarize,
-  ];
+  );
 }
 
-function summarize(action: Action): string | undefined {
+function summarizeAction(action: Action, adjustments: Adjustments | undefined): string | undefined {
   const { tool } = action.target;
   if (action.kind === TOOL_CALL && typeof tool === 'string') return summarizeCall(tool, action.payload);
-  const admitted = checkActionForApproval(action);
+  const admitted = checkActionForApproval(action, adjustments);
   return admitted.ok ? admitted.summary : undefined;
 }
 

@@ -1,5 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import type { EditAdmission } from '../../contract/approval/request.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import {
   findBuiltIn,
   isKnownKind,
@@ -8,9 +10,14 @@ import {
   formatReversibility,
 } from '../../contract/dispatch/kinds.ts';
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
+import { summarizeIssues } from '../../contract/issues.ts';
 import { MAX_REQUEST_BYTES } from '../../contract/request-size.ts';
 import { truncate } from '../../contract/text.ts';
-import { parseActionWithItsKind } from '../../kinds/table.ts';
+import { adjustEdit } from '../../kinds/adjustments/edit.ts';
+import { readAdjustments } from '../../kinds/adjustments/find.ts';
+import { findConfiguredValuesParser, parseActionWithItsKind } from '../../kinds/table.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { readAdjustmentsField } from '../../policy/dispatch/adjustments.ts';
 
 /** An action that people may be asked about. */
 export interface AdmittedAction {
@@ -22,6 +29,7 @@ export interface AdmittedAction {
   readonly undo: string | undefined;
   /** Restricted effects of the action. Approvers see them, since each needs a fresh attestation. */
   readonly nonDelegable: readonly NonDelegable[];
+  readonly adjustments: Adjustments | undefined;
 }
 
 /**
@@ -30,10 +38,11 @@ export interface AdmittedAction {
  */
 export function checkActionForApproval(
   action: Action,
+  adjustments?: Adjustments,
 ): AdmittedAction | { readonly ok: false; readonly reason: string } {
-  const fault = validateActionSize(action);
+  const fault = validateActionSize(action) ?? (adjustments && validateAdjustments(adjustments));
   if (fault !== undefined) return { ok: false, reason: fault };
-  const read = parseActionWithItsKind(action);
+  const read = parseActionWithItsKind(action, adjustments);
   if (!read.ok) return read;
   const { summary, risk, nonDelegable } = read;
   const undo = findBuiltIn(action.kind) === undefined ? getReversibility(action.kind) : undefined;
@@ -44,16 +53,43 @@ export function checkActionForApproval(
     risk: risk && truncate(risk, 200),
     undo: undo && formatReversibility(undo),
     nonDelegable,
+    adjustments,
   };
 }
 
 /**
  * Checks an edited action like {@link checkActionForApproval}. For kinds of other programs, only the size is checked.
  */
-export function checkEditedActionForApproval(action: Action): EditAdmission {
-  if (isKnownKind(action.kind)) return checkActionForApproval(action);
+export function checkEditedActionForApproval(action: Action, { draft, question }: RequestState): EditAdmission {
   const fault = validateActionSize(action);
-  return fault === undefined ? { ok: true, nonDelegable: [] } : { ok: false, reason: fault };
+  if (fault !== undefined) return { ok: false, reason: fault };
+  if (!isKnownKind(action.kind) && draft?.adjustments === undefined) return { ok: true, nonDelegable: [] };
+
+  const parse = findConfiguredValuesParser(action.kind);
+  if (parse === undefined || draft?.adjustments === undefined || question === undefined)
+    return checkActionForApproval(action);
+  // An edit that undoes an earlier one restores the action as it was proposed.
+  if (digestOf(action) === draft.digests[0]) return checkActionForApproval(action, draft.adjustments);
+  const adjusted = adjustEdit(parse, question.approval.action, action, readAdjustmentsField(question.subject.context));
+  return adjusted.ok ? checkActionForApproval(action, adjusted.value) : adjusted;
+}
+
+/** Returns the adjustments to store with a new action, or why it's invalid. */
+export function adjustNewAction(action: Action): { readonly adjustments?: Adjustments; readonly fault?: string } {
+  const parse = findConfiguredValuesParser(action.kind);
+  if (parse === undefined || validateActionSize(action) !== undefined) return {};
+  const read = readAdjustments(parse, action);
+  if (!read.ok) return { fault: read.reason };
+  const fault = validateAdjustments(read.value);
+  return fault === undefined ? { adjustments: read.value } : { fault };
+}
+
+function validateAdjustments(adjustments: Adjustments): string | undefined {
+  const size = Buffer.byteLength(JSON.stringify(adjustments));
+  if (size > MAX_REQUEST_BYTES)
+    return `The kind's schema adds ${size} bytes to the action, but at most ${MAX_REQUEST_BYTES} are allowed. Compute large values in "execute" instead.`;
+  const { error } = Adjustments.safeParse(adjustments);
+  return error && `The kind's schema adds a value that can't be recorded (${summarizeIssues(error, adjustments)}).`;
 }
 
 export function validateActionSize(action: Action): string | undefined {

@@ -145,6 +145,7 @@ async function createSignedDraft(
   const draft: Draft = {
     id: requestId,
     ...currentAction(state),
+    ...(state.adjustments && { adjustments: state.adjustments }),
     agent,
     run,
     createdAt: new Date(createdAtMs).toISOString(),

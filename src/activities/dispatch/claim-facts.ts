@@ -1,7 +1,9 @@
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
+import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import { findScopeViolation, pickLowerTier, type TierRules } from '../../policy/agent/tier.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
+import { withAddedValues } from '../../policy/dispatch/adjustments.ts';
 import type { ClaimFacts } from '../../policy/dispatch/obstacle.ts';
 import type { Store } from '../../store/open.ts';
 import { explainApprovalRuleViolation, type ApprovalRulesDeps } from '../approval/approval-rules.ts';
@@ -9,6 +11,7 @@ import { checkDraftCoverage, type DraftToCover } from '../standing-approval.ts';
 
 export interface ApprovedAction extends DraftToCover {
   readonly expiresAtMs: number;
+  readonly adjustments?: Adjustments | undefined;
   /** The terms under which people were asked. */
   readonly asked: ApprovalTerms | 'none';
   /** The standing approval that covers the action, if people were not asked. */
@@ -25,10 +28,12 @@ interface Deps extends ApprovalRulesDeps {
 /** Reads the facts anew, because the current tiers, approval rules and standing approvals apply to earlier approvals. */
 export async function readClaimFacts(approved: ApprovedAction, deps: Deps): Promise<ClaimFacts> {
   const { store, tierRules } = deps;
-  const { action, agent, expiresAtMs, asked, mandate, stage } = approved;
+  const { action, agent, expiresAtMs, asked, mandate, stage, adjustments } = approved;
   // Trust tiers apply to the actions that coding agents propose, not to their commands.
   const tier = isHookCall(action) ? undefined : pickLowerTier((await store.trust.get(agent)).tier, stage?.agent.tier);
-  const scopeViolation = tier && findScopeViolation(tierRules, tier, stage?.scope, action)?.[1];
+  // A default in the target, such as `environment: production`, counts like a proposed value.
+  const completed = adjustments === undefined ? action : withAddedValues(action, adjustments.added);
+  const scopeViolation = tier && findScopeViolation(tierRules, tier, stage?.scope, completed)?.[1];
   return mandate === undefined
     ? { expiresAtMs, scopeViolation, ruleViolation: await explainApprovalRuleViolation(action, asked, deps) }
     : { expiresAtMs, scopeViolation, coverage: await checkDraftCoverage(store, mandate, approved) };

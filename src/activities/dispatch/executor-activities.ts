@@ -60,7 +60,7 @@ export function createExecutorActivities(deps: ExecutorDeps, shuttingDown: Abort
 /** Checks an action before people are asked about it. Changes nothing. */
 export async function checkDraft(draft: Draft, deps: ExecutorDeps, signal: AbortSignal): Promise<ActionCheck> {
   const { kind, target, payload } = draft;
-  const action = parseActionWithItsKind({ kind, target, payload });
+  const action = parseActionWithItsKind({ kind, target, payload }, draft.adjustments);
   if (!action.ok) return { obstacle: action.reason };
   const context = { ...deps, draft, signal };
   const obstacle = await action.check(context);

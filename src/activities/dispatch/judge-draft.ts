@@ -79,7 +79,7 @@ async function judgeWithCheck(
   const { draft } = input;
   const unverified = await checkSignature(input, deps);
   if (unverified !== undefined) return unverified;
-  const action = parseActionWithItsKind(getAction(draft));
+  const action = parseActionWithItsKind(getAction(draft), draft.adjustments);
   if (!action.ok) return createRefusal('verify_failed', action.reason);
   const lifted = await checkNonDelegableClasses(action, input, deps);
   if (!lifted.ok) return lifted;
@@ -153,10 +153,10 @@ async function checkNonDelegableClasses(
 
 async function readFacts(ready: ReadyAction, input: DraftToJudge, deps: ExecutorDeps): Promise<ClaimFacts> {
   const { draft, declared, asked, mandate } = input;
-  const { id: draftId, agent, run } = draft;
+  const { id: draftId, agent, run, adjustments } = draft;
   const stage = input.proposer?.stage;
   const approved = { draftId, agent, run, action: getAction(draft), declared, ready, asked, mandate, stage };
-  return readClaimFacts({ ...approved, expiresAtMs: Date.parse(draft.expiresAt) }, deps);
+  return readClaimFacts({ ...approved, adjustments, expiresAtMs: Date.parse(draft.expiresAt) }, deps);
 }
 
 async function refuseObstacle({ why, reason }: Obstacle, draft: Draft, { store }: ExecutorDeps): Promise<Refused> {

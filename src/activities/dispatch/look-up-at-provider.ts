@@ -20,7 +20,7 @@ export async function lookUpAtProvider(
     };
   }
   const { kind, target, payload } = draft;
-  const ready = parseActionWithItsKind({ kind, target, payload });
+  const ready = parseActionWithItsKind({ kind, target, payload }, draft.adjustments);
   if (!ready.ok) return { unknown: ready.reason };
   try {
     const seen = await callWithRetries({

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { Action } from '../action.ts';
 import { CodedReason } from '../call/grounds.ts';
+import type { Adjustments } from '../dispatch/adjustments.ts';
 import { JsonObject, JsonValue } from '../json.ts';
 import { ChannelName, Priority } from '../notification.ts';
 import { Review } from '../run/evidence.ts';
@@ -56,7 +57,7 @@ export type PreparedRequest =
 
 /** Whether an edited action would be admitted. Approvers are warned before they approve one that would be refused. */
 export type EditAdmission =
-  | { readonly ok: true; readonly nonDelegable: readonly string[] }
+  | { readonly ok: true; readonly nonDelegable: readonly string[]; readonly adjustments?: Adjustments | undefined }
   | { readonly ok: false; readonly reason: string; readonly cause?: CodedReason };
 
 const Strings = z.array(z.string()).readonly();

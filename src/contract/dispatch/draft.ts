@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { Digest, canCanonicalize } from '../canonical.ts';
 import { JsonObject } from '../json.ts';
+import { Adjustments } from './adjustments.ts';
 
 /** A valid UTC time with milliseconds, such as `2026-03-01T09:00:00.000Z`. */
 export const Instant = z.string().refine(isExactTimestamp, 'a time must be in UTC, like 2026-03-01T09:00:00.000Z');
@@ -13,6 +14,8 @@ export const Draft = z
     kind: z.string().min(1),
     target: JsonObject,
     payload: JsonObject,
+    /** What the schemas of a configured kind have added and dropped. */
+    adjustments: Adjustments.exactOptional(),
     agent: z.string().min(1),
     run: z.string().min(1),
     createdAt: Instant,

@@ -5,6 +5,7 @@ import type { ApprovalResult, DecisionAnswer, EditAdmission, Supersession } from
 import type { Approver, Verdict } from '../../contract/approval/terms.ts';
 import type { Action } from '../../contract/action.ts';
 import { canonicalize } from '../../contract/canonical.ts';
+import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
@@ -40,7 +41,7 @@ type RestoredEnd = Omit<ApprovalResult, 'requestId'>;
 /** What a decision with an edit needs from the kind of its action. */
 interface EditJudge {
   readonly check: (action: Action) => EditAdmission;
-  readonly describe: (action: Action) => ApprovalQuestion['subject'];
+  readonly describe: (action: Action, adjustments: Adjustments | undefined) => ApprovalQuestion['subject'];
 }
 
 /** Changes one question and collects the resulting facts and notifications. */
@@ -183,7 +184,10 @@ export class ApprovalLifecycle {
       this.transition(state);
       return this.countRefusal(answer, { ...wire, by });
     }
-    if (state.digest !== before.digest) this.question = { ...this.question, subject: edit.describe(state.action) };
+    if (state.digest !== before.digest) {
+      const adjustments = admitted?.ok === true ? admitted.adjustments : undefined;
+      this.question = { ...this.question, subject: edit.describe(state.action, adjustments) };
+    }
     if (answer.duplicate !== true) this.recordDecision(before, state, wire, verified.provenBy, admitted);
     this.transition(state);
     return toDecisionAnswer(answer, this.approval);
@@ -324,12 +328,13 @@ export class ApprovalLifecycle {
       this.question = { ...this.question, nonDelegable: admitted?.ok === true ? admitted.nonDelegable : [] };
       const applied = getAppliedEdits(after.accepted.at(-1)) ?? {};
       const changed = { from: before.digest, to: after.digest, edits: applied, action: after.action };
-      const { summary } = context;
+      const { summary, schemaAdjustments } = context;
+      const shown = omitUndefined({ summary, schemaAdjustments });
       this.addFact('approval.edited', {
         by,
         title,
         ...changed,
-        ...(summary !== undefined && { context: { summary } }),
+        ...(Object.keys(shown).length > 0 && { context: shown }),
       });
     }
     const recorded = edits === undefined ? wire : { ...wire, edits: redactEditsByPath(before.action.payload, edits) };

@@ -15,6 +15,7 @@ import { openSetText } from './sets.ts';
 import { readCodingAgentCall, type CodingAgentCallRequest } from './agent-call-request.ts';
 import { codingAgentCallRows, labelledValuesText } from './agent-call-text.ts';
 import { isOpen, requestStatusText, voteText } from './request-state.ts';
+import { formatAdjustments } from './shown-adjustments.ts';
 
 /** The place of a request in its run. */
 export interface PlaceInRun {
@@ -122,8 +123,10 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
     found,
     nonDelegable: _nonDelegable,
     undo: _undo,
+    schemaAdjustments: _adjustments,
     ...context
   } = item.context;
+  const { added, dropped } = formatAdjustments(item);
   // Proposals contain the name of their agent. The requests of gates have none.
   const proposer = typeof agent === 'string' ? agent : undefined;
   return [
@@ -142,6 +145,8 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
     ['kind', escapeControls(action.kind)],
     ['target', placeInRun.omitsAction === true ? undefined : valuesText(action.target)],
     ['payload', placeInRun.omitsAction === true ? undefined : valuesText(action.payload)],
+    ['filled in', added],
+    ['left out', dropped],
     ['files', artifactCommandsText(action)],
     ['context', Object.keys(context).length === 0 ? undefined : valuesText(context)],
   ];

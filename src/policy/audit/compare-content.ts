@@ -16,6 +16,16 @@ export function compareContent(comparison: RowComparison): void {
   if (erased.length > 0) return compareWithErasedEntries(comparison, erased);
   compareTitle(comparison);
   compareActions(comparison);
+  compareAdjustments(comparison);
+}
+
+/** An action's digest doesn't cover the values that its schemas have added. */
+function compareAdjustments({ check, state: { draft, question }, request, lost }: RowComparison): void {
+  const recorded = request.last('draft.created', 'draft.edited')?.body.adjustments;
+  check.expectSame('action', draft?.adjustments, recorded, lost);
+  if (recorded === undefined) return;
+  const shown = request.last('approval.requested', 'approval.edited')?.body.context;
+  check.expectSame('action', question?.subject.context['schemaAdjustments'], shown?.['schemaAdjustments'], lost);
 }
 
 /** A take-back can be added after retention has erased the others. */

@@ -1,5 +1,6 @@
 import type { Action } from '../../contract/action.ts';
 import type { ApprovalStatus, Edits, Verdict } from '../../contract/approval/terms.ts';
+import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
 import { isContentErased } from '../ledger-content.ts';
@@ -15,8 +16,12 @@ interface Opening {
 
 /** The fields of each type of entry that a row of the report depends on. */
 interface Bodies {
-  'draft.created': Opening & { readonly needsApproval: boolean; readonly approvedIn?: string };
-  'draft.edited': { readonly to: string };
+  'draft.created': Opening & {
+    readonly needsApproval: boolean;
+    readonly approvedIn?: string;
+    readonly adjustments?: Adjustments;
+  };
+  'draft.edited': { readonly to: string; readonly adjustments?: Adjustments };
   'draft.deferred': { readonly result: string };
   'draft.ended': object;
   'approval.requested': Opening & {

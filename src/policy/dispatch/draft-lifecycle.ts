@@ -15,6 +15,7 @@ import type { RequestChanges, ApprovalQuestion } from '../approval/request-state
 import { objectionSuffix } from '../approval/objection.ts';
 import { toRejectionError, type ApprovalState } from '../approval/state.ts';
 import { toActionError } from './action-error.ts';
+import { readAdjustmentsField } from './adjustments.ts';
 import {
   currentDigest,
   draftIdentity,
@@ -73,7 +74,7 @@ export class DraftLifecycle {
       createdAt: new Date(createdAtMs).toISOString(),
       expiresAt: new Date(this.draft.expiresAtMs).toISOString(),
       ...(readExplicitTtl(this.draft.request) === undefined && { approvalRenewsExpiry: true }),
-      ...omitUndefined({ title, stage, approvedIn }),
+      ...omitUndefined({ title, stage, approvedIn, adjustments: this.draft.adjustments }),
       ...(declared.length === 0 ? {} : { declared }),
     });
   }
@@ -87,14 +88,15 @@ export class DraftLifecycle {
   }
 
   /** Applies the end of the request to the draft. */
-  applyRequestEnd({ approval, rejectedIn }: ApprovalQuestion): void {
+  applyRequestEnd(question: ApprovalQuestion): void {
+    const { approval, rejectedIn } = question;
     const applied = omitUndefined({ default: approval.default });
     switch (approval.status) {
       case 'approved':
-        return this.markApproved(approval, { approvedBy: listApprovingVoters(approval).join(', ') });
+        return this.markApproved(question, { approvedBy: listApprovingVoters(approval).join(', ') });
       case 'expired':
         if (approval.default === 'approve')
-          return this.markApproved(approval, {
+          return this.markApproved(question, {
             approvedBy: 'the timeout, because onTimeout is approve',
             ...applied,
           });
@@ -330,14 +332,20 @@ export class DraftLifecycle {
     for (const each of alerts) this.addNotification(each, kind, LIMIT_MESSAGES[each](kind), {});
   }
 
-  private markApproved(approval: ApprovalState, approvalFields: Partial<DraftState>): void {
+  private markApproved({ approval, subject }: ApprovalQuestion, approvalFields: Partial<DraftState>): void {
     const { action, digests, endedAtMs = approval.clockMs } = approval;
     this.draft = { ...this.draft, expiresAtMs: getExpiryAfterApproval(this.draft, endedAtMs) };
     const digest = digests.at(-1) ?? '';
     const before = currentDigest(this.draft);
     if (digest === before) return this.setStatus('approved', approvalFields);
-    this.addFact('draft.edited', { from: before, to: digest, by: approvalFields.approvedBy ?? '' });
-    this.setStatus('approved', { ...approvalFields, edited: action, digests: [...this.draft.digests, digest] });
+    const adjusted = this.draft.adjustments && { adjustments: readAdjustmentsField(subject.context) };
+    this.addFact('draft.edited', { from: before, to: digest, by: approvalFields.approvedBy ?? '', ...adjusted });
+    this.setStatus('approved', {
+      ...approvalFields,
+      ...adjusted,
+      edited: action,
+      digests: [...this.draft.digests, digest],
+    });
   }
 
   /** Changes the status. Throws if the change is not allowed. */

@@ -1,5 +1,6 @@
 import type { Action } from '../../contract/action.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type {
   Deferral,
   DispatchInput,
@@ -22,6 +23,8 @@ export interface DraftState {
   readonly status: DraftStatus;
   /** The edited action. Undefined if the action was not edited. */
   readonly edited?: Action;
+  /** Belongs to `currentAction`. Missing for built-in kinds, and in actions of 0.6.0, which get today's defaults. */
+  readonly adjustments?: Adjustments;
   /** The digests of the proposed action and of each edit. The last one is current. */
   readonly digests: readonly string[];
   /** The approvers, or the rule that approved the draft without asking them. */

@@ -3,6 +3,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
+import { formatAdjustments } from '../approval/shown-adjustments.ts';
 import { readFileEdit } from '../review/file-edit.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
 import type { MessageRequest } from './message-request.ts';
@@ -12,10 +13,13 @@ export function listActionLines(request: MessageRequest): string[] {
   const { action, shownCall } = request;
   const call = readCodingAgentCall(request);
   if (call === undefined || shownCall === undefined) {
+    const { added, dropped } = formatAdjustments(request);
     return [
       `Action: ${escapeControls(toLabel(action.kind))}`,
       ...quoteValuesUnder('Target', action.target),
       ...quoteValuesUnder('Content', action.payload),
+      ...(added === undefined ? [] : ['Filled in automatically:', quoteLines(added)]),
+      ...(dropped === undefined ? [] : ['Left out of the action:', quoteLines(dropped)]),
     ];
   }
 

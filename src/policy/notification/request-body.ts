@@ -23,7 +23,17 @@ export interface BodyParts {
 type Lines = readonly (string | undefined)[];
 
 // Mandate writes these fields of a context. They have their own lines, or repeat the action.
-const OWN_FIELDS = new Set(['agent', 'concern', 'found', 'nonDelegable', 'reason', 'summary', 'titledBy', 'undo']);
+const OWN_FIELDS = new Set([
+  'agent',
+  'concern',
+  'found',
+  'nonDelegable',
+  'reason',
+  'schemaAdjustments',
+  'summary',
+  'titledBy',
+  'undo',
+]);
 
 /** Returns the paragraphs about a request, for mails and chats. Untrusted text never starts a line. */
 export function listRequestParagraphs(

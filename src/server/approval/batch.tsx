@@ -15,7 +15,7 @@ import { findAgentNamedInRequest, getRequestIcon, requestPath, summarizeRequest 
 import { RequestTitle } from './request-title.tsx';
 import type { ShownItem } from './requests.tsx';
 import { Age, Origin } from './row.tsx';
-import { splitCommonParts } from './similar-requests.ts';
+import { splitCommonParts, toBatchAction } from './similar-requests.ts';
 import { readAmountsInSameCurrency, formatTotal } from './total.ts';
 
 interface Props {
@@ -28,7 +28,7 @@ interface Props {
 
 /** Shows similar requests with their common values, a line for each, and one decision for all. */
 export function BatchDecisionForm({ run, first, items, viewer }: Props): Html {
-  const actions = items.map(({ action }) => action);
+  const actions = items.map(toBatchAction);
   const { common, own } = splitCommonParts(actions);
   const amounts = readAmountsInSameCurrency(actions);
   return (

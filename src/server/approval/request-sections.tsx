@@ -3,6 +3,7 @@ import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { labelAdjustments } from '../../policy/approval/shown-adjustments.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { Fold } from '../frame/fold.tsx';
 import { ActionView } from './action-view.tsx';
@@ -15,6 +16,8 @@ import { findAgentNamedInRequest, isAgentText } from './request-summary.ts';
 import type { ShownItem } from './requests.tsx';
 import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { EditSetting } from './value-editors.ts';
+import { ValueRows } from './value-rows.tsx';
+import { Values } from './values.tsx';
 
 interface RequestedProps {
   readonly item: ShownItem;
@@ -39,6 +42,29 @@ export function RequestedAction({ item, author, editor, edits }: RequestedProps)
       />
       <OmittedArguments edits={edits} />
     </section>
+  );
+}
+
+/** Shows how the action that runs differs from the proposed one. */
+export function AdjustedValues({ item }: { item: ShownItem }): Html {
+  const { added, dropped } = labelAdjustments(item);
+  return (
+    <>
+      {added.length > 0 && (
+        <section>
+          <h2>Filled in automatically</h2>
+          <ValueRows pairs={added.map(([label, value]) => [label, <Values value={value} depth={1} />])} />
+        </section>
+      )}
+      {dropped.length > 0 && (
+        <section>
+          <h2>Left out of the action</h2>
+          {dropped.map((label) => (
+            <p>{escapeMisleadingCharacters(label)}</p>
+          ))}
+        </section>
+      )}
+    </>
   );
 }
 

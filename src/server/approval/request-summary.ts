@@ -1,4 +1,5 @@
 import { readPlanText } from '../../contract/agent/plan.ts';
+import { findShownAdjustments } from '../../policy/approval/shown-adjustments.ts';
 import { ownValue } from '../../values/own-value.ts';
 import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
@@ -63,7 +64,7 @@ export function summarizeRequest(item: ShownItem): RequestSummary {
   const { title, action, context, risk, call } = item;
   const undo = findActionReversibility(item);
   if (call !== undefined) return { sentence: call.name, confirmation: 'approve', ...omitUndefined({ undo, risk }) };
-  const read = parseActionWithItsKind(action);
+  const read = parseActionWithItsKind(action, findShownAdjustments(item));
   if (read.ok) {
     const { summary, confirmation } = read;
     // The author of the pipeline may know more about the risk.

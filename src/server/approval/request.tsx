@@ -27,7 +27,13 @@ import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { OtherCalls, type RequestSession } from './other-calls.tsx';
 import { ChangesSheet, RejectSheet } from './reject-sheets.tsx';
-import { AgentExplanation, EditedValues, RequestedAction, TechnicalDetails } from './request-sections.tsx';
+import {
+  AdjustedValues,
+  AgentExplanation,
+  EditedValues,
+  RequestedAction,
+  TechnicalDetails,
+} from './request-sections.tsx';
 import { findAgentNamedInRequest, findAuthor, requestPath, summarizeRequest } from './request-summary.ts';
 import { RequestHeading, RequestTitle } from './request-title.tsx';
 import type { RequestRules } from './rule-line.ts';
@@ -165,6 +171,7 @@ export function RequestPage(props: RequestProps): Html {
               endedAt={session?.endedAt}
             />
           )}
+          <AdjustedValues item={item} />
           {editor !== undefined && <EditedValues {...{ item, state, editor, setting }} />}
           {call !== undefined && <WhyItAsks call={call} why={why} rules={rules} />}
           {item.facts !== undefined && (

@@ -1,0 +1,17 @@
+import { z } from 'zod';
+import { JsonObject } from '../json.ts';
+
+/**
+ * What a kind's schemas add to an action and drop from it. This is stored beside the action, because retries and
+ * rejections are matched by the digest of what was proposed.
+ */
+export const Adjustments = z.strictObject({
+  /**
+   * Nested like the action, so that redaction finds secrets by their names. A list's entries are keyed by their index:
+   * `{ payload: { lines: { 0: { quantity: 1 } } } }`.
+   */
+  added: JsonObject,
+  /** Paths, such as `['payload', 'note']`. */
+  dropped: z.array(z.array(z.string())),
+});
+export type Adjustments = z.infer<typeof Adjustments>;

@@ -1,0 +1,59 @@
+import type { Action } from '../../contract/action.ts';
+import { Adjustments } from '../../contract/dispatch/adjustments.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { isRecord, ownValue } from '../../values/own-value.ts';
+
+export type ActionValues = Pick<Action, 'target' | 'payload'>;
+
+export interface AddedValue {
+  readonly path: readonly string[];
+  readonly value: Json;
+}
+
+export function listAddedValues(added: JsonObject, parent: readonly string[] = []): AddedValue[] {
+  return Object.entries(added).flatMap(([name, value]) => {
+    const path = [...parent, name];
+    return isRecord(value) && Object.keys(value).length > 0 ? listAddedValues(value, path) : { path, value };
+  });
+}
+
+/** The inverse of `listAddedValues`. */
+export function nestAddedValues(values: readonly AddedValue[]): JsonObject {
+  const root: JsonObject = {};
+  for (const { path, value } of values) {
+    let parent = root;
+    for (const [index, name] of path.entries()) {
+      const member = index === path.length - 1 ? value : (ownValue(parent, name) ?? {});
+      // An assignment to `__proto__` would set the prototype.
+      Object.defineProperty(parent, name, { value: member, enumerable: true, writable: true, configurable: true });
+      if (isRecord(member)) parent = member;
+    }
+  }
+  return root;
+}
+
+export function withAddedValues<Values extends ActionValues>(values: Values, added: JsonObject = {}): Values {
+  return mergeValues(values, added) as Values;
+}
+
+function mergeValues(given: Json | undefined, added: Json): Json {
+  if (!isRecord(added)) return added;
+  if (Array.isArray(given))
+    return given.map((entry, index) => (index in added ? mergeValues(entry, added[index] ?? null) : entry));
+  if (!isRecord(given)) return added;
+  const merged = Object.entries(added).map(
+    ([name, value]) => [name, mergeValues(ownValue(given, name), value)] as const,
+  );
+  return { ...given, ...Object.fromEntries(merged) };
+}
+
+/** Returns the field of a request's context that shows adjustments, if there are any. */
+export function toAdjustmentsField(adjustments: Adjustments | undefined): JsonObject {
+  if (adjustments === undefined) return {};
+  const isEmpty = Object.keys(adjustments.added).length === 0 && adjustments.dropped.length === 0;
+  return isEmpty ? {} : { schemaAdjustments: adjustments };
+}
+
+export function readAdjustmentsField(context: JsonObject = {}): Adjustments {
+  return Adjustments.safeParse(context['schemaAdjustments']).data ?? { added: {}, dropped: [] };
+}
