@@ -185,7 +185,8 @@ describeOnEachDatabase('the page', (fresh) => {
   it('lists all decided requests page by page, also with equal times', async () => {
     const world = await open();
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() });
-    const requests = await Promise.all(Array.from({ length: 60 }, () => openOn(world.store, POST)));
+    const requests = [];
+    while (requests.length < 60) requests.push(await openOn(world.store, POST));
     for (const request of requests) await request.decide({ by: 'ana', verdict: 'approve' });
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 1 });
     // This one is refused before it reaches an approver.
