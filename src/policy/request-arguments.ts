@@ -7,6 +7,7 @@ import type { JsonObject } from '../contract/json.ts';
 import type { RequestRow } from '../contract/request-table.ts';
 import { redactSecretsIn } from '../values/secrets.ts';
 import type { RequestState } from './approval/request-state.ts';
+import { toAdjustmentsField } from './dispatch/adjustments.ts';
 import { currentAction } from './dispatch/draft-state.ts';
 import { isErased, REMOVED } from './retention.ts';
 
@@ -33,8 +34,9 @@ export function toRowArguments(state: RequestState): Pick<RequestRow, 'arguments
   if (hasErasedArguments(state, last)) return { arguments: REMOVED };
 
   const [requested, current] = [extractArguments(first, state), extractArguments(last, state)];
-  if (canonicalize(requested) === canonicalize(current)) return { arguments: redactSecretsIn(current) };
-  return { arguments: redactSecretsIn(current), requestedArguments: redactSecretsIn(requested) };
+  const reported = redactSecretsIn(Object.assign({}, current, toAdjustmentsField(draft?.adjustments)));
+  if (canonicalize(requested) === canonicalize(current)) return { arguments: reported };
+  return { arguments: reported, requestedArguments: redactSecretsIn(requested) };
 }
 
 /** The title alone could be an agent's, and an empty payload alone could be a call without arguments. */

@@ -13,5 +13,7 @@ export const Adjustments = z.strictObject({
   added: JsonObject,
   /** Paths, such as `['payload', 'note']`. */
   dropped: z.array(z.array(z.string())),
+  /** The digest of the schemas' whole output, if they've added anything. */
+  outputDigest: z.string().exactOptional(),
 });
 export type Adjustments = z.infer<typeof Adjustments>;

@@ -6,7 +6,7 @@ interface TtlFields {
   readonly hasDefaultTtl?: true | undefined;
 }
 
-/** Returns the `ttlSeconds` that the user has set, also by changing a loaded pipeline that still has its mark. */
+/** Returns the `ttlSeconds` that the user has set. A program may have changed it in a loaded pipeline, and left the mark. */
 export function readExplicitTtl({ ttlSeconds, hasDefaultTtl }: TtlFields): number | undefined {
   return hasDefaultTtl === true && ttlSeconds === DEFAULT_TTL_SECONDS ? undefined : ttlSeconds;
 }

@@ -1,18 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
-import type { Json } from '../../contract/json.ts';
 import { truncate } from '../../contract/text.ts';
 import {
   listAddedValues,
   nestAddedValues,
+  readNested,
   withAddedValues,
   type ActionValues,
   type AddedValue,
 } from '../../policy/dispatch/adjustments.ts';
-import { isRecord, ownValue } from '../../values/own-value.ts';
+import { isRedacted } from '../../values/secrets.ts';
 import type { ReadResult, ValuesParser } from '../read-with.ts';
-import { findAdjustments, toStoredValue } from './find.ts';
+import { findAdjustments } from './find.ts';
+import { restoreValue } from './stored-value.ts';
 
 /**
  * Parses an action so that it has the stored adjustments, even if a default is generated or has changed since. Fails if
@@ -28,24 +29,30 @@ export function parseAsStored<Output>(
   const current = findAdjustments(given, fresh.value);
   const change = describeChangedFields(stored, current);
   if (change !== undefined) return refuseChangedSchema(change);
-  const differing = listDifferingValues(listAddedValues(stored.added), current);
+  const storedValues = listAddedValues(stored.added);
+  const differing = listDifferingValues(storedValues, current);
   if (differing.length === 0) return fresh;
 
   const parsed = parseWithDefaults(parse, given, differing, fresh.value);
   if (!parsed.ok) return refuseChangedSchema(`it no longer accepts a value that it filled in (${parsed.reason})`);
-  const value = restoreValue(parsed.value, stored.added) as Output;
-  if (canonicalize(findAdjustments(given, value)) === canonicalize(stored)) return { ok: true, value };
+  const remaining = listDifferingValues(storedValues, findAdjustments(given, parsed.value));
+  const value = restoreValue(parsed.value, nestAddedValues(remaining)) as Output;
+  const restored = findAdjustments(given, value);
+  // An amount that was converted with today's default currency must not run with the stored currency.
+  const isComputedBySchema = remaining.length === 0 && !isRedacted(differing);
+  const expected = isComputedBySchema ? { ...stored, outputDigest: restored.outputDigest ?? '' } : stored;
+  if (canonicalize(restored) === canonicalize(expected)) return { ok: true, value };
   return {
     ok: false,
-    reason: `The kind's schema now fills in another value for ${namePaths(differing.map(({ path }) => path))}, and the recorded one can't be converted to its type. A generated default must be JSON, a Date or a bigint.`,
+    reason: `The kind's schema now gives another value for ${namePaths(differing.map(({ path }) => path))}, and the recorded one can't be restored. If that value is different every time, generate it in the kind's "execute" instead.`,
   };
 }
 
-export function refuseChangedSchema(change: string): ReadResult<never> {
+function refuseChangedSchema(change: string): ReadResult<never> {
   return { ok: false, reason: `The kind's schema has changed since the action was proposed: ${change}.` };
 }
 
-export function describeChangedFields(stored: Adjustments, current: Adjustments): string | undefined {
+function describeChangedFields(stored: Adjustments, current: Adjustments): string | undefined {
   const [wasAdded, isAdded] = [listAddedPaths(stored), listAddedPaths(current)];
   const changes = [
     ['now fills in', subtractPaths(isAdded, wasAdded)],
@@ -101,35 +108,9 @@ export function parseWithDefaults<Output>(
     const parsed = parseWith(values);
     return (
       parsed.ok &&
-      values.every(({ path }) => isDeepStrictEqual(readOutput(parsed.value, path), readOutput(freshOutput, path)))
+      values.every(({ path }) => isDeepStrictEqual(readNested(parsed.value, path), readNested(freshOutput, path)))
     );
   };
   const names = [...new Set(wanted.map(({ path }) => path.at(-1)))].filter(passesThrough);
   return parseWith(wanted.filter(({ path }) => names.includes(path.at(-1))));
-}
-
-function readOutput(output: unknown, path: Path): unknown {
-  return path.reduce((parent, name) => (parent as Record<string, unknown> | undefined)?.[name], output);
-}
-
-/** Returns a copy of a schema's output with the stored values, wherever they can have the output's type. */
-function restoreValue(parsed: unknown, stored: Json | undefined): unknown {
-  if (stored === undefined) return parsed;
-  if (isRecord(stored) && Array.isArray(parsed))
-    return parsed.map((entry, index) => restoreValue(entry, stored[index]));
-  if (canonicalize(toStoredValue(parsed)) === canonicalize(stored)) return parsed;
-  if (isRecord(stored) && isRecord(parsed)) {
-    const members = Object.entries(parsed).map(
-      ([name, value]) => [name, restoreValue(value, ownValue(stored, name))] as const,
-    );
-    // A copy of an instance would lack its private fields.
-    if (members.every(([name, value]) => value === parsed[name])) return parsed;
-    return Object.setPrototypeOf(Object.fromEntries(members), Object.getPrototypeOf(parsed) as object | null);
-  }
-  if (Array.isArray(stored))
-    return Array.isArray(parsed) ? stored.map((entry, index) => restoreValue(parsed[index], entry)) : parsed;
-  if (typeof stored === 'string' && parsed instanceof Date) return new Date(stored);
-  if (typeof stored === 'string' && typeof parsed === 'bigint' && /^-?\d+$/.test(stored)) return BigInt(stored);
-  const isSameType = typeof parsed === typeof stored || parsed === undefined || parsed === null || stored === null;
-  return isSameType ? structuredClone(stored) : parsed;
 }

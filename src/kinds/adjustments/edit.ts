@@ -4,20 +4,21 @@ import type { Json } from '../../contract/json.ts';
 import {
   listAddedValues,
   nestAddedValues,
+  readNested,
   type ActionValues,
   type AddedValue,
 } from '../../policy/dispatch/adjustments.ts';
 import type { ReadResult, ValuesParser } from '../read-with.ts';
 import {
-  describeChangedFields,
   listAddedPaths,
   listDifferingValues,
   namePaths,
+  parseAsStored,
   parseWithDefaults,
-  refuseChangedSchema,
   subtractPaths,
 } from './apply.ts';
 import { findAdjustments, readAdjustments } from './find.ts';
+import { restoreValue } from './stored-value.ts';
 
 /**
  * Returns the adjustments of an edited action. Defaults keep the values that the approver saw, while computed values
@@ -29,20 +30,35 @@ export function adjustEdit(
   edited: ActionValues,
   shown: Adjustments,
 ): ReadResult<Adjustments> {
+  const asShown = parseAsStored(parse, before, shown);
+  if (!asShown.ok) return asShown;
   const unedited = readAdjustments(parse, before);
   if (!unedited.ok) return unedited;
-  const change = describeChangedFields(shown, unedited.value);
-  if (change !== undefined) return refuseChangedSchema(change);
   const fresh = parse(edited);
   if (!fresh.ok) return fresh;
 
   const { unaffected, others } = listValuesToKeep(shown, unedited.value, findAdjustments(edited, fresh.value));
   const parsed = parseWithDefaults(parse, edited, [...unaffected, ...others], fresh.value);
   if (!parsed.ok) return parsed;
-  const { added, dropped } = findAdjustments(edited, parsed.value);
-  const adjustments = { added: nestAddedValues([...listAddedValues(added), ...unaffected]), dropped };
-  const reason = explainUnseen(adjustments, shown);
-  return reason === undefined ? { ok: true, value: adjustments } : { ok: false, reason };
+  const adjustments = findAdjustments(edited, restoreValue(parsed.value, nestAddedValues(unaffected)));
+
+  const { dropped, added } = listNewFields(edited, adjustments, shown);
+  if (dropped.length > 0)
+    return {
+      ok: false,
+      reason: `${namePaths(dropped)} would be left out or renamed, which the request doesn't show. Leave it unchanged, or reject the request.`,
+    };
+
+  // A value that the input can set is a default, and the edit has selected another one. Any other is computed.
+  const replaced = listReplacedValues(adjustments, shown, unedited.value);
+  const probe = parseWithDefaults(parse, edited, replaced, fresh.value);
+  const computed = probe.ok ? listDifferingValues(replaced, findAdjustments(edited, probe.value)) : [];
+  const unseen = [...added, ...replaced.filter((each) => !computed.includes(each)).map(({ path }) => path)];
+  if (unseen.length === 0) return { ok: true, value: adjustments };
+  return {
+    ok: false,
+    reason: `${namePaths(unseen)} would be filled in with a value that you haven't seen. Set it in your edit, or reject the request.`,
+  };
 }
 
 /**
@@ -72,12 +88,32 @@ function listValuesToKeep(
   return { unaffected, others };
 }
 
-function explainUnseen(adjustments: Adjustments, shown: Adjustments): string | undefined {
+/** Returns the fields that only the edited action has adjustments for, unless the approver has cleared or typed them. */
+function listNewFields(
+  edited: ActionValues,
+  adjustments: Adjustments,
+  shown: Adjustments,
+): Record<'added' | 'dropped', AddedValue['path'][]> {
   const dropped = subtractPaths(adjustments.dropped, shown.dropped, toFieldKey);
-  if (dropped.length > 0) return `${namePaths(dropped)} would be ignored. Leave that out of your edit.`;
   const added = subtractPaths(listAddedPaths(adjustments), listAddedPaths(shown), toFieldKey);
-  if (added.length === 0) return undefined;
-  return `${namePaths(added)} would be filled in with a value that you haven't seen. Set it in your edit, or reject the request.`;
+  // A value in both sets was only renamed.
+  const typed = new Set(dropped.map((path) => readNested(edited, path)));
+  const kept = new Set(['', null, ...added.map((path) => readNested(adjustments.added, path))]);
+  return {
+    dropped: dropped.filter((path) => !kept.has(readNested(edited, path))),
+    added: added.filter((path) => !typed.has(readNested(adjustments.added, path))),
+  };
+}
+
+/** Returns a shown value for each place where the edit has led to a new one. Generated values are always new. */
+function listReplacedValues(adjustments: Adjustments, shown: Adjustments, unedited: Adjustments): AddedValue[] {
+  const seen = new Set(listAddedValues(shown.added).map(toValueKey));
+  const stable = listAddedValues(unedited.added).filter((each) => seen.has(toValueKey(each)));
+  const byField = new Map(stable.map(({ path, value }) => [toFieldKey(path), value]));
+  return listAddedValues(adjustments.added).flatMap((each) => {
+    const value = byField.get(toFieldKey(each.path));
+    return value === undefined || seen.has(toValueKey(each)) ? [] : { path: each.path, value };
+  });
 }
 
 /** The same for a field in all entries of a list. */

@@ -146,7 +146,7 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
     ['target', placeInRun.omitsAction === true ? undefined : valuesText(action.target)],
     ['payload', placeInRun.omitsAction === true ? undefined : valuesText(action.payload)],
     ['filled in', added],
-    ['left out', dropped],
+    ['left out', dropped && (added === undefined ? dropped : `${dropped}\n(or renamed, as filled in above)`)],
     ['files', artifactCommandsText(action)],
     ['context', Object.keys(context).length === 0 ? undefined : valuesText(context)],
   ];

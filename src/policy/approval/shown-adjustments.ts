@@ -35,15 +35,15 @@ function labelPath(path: readonly string[], action: Action): string {
   const labels: string[] = [];
   let parent: Json | undefined = action;
   for (const name of path) {
-    labels.push(Array.isArray(parent) ? `entry ${Number(name) + 1}` : toLabel(name));
+    labels.push(Array.isArray(parent) && /^\d+$/.test(name) ? `entry ${Number(name) + 1}` : toLabel(name));
     if (Array.isArray(parent)) parent = parent[Number(name)];
     else parent = isRecord(parent) ? ownValue(parent, name) : undefined;
   }
-  return labels.slice(path[0] === 'payload' ? 1 : 0).join(', ');
+  return labels.slice(path[0] === 'payload' && path.length > 1 ? 1 : 0).join(', ');
 }
 
 /** Returns the same as plain text, which is undefined for an empty list. */
-export function formatAdjustments(request: ShownRequest): Record<keyof Adjustments, string | undefined> {
+export function formatAdjustments(request: ShownRequest): Record<keyof LabelledAdjustments, string | undefined> {
   const { added, dropped } = labelAdjustments(request);
   return {
     added: added.map(([label, value]) => valuesText({ [label]: value })).join('\n') || undefined,

@@ -32,15 +32,20 @@ export function nestAddedValues(values: readonly AddedValue[]): JsonObject {
   return root;
 }
 
+export function readNested(data: unknown, path: readonly string[]): unknown {
+  return path.reduce((parent, name) => (parent as Record<string, unknown> | undefined)?.[name], data);
+}
+
+/** Fills in what's missing or null. A value that a schema has reshaped stays as it was proposed. */
 export function withAddedValues<Values extends ActionValues>(values: Values, added: JsonObject = {}): Values {
   return mergeValues(values, added) as Values;
 }
 
 function mergeValues(given: Json | undefined, added: Json): Json {
-  if (!isRecord(added)) return added;
+  if (!isRecord(added)) return given ?? added;
   if (Array.isArray(given))
     return given.map((entry, index) => (index in added ? mergeValues(entry, added[index] ?? null) : entry));
-  if (!isRecord(given)) return added;
+  if (!isRecord(given)) return given ?? added;
   const merged = Object.entries(added).map(
     ([name, value]) => [name, mergeValues(ownValue(given, name), value)] as const,
   );

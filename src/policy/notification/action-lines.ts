@@ -19,7 +19,7 @@ export function listActionLines(request: MessageRequest): string[] {
       ...quoteValuesUnder('Target', action.target),
       ...quoteValuesUnder('Content', action.payload),
       ...(added === undefined ? [] : ['Filled in automatically:', quoteLines(added)]),
-      ...(dropped === undefined ? [] : ['Left out of the action:', quoteLines(dropped)]),
+      ...(dropped === undefined ? [] : ['Left out or renamed:', quoteLines(dropped)]),
     ];
   }
 

@@ -58,7 +58,7 @@ export function AdjustedValues({ item }: { item: ShownItem }): Html {
       )}
       {dropped.length > 0 && (
         <section>
-          <h2>Left out of the action</h2>
+          <h2>Left out or renamed</h2>
           {dropped.map((label) => (
             <p>{escapeMisleadingCharacters(label)}</p>
           ))}

@@ -6,7 +6,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { hasDiff, listNamedFiles } from '../../policy/approval/request-files.ts';
 import { findShownAdjustments } from '../../policy/approval/shown-adjustments.ts';
-import { withAddedValues } from '../../policy/dispatch/adjustments.ts';
+import { listAddedValues, readNested, withAddedValues } from '../../policy/dispatch/adjustments.ts';
 import { isAgentText, isIrreversible } from './request-summary.ts';
 
 // Longer actions are decided one by one.
@@ -23,7 +23,7 @@ function similarityKey(row: InboxRow): string | undefined {
 
 /**
  * Returns the same key for a whole request. Undefined also for long actions, for requests with a warning, and for files,
- * diffs, plans, answers, tools and dropped fields, which a batch does not show.
+ * diffs, plans, answers, tools and reshaped actions, which a batch does not show.
  */
 export function batchDecisionKey(item: InboxItem): string | undefined {
   const { concern, found, nonDelegable } = item.context;
@@ -31,15 +31,21 @@ export function batchDecisionKey(item: InboxItem): string | undefined {
   const hasFiles = hasDiff(item.action) || listNamedFiles(item.action).length > 0;
   // Each call of a tool has its own facts and its own line.
   const isToolCall = readCodingAgentCall(item)?.isFromHook === false;
-  const dropsFields = (findShownAdjustments(item)?.dropped.length ?? 0) > 0;
   return isDoubtful ||
-    dropsFields ||
+    isReshaped(item) ||
     hasFiles ||
     isToolCall ||
     isAgentText(item) ||
     JSON.stringify(toBatchAction(item)).length > MAX_CHARACTERS
     ? undefined
     : similarityKey(toInboxRow(item));
+}
+
+/** Returns whether an action's schemas have done more than fill in missing values. */
+function isReshaped(item: InboxItem): boolean {
+  const { added = {}, dropped = [] } = findShownAdjustments(item) ?? {};
+  const shown = withAddedValues(item.action, added);
+  return dropped.length > 0 || listAddedValues(added).some(({ path, value }) => readNested(shown, path) !== value);
 }
 
 /** Returns an action as a batch shows it, with the values that its schemas have added. */

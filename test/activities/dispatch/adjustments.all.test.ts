@@ -7,6 +7,7 @@ import type { JsonObject } from '../../../src/contract/json.ts';
 import { TierRules } from '../../../src/policy/agent/tier.ts';
 import { toInboxItem } from '../../../src/policy/approval/inbox-item.ts';
 import { readAdjustmentsField } from '../../../src/policy/dispatch/adjustments.ts';
+import { toRowArguments } from '../../../src/policy/request-arguments.ts';
 import { emptyRequest } from '../../../src/policy/retention.ts';
 import { openDesk, type Desk } from '../../support/desk.ts';
 import { aScaling, deployScaleKind as deploy } from '../../support/scale-kind.ts';
@@ -25,6 +26,10 @@ const priced = (price: number) =>
     .strictObject({ count, price: z.number().default(price) })
     .transform((each) => ({ ...each, total: each.count * each.price }));
 
+const inMinorUnits = (currency: string) =>
+  sized(currency).transform((each) => ({ count: each.count * (each.size === 'JPY' ? 1 : 100), currency: each.size }));
+const toInstance = (fields: object) => Object.assign(Object.create({ isOrder: true }), fields);
+
 async function propose(payload: JsonObject = { count: 2 }) {
   const request = aScaling(payload);
   const { draftId } = request;
@@ -42,13 +47,14 @@ async function propose(payload: JsonObject = { count: 2 }) {
 describe("what a kind's schema adds or drops", () => {
   it('is shown and recorded, without changing the digest', async () => {
     const received = deploy(sized('gpu-xlarge'));
-    const { request, shown, approve } = await propose({ count: 2, note: 'soon' });
+    const { request, shown, approve, readState } = await propose({ count: 2, note: 'soon' });
 
-    expect(shown).toEqual({ added: { payload: { size: 'gpu-xlarge' } }, dropped: [['payload', 'note']] });
+    expect(shown).toMatchObject({ added: { payload: { size: 'gpu-xlarge' } }, dropped: [['payload', 'note']] });
     expect(await approve()).toMatchObject({ status: 'completed', digest: digestOf(request.action) });
     expect(received).toEqual([{ count: 2, size: 'gpu-xlarge' }]);
     const [created] = await desk.store.ledger.listEntries({ run: request.run });
     expect(created).toMatchObject({ type: 'draft.created', body: { adjustments: shown } });
+    expect(toRowArguments(await readState())).toMatchObject({ arguments: { schemaAdjustments: shown } });
   });
 
   it('is generated once, for a repeated opening, the execution and the lookup', async () => {
@@ -87,6 +93,9 @@ describe("what a kind's schema adds or drops", () => {
     ['a frozen record', withField((n) => z.object({ a: count, b: count }).default({ a: 0, b: n }).readonly()), {}],
     ["a list's entries", withField((n) => z.array(z.object({ a: count.default(n) }))), { n: [{ a: 7 }, {}] }],
     ['a filtered list', withField((n) => z.array(count).transform((all) => all.slice(n))), { n: [1, 2, 3] }],
+    ['a shorthand', withField((n) => count.transform((a) => ({ a, b: n }))), { n: 7 }],
+    ['a serialized record', withField((n) => priced(n).transform((each) => JSON.stringify(each))), { n: { count: 2 } }],
+    ['a file', (n: number) => priced(n).transform((each) => ({ ...each, file: Buffer.alloc(300_000) })), { count: 2 }],
     ['a computed value', priced, { count: 2 }],
     [
       'a given value that depends on a default',
@@ -110,8 +119,10 @@ describe("what a kind's schema adds or drops", () => {
     ['no longer fills in payload.size', sized('small'), z.object({ count })],
     ['now drops payload.count', z.object({ count: count.optional() }), z.object({ servers: count.optional() })],
     ['no longer drops payload.count', z.object({}), z.object({ count })],
+    ["can't be restored", inMinorUnits('JPY'), inMinorUnits('USD')],
+    ['now drops payload.count', z.object({ count }).transform(toInstance), z.object({}).transform(toInstance)],
     ['no longer accepts', sized('gpu-xlarge'), z.object({ count, size: z.enum(['small']).default('small') })],
-  ])("doesn't run if the schema %s", async (cause, before, after) => {
+  ])("doesn't run after a deploy: %s", async (cause, before, after) => {
     deploy(before);
     const { approve } = await propose();
 
@@ -122,7 +133,7 @@ describe("what a kind's schema adds or drops", () => {
   });
 
   it.each([
-    ["can't be converted", z.any().default(() => new Set([randomUUID()]))],
+    ["can't be restored", z.any().default(() => new Set([randomUUID()]))],
     ['at most 262144', z.string().default('x'.repeat(300_000))],
   ])('is refused before anyone is asked: %s', async (cause, field) => {
     deploy(z.object({ field }));
@@ -171,6 +182,18 @@ describe("what a kind's schema adds or drops", () => {
     const kept = [await desk.store.ledger.listEntries({ run: request.run }), emptyRequest(await readState())];
     expect(JSON.stringify(kept)).not.toContain('correct-horse');
   });
+
+  it("doesn't record a secret that a transform renames, but executes it", async () => {
+    const received = deploy(
+      z.object({ id, password: z.string() }).transform((each) => ({ ref: each.id, login: `ben/${each.password}` })),
+    );
+    const { request, added, approve } = await propose({ password: 'correct-horse' });
+
+    await approve();
+
+    expect(received).toEqual([{ ref: added['ref'], login: 'ben/correct-horse' }]);
+    expect(JSON.stringify(await desk.store.ledger.listEntries({ run: request.run }))).not.toContain('correct-horse');
+  });
 });
 
 describe('an edit of an action with defaults', () => {
@@ -215,11 +238,41 @@ describe('an edit of an action with defaults', () => {
     expect(received).toMatchObject([{ lines: [{ size: 'small' }, { size: 'small' }] }]);
   });
 
+  it.each([
+    ['clear a field', z.object({ size: z.string().transform((size) => size || undefined) }), { size: '' }, {}],
+    [
+      'add a field that is renamed',
+      z.object({ note: z.string().optional() }).transform(({ note }) => ({ memo: note })),
+      { note: 'soon' },
+      { memo: 'soon' },
+    ],
+    [
+      'change a computed value',
+      z.object({ size: z.string() }).transform(({ size }) => ({ length: size.length })),
+      { size: 'xl' },
+      { length: 2 },
+    ],
+  ])('can %s', async (_, schema, edits, expected) => {
+    const received = deploy(schema);
+
+    await (await propose({ size: 'small' })).approve(edits);
+
+    expect(received).toEqual([expected]);
+  });
+
+  it('is refused if it selects another default', async () => {
+    deploy(z.union([sized('small').extend({ count: z.literal(2) }), sized('gpu-xlarge')]));
+    const { approve, readItem } = await propose();
+
+    expect(await approve({ count: 3 })).toMatchObject({ status: 'pending' });
+    expect((await readItem()).lastRefusal).toContain('payload.size would be filled in');
+  });
+
   const withDisk = z.object({ count, disk: sized('huge').optional() });
 
   it.each([
     ['payload.disk.size would be filled in', withDisk, { disk: { count: 1 } }],
-    ['payload.note would be ignored', withDisk, { note: 'only at night' }],
+    ['payload.note would be left out', withDisk, { note: 'only at night' }],
     ['now fills in payload.size', sized('gpu-xlarge'), { count: 3 }],
   ])('is refused: %s', async (cause, schema, edits) => {
     deploy(withDisk);
