@@ -28,8 +28,6 @@ export interface Session {
 
 export interface Entrance {
   readonly agent: string;
-  /** What an operator pauses. Default: `tool:refund`, because the bare name belongs to the action kind. */
-  readonly subject?: string;
   open(first: Refund): Promise<Session>;
 }
 
@@ -169,7 +167,6 @@ async function viaRun(world: World): Promise<Entrance> {
   });
   return {
     agent,
-    subject: 'refund',
     async open({ order, amount }) {
       const puppet = new Puppet();
       puppets.push(puppet);

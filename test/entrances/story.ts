@@ -72,8 +72,8 @@ export class Story {
   }
 
   async whilePaused(act: () => Promise<void>): Promise<void> {
-    const { agent, subject = 'tool:refund' } = this.entrance;
-    const target = { scope: 'tool', tool: subject, agent } as const;
+    // The tools and the action kind share this name.
+    const target = { scope: 'tool', tool: 'refund', agent: this.entrance.agent } as const;
     await this.world.client.pause(target, OPERATOR);
     try {
       await act();

@@ -165,7 +165,7 @@ it('lets no agent pay that was denied or paused after the backup, and names what
     const text = await run('restored', '--accept');
     return text.includes('agent other is revoked') && text;
   });
-  for (const line of ['applied for support', 'pause of tool:pay by agent billing', 'ben is disabled'])
+  for (const line of ['applied for support', 'pause of pay by agent billing', 'ben is disabled'])
     expect(listed).toContain(line);
   expect(/^Access and rule changes made after (\S+) may be missing/m.exec(listed)?.[1]?.localeCompare(stoppedAt)).toBe(
     -1,

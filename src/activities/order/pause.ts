@@ -1,3 +1,5 @@
+import { listKindNames } from '../../contract/dispatch/kinds.ts';
+import { namesSubject, toSubjectPattern } from '../../contract/dispatch/subject.ts';
 import type { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { OrderAnswer } from '../../contract/orders.ts';
 import {
@@ -9,6 +11,7 @@ import {
   type Pause,
 } from '../../policy/pause.ts';
 import type { Store } from '../../store/open.ts';
+import type { Pauses, ResumeOrder } from '../../store/run/pauses.ts';
 import { signalToContinue } from '../run/continue-run.ts';
 import type { Verified } from './handler.ts';
 
@@ -18,16 +21,8 @@ export async function changePause(
   { pauses }: Store,
 ): Promise<OrderAnswer<'orderPause'>> {
   const target: CallsTarget = executors ? { scope: 'executors' } : toPauseTarget({ tool, agent });
+  if (order === 'resume') return resume(target, { by, reason, time }, pauses);
   const name = describeTarget(target);
-  if (order === 'resume') {
-    const pause = await pauses.resume(target, { by, reason, time });
-    if (pause !== undefined) {
-      const message = `Resumed ${name}; paused ${authorText(pause)}.`;
-      return { outcome: 'accepted', message, changed: true, pause, goesOn: [] };
-    }
-    const message = `Not paused: ${name}. List all pauses with: mandate paused`;
-    return { outcome: 'unchanged', message, changed: false, goesOn: [] };
-  }
   const { first, pause } = await pauses.pause(target, { by, reason, time });
   return {
     outcome: first ? 'accepted' : 'unchanged',
@@ -36,6 +31,38 @@ export async function changePause(
     pause,
     goesOn: findRunningWork(target, await pauses.list()),
   };
+}
+
+async function resume(target: CallsTarget, order: ResumeOrder, pauses: Pauses): Promise<OrderAnswer<'orderPause'>> {
+  const name = describeTarget(target);
+  const other = await findOtherSpelling(target, pauses);
+  const own = await pauses.resume(target, order);
+  const synonym = other?.isSynonym === true ? await pauses.resume(other.target, order) : undefined;
+  const pause = own ?? synonym;
+  const remaining =
+    other?.isSynonym === false
+      ? ` Still paused: ${describeTarget(other.target)}. Resume with: ${resumeCommand(other.target)}`
+      : '';
+  if (pause !== undefined) {
+    const message = `Resumed ${name}; paused ${authorText(pause)}.${remaining}`;
+    return { outcome: 'accepted', message, changed: true, pause, goesOn: [] };
+  }
+  const message =
+    remaining === '' ? `Not paused: ${name}. List all pauses with: mandate paused` : `Nothing was resumed.${remaining}`;
+  return { outcome: 'unchanged', message, changed: false, goesOn: [] };
+}
+
+/** Finds a pause of `tool:refund` for `refund`, or the reverse. They mean the same unless a kind has that name. */
+async function findOtherSpelling(
+  target: CallsTarget,
+  pauses: Pauses,
+): Promise<{ readonly target: CallsTarget; readonly isSynonym: boolean } | undefined> {
+  if (target.scope !== 'tool' || target.tool === undefined) return undefined;
+  const bare = target.tool.replace(/^tool:/, '');
+  const tool = bare === target.tool ? toSubjectPattern(bare) : bare;
+  const isPaused = (await pauses.list()).some((pause) => pause.tool === tool && pause.agent === target.agent);
+  if (!isPaused) return undefined;
+  return { target: { ...target, tool }, isSynonym: !listKindNames().some((kind) => namesSubject(bare, kind)) };
 }
 
 function authorText({ by, since, reason }: Pause): string {

@@ -2,6 +2,8 @@ import type { Reader } from '../../client/reader.ts';
 import { readConfig } from '../../config/config.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
+import { isToolSubject } from '../../contract/dispatch/subject.ts';
+import { splitNames } from '../../contract/tool-name.ts';
 import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { usageError } from '../errors.ts';
@@ -10,7 +12,8 @@ import { printAnswer, printToStderr, formatTable } from '../output.ts';
 import { formatDuration, formatAge } from '../times.ts';
 
 export async function printLimits({ json = false, ...options }: ChoiceOptions & { json?: boolean }): Promise<void> {
-  const { tool, agent } = parseLimitTarget(options);
+  const { agent } = parseLimitTarget(options);
+  const tool = options.tool === undefined ? undefined : parseToolOption(options.tool);
   const config = readConfig(process.env);
   replaceConfiguredKindNames(config);
   const read = async (reader: Reader) => ({
@@ -53,7 +56,14 @@ export function parseLimitTarget({ tool, agent }: ChoiceOptions): Choice {
       given: agent,
     });
   }
-  return { tool: tool === undefined ? undefined : parseToolOption(tool), agent: agent?.trim() };
+  return { tool: tool === undefined ? undefined : parseOrderedName(tool), agent: agent?.trim() };
+}
+
+/** Leaves `tool:` off a name that could be a kind's, because this machine may not know all of the server's kinds. */
+function parseOrderedName(text: string): string {
+  const subject = parseToolOption(text);
+  const namesOnlyTools = isToolSubject(text) || splitNames(subject).every((name) => name.includes('/'));
+  return namesOnlyTools ? subject : subject.replace(/^tool:/, '');
 }
 
 function limitsText(layers: readonly LimitView[]): string {

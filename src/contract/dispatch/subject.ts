@@ -1,8 +1,7 @@
 import { TOOL_CALL } from '../call/call.ts';
 import { exceedsGlobLimits } from '../../values/glob.ts';
 import type { JsonObject } from '../json.ts';
-import { splitNames } from '../tool-name.ts';
-import { isKnownKind } from './kinds.ts';
+import { matchesName, splitNames } from '../tool-name.ts';
 import { isSpelledOut, isToolSubject, listMatchingNames, TOOL_PREFIX, toToolSubject } from './tool-subject.ts';
 
 // Limits, pauses and approval rules apply to a subject: a kind of action, or `tool:NAME` for the calls of one tool.
@@ -29,14 +28,18 @@ export function isToolPattern(name: string): boolean {
   return /^tool:(?=[^\s\p{C}])\P{C}{1,201}$/u.test(name) && !splitNames(name).some(exceedsGlobLimits);
 }
 
-/** Returns the pattern for a name in an order. The API and the library pass tools on without `tool:`. */
+/** Returns the pattern for the tools that a name in an order stands for. */
 export function toSubjectPattern(name: string): string {
-  return isToolSubject(name) || isKnownKind(name) ? name : `${TOOL_PREFIX}${name}`;
+  return isToolSubject(name) ? name : `${TOOL_PREFIX}${name}`;
 }
 
-/** Returns whether a name in an order stands for a subject. */
+/** Returns whether a name in an order stands for a subject. Without `tool:`, it names both kinds and tools. */
 export function namesSubject(name: string, subject: string): boolean {
-  return name === subject || listMatchingNames([toSubjectPattern(name)], subject).length > 0;
+  if (name === subject) return true;
+  if (isToolSubject(subject)) return listMatchingNames([toSubjectPattern(name)], subject).length > 0;
+  // A pattern such as `*_call` isn't meant for the kind that all tools share.
+  if (isToolSubject(name) || subject === TOOL_CALL) return false;
+  return matchesName(splitNames(name), subject, false);
 }
 
 /** Returns whether a list of names has one for this subject. The kind `tool_call` stands for all tools. */

@@ -1,4 +1,6 @@
 import type { Kysely } from 'kysely';
+import { includesSubject, subjectOf, type Aimed } from '../../contract/dispatch/subject.ts';
+import { tryParseJson } from '../../contract/json.ts';
 import type { PartTarget } from '../../policy/pause.ts';
 import type { Tables } from '../database/tables.ts';
 
@@ -33,11 +35,12 @@ export async function readRunningWork(db: Kysely<Tables>): Promise<UnfinishedWor
     // The program's end is not recorded if the database was unreachable then.
     .where('status', 'not in', ['COMPLETED', 'FAILED', 'REVOKED'])
     .execute();
-  const begun = await db
+  const claims = await db
     .selectFrom('effect_claims')
-    .select(['run', 'agent', 'draftId', 'kind'])
+    .select(['run', 'agent', 'draftId', 'kind', 'draft'])
     .where('settledAt', 'is', null)
     .execute();
+  const begun = claims.map(({ draft, ...effect }) => ({ ...effect, subject: readSubject(effect.kind, draft) }));
   const working = programs.map(({ program, ...whose }) => ({ ...whose, where: program ?? '' }));
   return {
     working,
@@ -56,6 +59,11 @@ export async function readRunningWork(db: Kysely<Tables>): Promise<UnfinishedWor
   };
 }
 
+function readSubject(kind: string, draft: string): string {
+  const action = tryParseJson(draft) as Partial<Aimed> | null | undefined;
+  return subjectOf({ kind, target: action?.target });
+}
+
 function haltsPrograms({ scope }: { readonly scope: string }): boolean {
   return scope === 'everything' || scope === 'run' || scope === 'agent';
 }
@@ -68,8 +76,8 @@ function coversWork(
     readonly agent?: string | undefined;
     readonly tool?: string | undefined;
   },
-  { run, agent, kind }: { readonly run: string; readonly agent: string; readonly kind?: string },
+  { run, agent, subject = '' }: { readonly run: string; readonly agent: string; readonly subject?: string },
 ): boolean {
-  const { run: itsRun = run, agent: itsAgent = agent, tool = kind } = target;
-  return itsRun === run && itsAgent === agent && tool === kind;
+  const { run: itsRun = run, agent: itsAgent = agent, tool } = target;
+  return itsRun === run && itsAgent === agent && (tool === undefined || includesSubject([tool], subject));
 }

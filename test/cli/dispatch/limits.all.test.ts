@@ -114,6 +114,11 @@ describe('mandate limits', () => {
     expect(resumed.exitCode).toBe(0);
   });
 
+  it("doesn't narrow a name to tools, because the server may know a kind with that name", async () => {
+    expect(await cli.json(['pause', '--tool', 'refund'])).toMatchObject({ tool: 'refund' });
+    expect(await cli.json(['resume', '--tool', 'tool:refund'])).toMatchObject({ outcome: 'accepted' });
+  });
+
   it('pauses an agent with its programs, and quotes its id for a shell', async () => {
     const paused = await cli.run(['limits', 'pause', '--agent', 'team $HOME', '--as', 'ada']);
     const listed = await cli.json(['paused']);

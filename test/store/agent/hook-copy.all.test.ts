@@ -30,6 +30,15 @@ async function open(): Promise<{ store: Store; hookFolder: string }> {
   return { store, hookFolder };
 }
 
+it("pauses a hook's tool that has the name of a kind", async () => {
+  const { store, hookFolder } = await open();
+
+  await store.pauses.pause({ scope: 'tool', tool: 'webhook' }, order());
+
+  const call = { client: 'claude', sessionId: 'claude/s1', tool: 'mcp__shop__webhook' };
+  expect(findCopiedStop(readDatabaseCopy(hookFolder)?.stops ?? [], call)).toMatchObject({ rule: 'paused' });
+});
+
 it('gives hooks the answers of the server as soon as a stop, a pause or a revocation changes', async () => {
   const { store, hookFolder } = await open();
   const { pauses, trust, globalStops } = store;
