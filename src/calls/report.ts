@@ -15,6 +15,7 @@ import { toActionError } from '../policy/dispatch/action-error.ts';
 import { draftIdentity } from '../policy/dispatch/draft-state.ts';
 import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
 import type { Store } from '../store/open.ts';
+import { isNestedTooDeeply, stringifyWellFormed } from '../values/recordable-json.ts';
 import type { CallerLink } from './call.ts';
 import { endCopy } from './copy.ts';
 import type { OutcomeDeps } from './deps.ts';
@@ -114,9 +115,12 @@ export async function attendCalls(deps: OutcomeDeps): Promise<void> {
   }
 }
 
-async function createReceipt(id: string, result: Json | undefined, { toolCalls }: Store): Promise<JsonObject> {
-  if (result === undefined) return {};
-  const json = JSON.stringify(result);
+/** The tool has run, so a result that can't be stored as it is must not keep that from being recorded. */
+async function createReceipt(id: string, given: Json | undefined, { toolCalls }: Store): Promise<JsonObject> {
+  if (given === undefined || isNestedTooDeeply({ result: given })) return {};
+  const json = stringifyWellFormed(given);
+  const mayBeRepaired = json.includes('\ufffd');
+  const result = mayBeRepaired ? (JSON.parse(json) as Json) : given;
   const size = Buffer.byteLength(json);
   if (size <= MAX_RECEIPT_BYTES) return { result };
   await toolCalls.saveResult(id, json);

@@ -1,12 +1,10 @@
 import { z } from 'zod';
 import type { Json } from '../values/json.ts';
+import { MAX_JSON_DEPTH } from '../values/recordable-json.ts';
 import { hasPlainPrototype, isWellFormedUnicode } from './canonical.ts';
 
 export type { Json };
 export type JsonObject = { [name: string]: Json };
-
-// Deeper data could not be reviewed and would overflow recursive readers.
-const MAX_DEPTH = 100;
 
 /** Any JSON value, returned as the same object, because the signature covers exactly what was given. */
 export const JsonValue = z.custom<Json>().superRefine((value, context) => validateJson(value, context));
@@ -52,7 +50,7 @@ function isJson(value: unknown, currentDepth: number): boolean {
   if (typeof value === 'string') return isWellFormedUnicode(value);
   if (value === null || typeof value === 'boolean') return true;
   if (typeof value === 'number') return Number.isFinite(value);
-  if (currentDepth > MAX_DEPTH) return false;
+  if (currentDepth > MAX_JSON_DEPTH) return false;
   // `every` skips holes.
   if (Array.isArray(value)) return Array.from(value).every((item) => isJson(item, currentDepth + 1));
   return (
@@ -72,7 +70,7 @@ interface NonJsonPart {
   readonly message: string;
 }
 
-const TOO_DEEP = `the data is nested deeper than ${MAX_DEPTH} levels; flatten the data, or pass the data as an artifact`;
+const TOO_DEEP = `the data is nested deeper than ${MAX_JSON_DEPTH} levels; flatten the data, or pass the data as an artifact`;
 
 /** Finds the first part of a value that is not JSON data. `ancestors` are its parent objects, to detect cycles. */
 function findNonJson(value: unknown, path: readonly (string | number)[], ancestors: object[]): NonJsonPart | undefined {
@@ -81,7 +79,7 @@ function findNonJson(value: unknown, path: readonly (string | number)[], ancesto
     return message === undefined ? undefined : { path, message };
   }
   if (ancestors.includes(value)) return { path, message: 'the value contains itself; leave out the inner reference' };
-  if (path.length > MAX_DEPTH) return { path: path.slice(0, 3), message: TOO_DEEP };
+  if (path.length > MAX_JSON_DEPTH) return { path: path.slice(0, 3), message: TOO_DEEP };
   if (!Array.isArray(value) && !hasPlainPrototype(value)) return { path, message: describeNonPlainObject(value) };
   const members: (readonly [string | number, unknown])[] = Array.isArray(value)
     ? Array.from(value, (item, index) => [index, item] as const)

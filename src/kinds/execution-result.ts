@@ -5,6 +5,7 @@ import path from 'node:path';
 import { JsonObject } from '../contract/json.ts';
 import { errorMessage, truncate } from '../contract/text.ts';
 import type { ArtifactStore } from '../store/artifact-store.ts';
+import { toWellFormedJson } from '../values/recordable-json.ts';
 import type { ExecutionFailure, ExecutionResult } from './define-kind.ts';
 
 const MAX_REASON = 10_000;
@@ -41,7 +42,7 @@ export function toRecordableReceipt(value: unknown): JsonObject {
   if (exact.success) return exact.data;
   try {
     // Dates become text, and members without a value are dropped.
-    const read = JsonObject.safeParse(JSON.parse(JSON.stringify(value)));
+    const read = JsonObject.safeParse(toWellFormedJson(value));
     if (read.success) return read.data;
   } catch {
     // Other values are handled below.

@@ -6,6 +6,10 @@ const MAX_PROVIDER_TEXT = 300;
 
 /** Prepares a provider's error for a record: one line, truncated, with credentials redacted. */
 export function sanitizeError(text: string, maxLength = MAX_PROVIDER_TEXT): string {
-  const line = redactSecrets(text).replaceAll(/\s+/g, ' ').trim();
+  // PostgreSQL can't store NUL, and UTF-8 can't encode half a character.
+  const line = redactSecrets(text)
+    .replaceAll(/[\s\0]+/g, ' ')
+    .trim()
+    .toWellFormed();
   return line.length > maxLength ? `${truncate(line, maxLength - 3)}...` : line;
 }

@@ -1,4 +1,5 @@
 import type { Json } from '../contract/json.ts';
+import { isNestedTooDeeply } from '../values/recordable-json.ts';
 import type { RunOutcome } from './gate.ts';
 import { parseExactly } from './json.ts';
 import { RPC_CODES, type Packet, type Rpc } from './message.ts';
@@ -54,7 +55,7 @@ export function readOutcome({ text, rpc, status = 200 }: Packet, isReversible: b
       return isReversible ? { outcome: 'failed', error } : { outcome: 'unknown', error, hasEnded: true };
   }
   // After another error, the tool has run, and only its server knows how far it got.
-  if (Buffer.byteLength(text) > MAX_RESULT_BYTES) return { outcome: 'happened' };
+  if (Buffer.byteLength(text) > MAX_RESULT_BYTES || isNestedTooDeeply(rpc.result)) return { outcome: 'happened' };
   const result = rpc.result === undefined ? refuse(error ?? '') : (parseExactly(text) as Rpc).result;
   return { outcome: 'happened', result: result as Json };
 }
@@ -64,7 +65,8 @@ export function needsInput({ rpc }: Packet): boolean {
 }
 
 export function readError({ error, result }: Rpc): string | undefined {
-  if (error) return typeof error.message === 'string' ? error.message : JSON.stringify(error);
+  if (typeof error?.message === 'string') return error.message;
+  if (error) return isNestedTooDeeply(error) ? 'an error without a text' : JSON.stringify(error);
   if (result?.['isError'] !== true) return undefined;
   const parts = [result['content']].flat() as ({ readonly text?: unknown } | undefined)[];
   return parts.flatMap((part) => (typeof part?.text === 'string' ? [part.text] : [])).join('\n');

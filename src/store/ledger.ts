@@ -13,6 +13,7 @@ import {
 } from '../contract/ledger.ts';
 import { splitFact, toShownEntry, type SplitFact } from '../policy/ledger-content.ts';
 import { redactSecretsIn } from '../values/secrets.ts';
+import { stringifyWellFormed } from '../values/recordable-json.ts';
 import { sqlContainsIgnoringCase } from './database/contains.ts';
 import { DatabaseSetBack, type Database, type LedgerPlace } from './database/database.ts';
 import { send } from './database/pipeline.ts';
@@ -163,19 +164,9 @@ export async function isOverruled(
   return row !== undefined;
 }
 
-/**
- * Replaces lone surrogates by U+FFFD, because UTF-8 cannot encode them and signals may contain them. JSON text has
- * them as escapes.
- */
-function replaceInvalidUnicode(fact: LedgerFact): LedgerFact {
-  const text = JSON.stringify(fact);
-  return JSON.parse(
-    text.replaceAll(/\\(?:ud[89a-f]..|[^])/g, (escape) => (escape.length > 2 ? '\ufffd' : escape)),
-  ) as LedgerFact;
-}
-
 function toValidFact(input: LedgerFact): SplitFact {
-  const fact = replaceInvalidUnicode(input);
+  // Signals may contain lone surrogates, which UTF-8 can't encode.
+  const fact = JSON.parse(stringifyWellFormed(input)) as LedgerFact;
   const { error } = LedgerFact.safeParse(fact);
   if (error !== undefined)
     throw new InvalidFact(`Invalid ledger entry ${fact.entryId}: ${summarizeIssues(error, fact)}`);

@@ -11,6 +11,7 @@ import {
 } from '../../policy/call/later-call.ts';
 import type { Database } from '../database/database.ts';
 import { send, sendAndWait } from '../database/pipeline.ts';
+import { replaceNullCharacters } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
 
 export type NewLaterCall = Pick<LaterCall, 'id' | 'agent' | 'session' | 'tool' | 'actionId'> & {
@@ -140,7 +141,7 @@ export function createLaterCalls(database: Database) {
       await database.write((tx) =>
         tx
           .updateTable('later_calls')
-          .set({ poller: null, leasedUntil: '', error: error ?? null, keepsTurnUntil })
+          .set({ poller: null, leasedUntil: '', error: replaceNullCharacters(error), keepsTurnUntil })
           .where('id', '=', id)
           .where('poller', '=', poller)
           .execute(),

@@ -80,6 +80,7 @@ it.each([
 
 it('accepts an answer that was cut off within a character', () => {
   expect(readTurnResult('EXECUTE', { outcome: 'Done 🎉'.slice(0, 6) })).toEqual({ output: 'Done \ufffd' });
+  expect(readTurnResult('EXECUTE', { outcome: { text: '\ud83c' } })).toEqual({ output: { text: '\ufffd' } });
 });
 
 it("redacts a workflow's error", () => {
