@@ -1,6 +1,7 @@
 import type { FactChange } from '../contract/approval/request.ts';
 import type { CodedReason } from '../contract/call/grounds.ts';
 import type { Warning } from '../contract/warning.ts';
+import { isEarlierRun } from '../policy/approval/warnings.ts';
 import { isOvertaken } from '../policy/call/overtaken.ts';
 import { hasOnlyRemarks } from '../policy/call/remarks.ts';
 import {
@@ -63,11 +64,11 @@ export async function addConcerns(
     ...(concerns.length > 0 && { concerns }),
   };
   if (ruling.verdict !== 'allow') return ruling;
-  if (duplicates !== undefined) return { ...ruling, ...MAY_BE_DUPLICATE };
+  if (duplicates !== undefined || judged.concerns?.some(isEarlierRun)) return { ...ruling, ...MAY_BE_DUPLICATE };
   return changed === undefined ? ruling : { ...ruling, ...FACTS_CHANGED };
 }
 
-function warnOfExecution(at: string): Warning {
+export function warnOfExecution(at: string): Warning {
   return {
     code: 'already_ran',
     text: `An equal call was already executed at ${at}. An approval executes it again.`,

@@ -32,6 +32,11 @@ export function listConcerns(call: CallState): readonly Warning[] {
   return call.concerns ?? readLegacyWarnings(call.concern, call);
 }
 
+/** Returns whether a warning says that the same call has run, or may have. */
+export function isEarlierRun({ code }: Warning): boolean {
+  return code === 'already_ran' || code === 'may_have_run';
+}
+
 export function findDuplicateWarning(warnings: readonly Warning[]): (Warning & PossibleDuplicates) | undefined {
   return warnings.find((warning) => warning.code === 'possible_duplicate');
 }

@@ -12,6 +12,7 @@ import type { CallFacts, GateFields } from './call-facts.ts';
 import { warnOfError } from './match-call.ts';
 import type { CallMessage, OpenCall } from './open-calls.ts';
 import { NotRead } from './reading.ts';
+import { findRecentRun, type RecentRun } from './recent-run.ts';
 import type { Exchange, McpShared } from './session.ts';
 
 // After this time, people see a running call as unknown. Its report still settles it.
@@ -189,10 +190,12 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
 function withEarlierCalls(
   { tool, entrance, earlierError }: McpCall,
   open: OpenCall,
-  { openCalls }: McpShared,
+  { openCalls, store }: McpShared,
 ): Entrance {
   const { concern } = open;
   const note = concern === undefined && earlierError !== undefined ? warnOfError('failed', earlierError) : undefined;
+  // A waiting call is judged twice a second.
+  let recentRun: Promise<RecentRun | undefined> | undefined;
   return {
     ...entrance,
     async judge(input) {
@@ -201,7 +204,13 @@ function withEarlierCalls(
       // A second execution does no harm.
       if (!isIrreversible) return ruling;
       const retryGroup = (await openCalls.findEditedGroup(open, tool, input)) ?? open.retryGroup ?? open.key;
-      return { ...ruling, retryGroup, ...(concern && { concerns: [concern, ...concerns] }) };
+      if (concern !== undefined) return { ...ruling, retryGroup, concerns: [concern, ...concerns] };
+      // Most tools are repeated on purpose, so an answered call only counts if a rule says that it's irreversible.
+      if (ruling.isIrreversible !== true) return { ...ruling, retryGroup };
+      recentRun ??= findRecentRun(open, store);
+      const recent = await recentRun;
+      if (recent === undefined) return { ...ruling, retryGroup };
+      return { ...ruling, retryGroup, earlier: recent.earlier, concerns: [recent.warning, ...concerns] };
     },
   };
 }

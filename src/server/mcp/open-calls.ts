@@ -18,8 +18,8 @@ import {
 } from './match-call.ts';
 import { SentCalls, type SentCall } from './sent-calls.ts';
 
-// An answered call is kept in case its answer was lost in a restart.
-const ANSWERED_MS = 15 * 60_000;
+/** An answered call is kept for this long, in case its answer was lost in a restart or on its way. */
+export const ANSWERED_MS = 15 * 60_000;
 
 const LOST_REWORDING: Warning = {
   code: 'similar_action',

@@ -40,6 +40,14 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
     await database.close();
   }
 
+  /** Returns the request for which a call waits. */
+  async function findRequest(step: RelayStep) {
+    expect(read(step)).toContain('Waiting');
+    return until('the request', async () =>
+      (await world.client.inbox()).find(({ requestId }) => read(step).includes(requestId)),
+    );
+  }
+
   /** Writes the file of a call as 0.2.0 did. */
   function saveEarlierCall(key: string, input: JsonObject, more: object): void {
     const [scope, tool] = ['["mcp","bank"]', 'bank/pay'];
@@ -124,20 +132,69 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
     expect(read(await start().ask('pay', input))).toContain('Outcome unknown');
   });
 
+  describe('with a rule that says irreversible: true', () => {
+    const MINUTE = 1 / (24 * 60);
+    const APPROVAL = { by: 'ana', verdict: 'approve', reason: 'checked' } as const;
+    const startMarked = (): McpCalls =>
+      new McpCalls(
+        world,
+        `version: 2
+approvers: [ana]
+allow: [{ tool: bank/pay, irreversible: true }]
+ask: [{ tool: bank/pay, when: input.amount > 100, editable: [amount], irreversible: true }]`,
+      );
+    const aPayment = (amount = 40): JsonObject => ({ ...anInput(), amount });
+
+    it('needs one approval for each repeat, also in another session after a restart', async () => {
+      const [before, mcp, input] = [startMarked(), startMarked(), aPayment()];
+      await backdate(await before.end(await before.ask('pay', input, { id: 'old' }), HAPPENED), 10 * MINUTE);
+
+      const { requestId, warningCode } = await findRequest(await mcp.ask('pay', input));
+      expect(warningCode).toBe('already_ran');
+      await castVote(world.client, requestId, APPROVAL);
+      await mcp.end(await mcp.ask('pay', input), HAPPENED);
+
+      expect((await findRequest(await mcp.ask('pay', input))).requestId).not.toBe(requestId);
+    });
+
+    it('keeps a repeat waiting after the 15 minutes, and tells the model that the first call ran', async () => {
+      const [mcp, input] = [startMarked(), aPayment()];
+      const id = await mcp.end(await mcp.ask('pay', input), HAPPENED);
+      const { requestId } = await findRequest(await mcp.ask('pay', input));
+      await backdate(id, 1);
+
+      expect(read(await mcp.ask('pay', input))).toContain('Waiting. Already ran');
+      await castVote(world.client, requestId, { ...APPROVAL, verdict: 'reject' });
+      expect(read(await mcp.ask('pay', input))).toContain('The earlier one has run');
+    });
+
+    it.each([900, 40])('warns of a call for %i after an approver has lowered 900 to 40', async (amount) => {
+      const [mcp, input] = [startMarked(), aPayment(900)];
+      const { requestId } = await findRequest(await mcp.ask('pay', input));
+      await castVote(world.client, requestId, { ...APPROVAL, edits: { amount: 40 } });
+      await mcp.end(await mcp.ask('pay', input), HAPPENED);
+
+      expect(await findRequest(await mcp.ask('pay', { ...input, amount }))).toMatchObject({
+        warningCode: 'already_ran',
+      });
+    });
+
+    it('runs after 15 minutes, after a refusal, or with other arguments', async () => {
+      const [mcp, input] = [startMarked(), aPayment()];
+      await backdate(await mcp.end(await mcp.ask('pay', input), HAPPENED), 16 * MINUTE);
+      await mcp.end(await mcp.ask('pay', input), { outcome: 'failed', error: 'invalid arguments' });
+      await mcp.end(await mcp.ask('pay', input), HAPPENED);
+
+      expect(read(await mcp.ask('pay', { ...input, amount: 41 }))).toBe('run');
+    });
+  });
+
   describe('with a reworded reason', () => {
     const FAILED = { outcome: 'failed', error: 'declined' } as const;
 
     function word(): Record<'bare' | 'wet' | 'damaged', JsonObject> {
       const bare = { to: randomUUID(), amount: 40 };
       return { bare, wet: { ...bare, reason: 'wet box' }, damaged: { ...bare, reason: 'damaged items' } };
-    }
-
-    /** Returns the request for which a call waits. */
-    async function findRequest(step: RelayStep) {
-      expect(read(step)).toContain('Waiting');
-      return until('the request', async () =>
-        (await world.client.inbox()).find(({ requestId }) => read(step).includes(requestId)),
-      );
     }
 
     it.each<[string, RunOutcome | undefined, boolean]>([
