@@ -14,6 +14,7 @@ export interface Connection {
   readonly kysely: Kysely<Tables>;
   /** Missing if this process cannot see the database's disk. */
   isDiskFull?(): boolean;
+  emptyLog?(): Promise<void>;
   /** Runs a transaction. Default: one of `kysely`. */
   transact?<T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T>;
   /**
@@ -54,6 +55,8 @@ export interface Database {
   lockLedger(tx: Transaction<Tables>): Promise<void>;
   /** Returns whether the disk is full, or a write of this process has lately failed for that reason. */
   isDiskFull(): boolean;
+  /** Empties SQLite's write-ahead log, which has earlier versions of rows, unless another process is using it. */
+  emptyLog(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -154,6 +157,7 @@ export function createDatabase(connection: Connection): Database {
     runSlowSchemaChange: (work) => retryDatabaseWork(where, () => connection.runSlowSchemaChange(work)),
     lockLedger: (tx) => connection.lockLedger(tx),
     isDiskFull: () => Date.now() - diskFullMs < DISK_FULL_MS || connection.isDiskFull?.() === true,
+    emptyLog: () => retryDatabaseWork(where, async () => connection.emptyLog?.()),
     close: () => kysely.destroy(),
   };
   return database;

@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   Kysely,
   SqliteAdapter,
@@ -14,6 +15,7 @@ import Sqlite from 'libsql';
 import { isDiskFull } from '../../files/disk-space.ts';
 import { COLUMN_NAMES } from './column-names.ts';
 import type { Connection } from './database.ts';
+import { WriteAheadLog } from './sqlite-log.ts';
 import type { Tables } from './tables.ts';
 import { isTransientDatabaseError, retryDatabaseWork, StoreUnavailable } from './unavailable.ts';
 
@@ -24,6 +26,7 @@ type SqliteDatabase = InstanceType<typeof Sqlite>;
 const BUSY_TIMEOUT_MS = 20;
 // Queries with lists have a statement for each length.
 const MAX_STATEMENTS = 200;
+const EMPTY_LOG_ATTEMPTS = 5;
 
 /** Opens a SQLite file. Creates a missing file and its folder, which only this user can access. */
 export async function openSqlite(file: string): Promise<Connection> {
@@ -44,6 +47,12 @@ export async function openSqlite(file: string): Promise<Connection> {
     where,
     kysely,
     isDiskFull: () => isDiskFull(dirname(path)),
+    async emptyLog() {
+      for (let attempt = 0; attempt < EMPTY_LOG_ATTEMPTS; attempt++) {
+        if (await kysely.connection().execute(async () => database.tryToEmptyLog())) return;
+        await sleep(BUSY_TIMEOUT_MS);
+      }
+    },
     // Each transaction already locks the whole database.
     lockLedger: () => Promise.resolve(),
     runSlowSchemaChange: (work) =>
@@ -91,6 +100,8 @@ async function ensureFile(path: string): Promise<void> {
 class SqliteFile {
   readonly #path: string;
   #database: SqliteDatabase;
+  #log: WriteAheadLog;
+  #mayHaveWritten = false;
   #inode: number;
   /** Idle statements, the least recently used first. */
   readonly #statements = new Map<string, SqliteStatement>();
@@ -99,6 +110,7 @@ class SqliteFile {
     this.#path = path;
     this.#inode = statSync(path).ino;
     this.#database = openDatabase(path);
+    this.#log = new WriteAheadLog(this.#database, path);
   }
 
   get inTransaction(): boolean {
@@ -107,6 +119,7 @@ class SqliteFile {
 
   /** Reuses statements that have completed. One that failed or was read in part may hold a lock, so it is dropped. */
   prepare(sql: string): SqliteStatement {
+    this.#mayHaveWritten ||= !sql.startsWith('select');
     const idle = this.#statements.get(sql);
     if (idle !== undefined) {
       this.#statements.delete(sql);
@@ -132,6 +145,15 @@ class SqliteFile {
     this.#database.exec(sql);
   }
 
+  limitLog(): void {
+    if (this.#mayHaveWritten) this.#log.limitSize();
+    this.#mayHaveWritten = false;
+  }
+
+  tryToEmptyLog(): boolean {
+    return this.#log.tryToEmpty();
+  }
+
   close(): void {
     this.#statements.clear();
     this.#database.close();
@@ -143,6 +165,7 @@ class SqliteFile {
     const replacement = openDatabase(this.#path);
     this.close();
     this.#database = replacement;
+    this.#log = new WriteAheadLog(replacement, this.#path);
     this.#inode = inode;
   }
 }
@@ -189,6 +212,12 @@ class FileDriver extends SqliteDriver {
       await this.releaseConnection();
       throw error;
     }
+  }
+
+  // Unlike a commit, this also follows writes outside a transaction.
+  override async releaseConnection(): Promise<void> {
+    this.#database.limitLog();
+    await super.releaseConnection();
   }
 
   override async beginTransaction(): Promise<void> {

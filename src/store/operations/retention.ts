@@ -170,11 +170,7 @@ export function createPruning(database: Database) {
       return count;
     },
 
-    /** Empties SQLite's write-ahead log, which has earlier versions of rows, unless another process is using it. */
-    async emptyLog(): Promise<void> {
-      if (database.kind !== 'sqlite') return;
-      await database.read((db) => sql`pragma wal_checkpoint(truncate)`.execute(db));
-    },
+    emptyLog: (): Promise<void> => database.emptyLog(),
 
     async pruneRequests(period: RetentionPeriod, { isDryRun, nowMs, signal }: PruneOptions): Promise<number> {
       let count = 0;
