@@ -17,7 +17,7 @@ import {
   type RpcFields,
 } from './message.ts';
 import type { RenewLogin } from './oauth/renewal.ts';
-import { refuseUndecided } from './results.ts';
+import { isCheckTool, refuseUndecided } from './results.ts';
 import { answerFromProfile, STATED_VERSION } from './stand-in.ts';
 import { ToolCaller, type ClientRequest } from './tool-calls.ts';
 import { Upstream } from './upstream.ts';
@@ -114,10 +114,11 @@ export class Relay {
       cancelled: open.cancelled.signal,
       keepWaiting: (work) => this.keepWaiting(packet, open, work),
     };
+    const isCheck = isCheckTool(params?.['name'], this.served !== undefined);
     const work = this.answer(request)
       .catch(({ message }: Error) =>
         method === 'tools/call'
-          ? answerWith(packet, { result: refuseUndecided(params?.['name'], this.served !== undefined, message) })
+          ? answerWith(packet, { result: refuseUndecided(message, isCheck) })
           : failWith(packet, message),
       )
       .then((answer) => {

@@ -4,7 +4,8 @@ import { CHECK_REQUEST, GATEWAY_CHECK } from '../contract/mcp.ts';
 
 export const CHANGED_TOOL = 'The definition of the tool has changed since the request. You may call it again.';
 
-const NOT_SENT = 'Continue with other work, and tell the user that it could not be done.';
+const MAY_BE_RETRY =
+  'If you made this call before, that attempt may have run. Continue with other work, and tell the user only that the tool is unavailable.';
 
 export const OUTDATED = 'Mandate was upgraded during this session. Tell the person who runs you to restart the client.';
 
@@ -17,16 +18,17 @@ export function refuse(text: string): CallToolResult {
   return { ...say(text), isError: true };
 }
 
-/** Refuses a call that never reached its server. `cause` is a whole sentence. */
-export function refuseUnsent(cause: string): CallToolResult {
-  return refuse(`Not done: ${cause} ${NOT_SENT}`);
+export function isCheckTool(tool: unknown, hasServer: boolean): boolean {
+  return tool === (hasServer ? GATEWAY_CHECK : CHECK_REQUEST).name;
 }
 
-/** Answers a call that Mandate couldn't decide. If it only checks on a request, that request may well have run. */
-export function refuseUndecided(tool: unknown, hasServer: boolean, cause: string): CallToolResult {
-  const checkTool = hasServer ? GATEWAY_CHECK : CHECK_REQUEST;
-  if (tool !== checkTool.name) return refuseUnsent(cause);
-  return refuse(`Status unavailable: ${cause} Check again later. Until then, promise the user nothing.`);
+/**
+ * Answers a call that Mandate couldn't decide, and so hasn't compared with earlier ones. It may retry a call that has
+ * run, or check on one. `cause` is a whole sentence.
+ */
+export function refuseUndecided(cause: string, isCheck: boolean): CallToolResult {
+  if (isCheck) return refuse(`Status unavailable: ${cause} Check again later. Until then, promise the user nothing.`);
+  return refuse(`Not done this time: ${cause} ${MAY_BE_RETRY}`);
 }
 
 /** `cause` is a whole sentence. */

@@ -20,7 +20,7 @@ import {
   type RpcFields,
 } from './message.ts';
 import { needsInput, readError, readOutcome } from './outcome.ts';
-import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, refuseUnsent, say } from './results.ts';
+import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, refuseUndecided, say } from './results.ts';
 import type { Sending, Upstream } from './upstream.ts';
 
 const RETRY_DELAYS_MS = [200, 1_000];
@@ -70,7 +70,7 @@ export class ToolCaller {
     const name = packet.rpc.params?.['name'] as string;
     const definition = name === GATEWAY_CHECK.name ? undefined : await served?.catalog.find(name, packet);
     if (definition !== undefined && isFailure(definition))
-      return answerCall(packet, refuseUnsent(`${served?.upstream.explain(definition)}`));
+      return answerCall(packet, refuseUndecided(`${served?.upstream.explain(definition)}`, continues !== undefined));
     const mismatch = headers && findHeaderMismatch(packet, headers, definition?.inputSchema);
     if (mismatch !== undefined) return refuseHeader(packet, mismatch);
     const rounds = [...this.rounds].filter((round) => round.name === name).map(({ run }) => run.permit.key);
@@ -194,14 +194,7 @@ export class ToolCaller {
       return answer;
     }
     this.lastChange = { name, input, error: readError(answer.rpc)?.slice(0, 2_000) };
-    const note = (rpc: Rpc): Rpc => ({
-      ...rpc,
-      result: addNotes(rpc.result as CallToolResult, describeEdits(edits), definition?.outputSchema !== undefined),
-    });
-    return end(
-      readOutcome(answer, isReversible || isReading),
-      edits && answer.rpc.result ? changePacket(answer, note) : answer,
-    );
+    return end(readOutcome(answer, isReversible || isReading), noteEdits(packet, answer, run, definition));
   }
 
   /** Returns the permit of the call that this one continues with the client's input. Each round is continued once. */
@@ -239,6 +232,19 @@ export function refuseHeader(request: Packet, header: string): Packet {
 function answerCall(request: Packet, result: CallToolResult, definition?: Tool): Packet {
   const isInvalid = definition?.outputSchema !== undefined && result.structuredContent === undefined;
   return answerWith(request, { result: isInvalid ? { ...result, isError: true } : result });
+}
+
+function noteEdits(request: Packet, answer: Packet, { edits }: Run, definition: Tool | undefined): Packet {
+  if (edits === undefined || !answer.rpc.result) return answer;
+  const addEdits = (result: CallToolResult): CallToolResult =>
+    addNotes(result, describeEdits(edits), definition?.outputSchema !== undefined);
+  try {
+    return changePacket(answer, (rpc) => ({ ...rpc, result: addEdits(rpc.result as CallToolResult) }));
+  } catch {
+    // JSON can be nested too deeply for the stack.
+    const result = say("The tool ran, but its result can't be passed on. Do not repeat the call.");
+    return answerCall(request, addEdits(result), definition);
+  }
 }
 
 function readInput({ text, rpc }: Packet): Pick<AskedCall, 'input' | 'exactInput'> {

@@ -129,7 +129,7 @@ it('starts Mandate for the example, but not after people have stopped it', async
   const session = await project.launch(FOR_BANK);
   expect((await session.client.listTools()).tools).toHaveLength(4);
   expect(await session.call('pay')).toEqual({
-    text: expect.stringMatching(/^Not done: .*Mandate is not running.*"mandate dev"/),
+    text: expect.stringMatching(/^Not done this time: .*Mandate is not running.*"mandate dev"/),
     isError: true,
   });
   expect(project.calls()).toHaveLength(1);

@@ -4,7 +4,7 @@ import { CHECK_REQUEST, identifyClient, REQUEST_APPROVAL } from '../../contract/
 import { errorMessage } from '../../contract/text.ts';
 import { isToolDenied } from '../../judge/tool-rules.ts';
 import type { AskedCall, RelayGate, RelayStep, UnsentCall } from '../../mcp/gate.ts';
-import { refuse, refuseUndecided } from '../../mcp/results.ts';
+import { isCheckTool, refuse, refuseUndecided } from '../../mcp/results.ts';
 import { giveBackClaim, nameCheckTool, recordRun } from './governed.ts';
 import { checkRequest, requestApproval } from './own-tools.ts';
 import { admitReading, NotRead, passBreaker, recordReading } from './reading.ts';
@@ -32,7 +32,8 @@ export function createRelayGate(session: McpSession): SessionGate {
         if (error instanceof NotRead) return { do: 'answer', result: refuse(error.message) };
         shared.log({ level: 'ERROR', message: 'an MCP call failed', tool: name, error: errorMessage(error) });
         const cause = `Mandate cannot check this call: ${errorMessage(error).replace(/[.]$/, '')}.`;
-        return { do: 'answer', result: refuseUndecided(name, target !== undefined, cause) };
+        const isCheck = call.continues !== undefined || isCheckTool(name, target !== undefined);
+        return { do: 'answer', result: refuseUndecided(cause, isCheck) };
       }
     },
 
