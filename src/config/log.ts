@@ -1,7 +1,7 @@
 import { types } from 'node:util';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { escapeControls } from '../values/plain-text.ts';
-import { redactSecretsIn } from '../values/secrets.ts';
+import { REDACTED, redactSecretsIn } from '../values/secrets.ts';
 
 const LOG_LEVELS = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
@@ -15,13 +15,23 @@ export interface LogSettings {
 /** Writes one line to standard error, unless its level is below the configured one. */
 export type Log = (level: LogLevel, message: string, details?: Readonly<Record<string, unknown>>) => void;
 
-/** Returns a log that writes the same fields in every process, without credentials. */
-export function createLog({ level = 'WARN', format }: LogSettings): Log {
+/**
+ * Returns a log that writes the same fields in every process, without recognizable credentials. It also removes the
+ * exact `secrets` from the `error` field.
+ */
+export function createLog({ level = 'WARN', format }: LogSettings, secrets: readonly string[] = []): Log {
+  // The longest come first, because one may contain another.
+  const spellings = secrets.flatMap(listSpellings).sort((a, b) => b.length - a.length);
   return (entryLevel, message, details = {}) => {
     if (LOG_LEVELS.indexOf(entryLevel) < LOG_LEVELS.indexOf(level) || SDK_REMARKS.has(message)) return;
-    const entry = toRedactedLogEntry(entryLevel, message, details);
+    const entry = toRedactedLogEntry(entryLevel, message, details, spellings);
     process.stderr.write(`${format === 'json' ? JSON.stringify(entry) : formatLogEntryAsText(entry)}\n`);
   };
+}
+
+/** An error may quote a secret as part of a URL or of JSON. */
+function listSpellings(secret: string): string[] {
+  return secret === '' ? [] : [secret, encodeURIComponent(secret), JSON.stringify(secret).slice(1, -1)];
 }
 
 /** Returns the fields of one line, without details that only developers of Temporal's SDK need. */
@@ -29,6 +39,7 @@ function toRedactedLogEntry(
   level: LogLevel,
   message: string,
   details: Readonly<Record<string, unknown>>,
+  secrets: readonly string[],
 ): Readonly<Record<string, unknown>> {
   const { role, taskQueue, workflowId, activityType, attempt, error, requestId, ...more } = details;
   const rest = Object.entries(more).filter(([name]) => !SDK_DETAILS.has(name));
@@ -44,7 +55,7 @@ function toRedactedLogEntry(
     workflowId,
     activity: activityType,
     attempt,
-    ...toErrorFields(error),
+    ...toErrorFields(error, secrets),
     ...Object.fromEntries(rest),
   };
   // JSON cannot represent errors and bigints.
@@ -74,10 +85,11 @@ const SDK_DETAILS: ReadonlySet<string> = new Set([
   'workflowType',
 ]);
 
-function toErrorFields(error: unknown): Readonly<Record<string, unknown>> {
-  if (!isError(error)) return { error };
+function toErrorFields(error: unknown, secrets: readonly string[]): Readonly<Record<string, unknown>> {
+  const redact = (text: string): string => secrets.reduce((kept, secret) => kept.replaceAll(secret, REDACTED), text);
+  if (!isError(error)) return { error: typeof error === 'string' ? redact(error) : error };
   const type = 'type' in error && typeof error.type === 'string' ? error.type : error.name;
-  return { errorType: type, error: messageWithCauses(error), stack: error.stack };
+  return { errorType: type, error: redact(messageWithCauses(error)), stack: error.stack && redact(error.stack) };
 }
 
 function messageWithCauses(error: Error): string {

@@ -104,6 +104,7 @@ export const LedgerEntryType = z.enum([
   'limit.near',
   'limit.eased',
   'pause.lasting',
+  'worker.unhandled_rejection',
 ]);
 export type LedgerEntryType = z.infer<typeof LedgerEntryType>;
 

@@ -22,6 +22,7 @@ export const NotificationClass = z.enum([
   'executor_returned',
   'limit_near',
   'pause_lasting',
+  'unhandled_rejection',
   'calls_denied',
   'violation_detected',
   'agent_revoked',

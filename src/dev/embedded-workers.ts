@@ -35,7 +35,8 @@ export async function startEmbeddedWorkers(
     shutdownSignals: [],
   });
   try {
-    return await startLocalWorkers(server, config, { host: describeHost(process.env, process.cwd()), mayWaiveProofs });
+    const host = describeHost(process.env, process.cwd());
+    return await startLocalWorkers(server, config, { host, mayWaiveProofs, ownsProcess: true });
   } catch (error) {
     // The runtime's threads end with its last connection. If it never had one, they would keep this process alive.
     await Runtime.instance().shutdown();
@@ -55,13 +56,14 @@ interface LocalOptions {
   readonly host: Host;
   readonly bundle?: WorkflowBundle | undefined;
   readonly mayWaiveProofs?: boolean;
+  readonly ownsProcess?: boolean;
 }
 
 /** Does the same in the runtime of Temporal that the caller has installed. */
 export async function startLocalWorkers(
   server: TemporalServer,
   config: Config,
-  { host, bundle, mayWaiveProofs = false }: LocalOptions,
+  { host, bundle, mayWaiveProofs = false, ownsProcess = false }: LocalOptions,
 ): Promise<LocalWorkers> {
   const { address } = server;
   const connection = await server.connectWhenReady(() => NativeConnection.connect({ address }));
@@ -95,6 +97,7 @@ export async function startLocalWorkers(
       store,
       roles,
       makeDraftKey: true,
+      ownsProcess,
       ...(bundle && { bundle }),
     });
     // Starting the workflow thread takes as long as everything else, so both run in parallel.
@@ -108,8 +111,12 @@ export async function startLocalWorkers(
       await Promise.allSettled(workers.map(endUnstartedWorker));
       throw prepared.reason;
     }
-    const running = workers.map((worker) => worker.run());
     let isEnding = false;
+    const running = workers.map((worker) =>
+      worker.run().catch((error: unknown) => {
+        if (!isEnding) throwUncaught(error);
+      }),
+    );
     const reads = createReadActivities({
       store,
       hardening: config.hardening,
@@ -149,6 +156,13 @@ export async function startLocalWorkers(
     await store.close();
     throw error;
   }
+}
+
+/** Ends the process. A mere rejection would be reported, and leave a server running without one of its workers. */
+function throwUncaught(error: unknown): void {
+  process.nextTick(() => {
+    throw error;
+  });
 }
 
 /** Even a quiet log has errors and notifications, because it's the default channel for operators. */

@@ -100,6 +100,7 @@ export const ENTRY_SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly 
   'limit.near': ['A limit is nearly reached', 'unknown'],
   'limit.eased': ['Usage is well below a limit again'],
   'pause.lasting': ['A pause is still in effect', 'unknown'],
+  'worker.unhandled_rejection': ['A worker continued after an unhandled error', 'unknown'],
 };
 
 /** What the web UI says instead. The CSV export keeps the sentences above, because programs may match them. */
