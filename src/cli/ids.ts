@@ -1,5 +1,5 @@
 import { MandateError } from '../client/error.ts';
-import { readConfig } from '../config/config.ts';
+import { readConfig, type Config } from '../config/config.ts';
 import { MAX_FOUND_IDS, type FoundId, type IdKind } from '../contract/found-id.ts';
 import { NoServer } from '../dev/environment.ts';
 import { formatShortSessionId } from '../policy/approval/agent-call-request.ts';
@@ -32,12 +32,17 @@ const NAMES: Readonly<Record<IdKind, string>> = {
  * Returns the whole id for a unique prefix. Returns other text unchanged, so that the command reports an unknown id in
  * its own way. Throws `AmbiguousId`.
  */
-export async function resolveId(given: string, kinds: IdKind | readonly IdKind[], use: Use = 'read'): Promise<string> {
+export async function resolveId(
+  given: string,
+  kinds: IdKind | readonly IdKind[],
+  use: Use = 'read',
+  config = readConfig(process.env),
+): Promise<string> {
   // Without the database, a search needs a worker or the API, and an order with a whole id must not wait for them.
   // A decision skips the search in any case, because opening the database would take a tenth of its time.
   const isDecision = kinds === 'request' && use === 'change';
-  if (GENERATED.test(given) && (isDecision || !hasAccessToWorkersStore(readConfig(process.env)))) return given;
-  return (await findId(given, [kinds].flat(), use))?.id ?? given;
+  if (GENERATED.test(given) && (isDecision || !hasAccessToWorkersStore(config))) return given;
+  return (await findId(given, [kinds].flat(), use, config))?.id ?? given;
 }
 
 /** Returns the start of a random id, which commands accept, and any other id whole. */
@@ -51,24 +56,31 @@ export function toIdCell(id: string): Cell {
 }
 
 /** Returns the whole id if the text has a form of a session. Names of agents are never prefixes. */
-export async function resolveAgentOrSession(given: string): Promise<string> {
-  return /[/ ]|^[\da-f]{8}/.test(given) ? resolveId(given, 'session', 'change') : given;
+export async function resolveAgentOrSession(given: string, config = readConfig(process.env)): Promise<string> {
+  return /[/ ]|^[\da-f]{8}/.test(given) ? resolveId(given, 'session', 'change', config) : given;
 }
 
 /** Returns what an id or a unique prefix names. Of kinds that have the same id, the first wins. Throws `AmbiguousId`. */
-export async function findId(given: string, kinds: readonly IdKind[], use: Use): Promise<FoundId | undefined> {
+export async function findId(
+  given: string,
+  kinds: readonly IdKind[],
+  use: Use,
+  config = readConfig(process.env),
+): Promise<FoundId | undefined> {
   const query = { prefix: given, kind: kinds.length === 1 ? kinds[0] : undefined };
-  const all = await withReader((reader) => reader.findIds(query), { prefersStore: true }).catch((error: unknown) => {
-    if (use === 'read' && isUnanswered(error)) throw error;
-    // Orders are stored without a worker, and a server of an earlier version cannot search.
-    return [];
-  });
+  const all = await withReader((reader) => reader.findIds(query), { prefersStore: true, config }).catch(
+    (error: unknown) => {
+      if (use === 'read' && isUnanswered(error)) throw error;
+      // Orders are stored without a worker, and a server of an earlier version cannot search.
+      return [];
+    },
+  );
   const found = kinds.flatMap((kind) => all.filter((each) => each.kind === kind));
   const [first] = found;
   if (first === undefined || first.id === given) return first;
   if (!found.some((each) => mayShorten(given, each, use))) return undefined;
   const hasNamed = found.some(({ kind, id }) => kind !== 'session' && !GENERATED.test(id));
-  if (hasNamed && (await hasWorkflow(given, kinds))) return undefined;
+  if (hasNamed && (await hasWorkflow(given, kinds, config))) return undefined;
   const unique = found.filter(({ id }, index) => found.findIndex((each) => each.id === id) === index);
   const rows = unique.map(({ kind, id, about, time }) => ({ id, cells: [NAMES[kind], about, formatLocalTime(time)] }));
   pickId(given, rows, use);
@@ -123,11 +135,11 @@ function describeDoubt(given: string, candidates: readonly Candidate[], use: Use
 }
 
 /** Returns whether exactly this id belongs to a new or refused run or request, which the database does not have. */
-async function hasWorkflow(id: string, kinds: readonly IdKind[]): Promise<boolean> {
+async function hasWorkflow(id: string, kinds: readonly IdKind[], config: Config): Promise<boolean> {
   const wanted = kinds.filter((kind) => kind === 'run' || kind === 'request');
   if (wanted.length === 0) return false;
   // Pauses must work while Temporal is down.
-  const session = await connectToRunningServer(readConfig(process.env)).catch(() => undefined);
+  const session = await connectToRunningServer(config).catch(() => undefined);
   if (session === undefined) return false;
   try {
     const answers = wanted.map((kind) => lookUp(kind, id, session).then((found) => found !== null, isOfKnownId));

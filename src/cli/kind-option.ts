@@ -1,4 +1,4 @@
-import { readConfig } from '../config/config.ts';
+import { readConfig, type Config } from '../config/config.ts';
 import { replaceConfiguredKindNames } from '../config/kind-names.ts';
 import { findClosestName } from '../values/closest-name.ts';
 import { isKnownKind, listKindNames, type Kind } from '../contract/dispatch/kinds.ts';
@@ -7,8 +7,13 @@ import { quoteInvalidValue } from '../values/plain-text.ts';
 import { usageError } from './errors.ts';
 
 /** Reads an option with a built-in or configured kind, or one of `otherAllowed`. */
-export function parseKindOption(option: 'kind' | 'tool', text: string, otherAllowed: readonly string[] = []): Kind {
-  replaceConfiguredKindNames(readConfig(process.env));
+export function parseKindOption(
+  option: 'kind' | 'tool',
+  text: string,
+  otherAllowed: readonly string[] = [],
+  config = readConfig(process.env),
+): Kind {
+  replaceConfiguredKindNames(config);
   if (isKnownKind(text) || otherAllowed.includes(text)) return text;
   const allowed = [...listKindNames(), ...otherAllowed];
   throw usageError(
@@ -22,12 +27,14 @@ export function parseKindOption(option: 'kind' | 'tool', text: string, otherAllo
 }
 
 /** Reads `--tool`: a kind, or a pattern for an agent's tools. A name that resembles a kind needs the prefix `tool:`. */
-export function parseToolOption(text: string): string {
-  replaceConfiguredKindNames(readConfig(process.env));
+export function parseToolOption(text: string, config: Config): string {
+  replaceConfiguredKindNames(config);
   const subject = toToolSubject(text.replace(/^tool:/, ''));
+  // Only the file says which names are kinds. Without the prefix, a name matches either a kind or a tool.
+  if (config.ignored === 'file' && isToolPattern(subject)) return text;
   const isTool =
     text.startsWith('tool:') || (!isKnownKind(text) && findClosestName(text, listKindNames()) === undefined);
-  if (!isTool) return parseKindOption('tool', text);
+  if (!isTool) return parseKindOption('tool', text, [], config);
   if (isToolPattern(subject)) return subject;
   throw usageError(
     `--tool ${quoteInvalidValue(text)} is invalid: use an action kind or a tool name, such as refund or github/*.`,

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Workers } from '../activities/order/direct-orders.ts';
 import { createOrders, toSender, type Orders } from '../client/orders.ts';
-import { readConfig } from '../config/config.ts';
+import { readConfig, type Config } from '../config/config.ts';
 import { isTaken } from '../contract/orders.ts';
 import { findEnvironment, hasTemporalDatabase } from '../dev/environment.ts';
 import { escapeControls } from '../values/plain-text.ts';
@@ -26,6 +26,11 @@ export function addOrderOptions(command: Command): Command {
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)');
 }
 
+interface OrderContext {
+  readonly config?: Config;
+  readonly wholeReason?: string | undefined;
+}
+
 /**
  * Gives an order as the owner of the token, or else as this user. Uses the workers' database if this machine has it.
  * The ledger records a refusal under the name `command`.
@@ -34,45 +39,47 @@ export async function giveOrder<T>(
   command: string,
   as: string | undefined,
   give: (orders: Orders) => Promise<T>,
-  wholeReason?: string,
+  { config = readConfig(process.env), wholeReason }: OrderContext = {},
 ): Promise<T> {
-  const token = getTokenRejectingAsConflict(as);
+  const token = getTokenRejectingAsConflict(as, config);
   const signer = token === undefined ? { by: currentUser(as) } : { token };
-  const config = readConfig(process.env);
+  const workers = reachWorkers(config);
   await createStoreForHooks(config);
   if (!hasAccessToWorkersStore(config)) {
-    return WORKERS.connect((sender) => give(createOrders(sender, signer)));
+    return workers.connect((sender) => give(createOrders(sender, signer)));
   }
   const teamPage = findTeamPage(config);
   if (teamPage !== undefined) printToStderr(`This applies only to this machine, not to your team at ${teamPage}`);
   // Loads parts of Temporal, which the reading commands in the same files do not need.
   const { createDirectSender } = await import('../activities/order/direct-orders.ts');
   return withStore(async (store) => {
-    const sender = createDirectSender(WORKERS, {
+    const sender = createDirectSender(workers, {
       store,
       wholeReason,
       hasNoWorkflows:
         config.isLocal && !hasTemporalDatabase(config) && (await store.accessSettings.get()) === undefined,
-      ...(await readEffectiveAccessSettings(store)),
+      ...(await readEffectiveAccessSettings(store, config)),
       onRefusal: (refusal) => refuseCommand(command, refusal, store),
     });
     return give(createOrders(sender, signer));
-  });
+  }, config);
 }
 
-const WORKERS: Workers = {
-  connect: (work) => withMandate((mandate) => work(toSender(mandate))),
+function reachWorkers(config: Config): Workers {
+  return {
+    connect: (work) => withMandate((mandate) => work(toSender(mandate)), undefined, config),
 
-  // A signal needs no worker, and no server is started for it.
-  async tellRun({ workflowId }, { order, ...payload }) {
-    const environment = await findEnvironment(readConfig(process.env), process.env).catch(() => undefined);
-    await environment?.client.workflow
-      .getHandle(workflowId)
-      .signal(order, payload)
-      .catch(() => undefined);
-    await environment?.close();
-  },
-};
+    // A signal needs no worker, and no server is started for it.
+    async tellRun({ workflowId }, { order, ...payload }) {
+      const environment = await findEnvironment(config, process.env).catch(() => undefined);
+      await environment?.client.workflow
+        .getHandle(workflowId)
+        .signal(order, payload)
+        .catch(() => undefined);
+      await environment?.close();
+    },
+  };
+}
 
 interface ShownAnswer {
   readonly outcome: string;

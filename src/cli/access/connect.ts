@@ -26,6 +26,16 @@ export async function connect(config: Config, onProgress: (line: string) => void
   // Loading the embedded server's code takes long, and Mandate usually runs.
   const running = await findPreparedEnvironment(config, process.env);
   if (running !== undefined) return createSession(running, config);
+  // Workers would carry out waiting actions without the limits and approval rules that were left out.
+  if (config.ignored !== undefined) {
+    throw new CommandError(
+      'NoServer',
+      "This command needs the server, which isn't running and can't start with invalid settings.",
+      {
+        hint: 'Fix the settings and try again. "mandate pause" and "mandate stop-all" work without the server.',
+      },
+    );
+  }
   const { openEnvironment } = await import('../../dev/embedded-environment.ts');
   return createSession(await openEnvironment({ config, env: process.env, onProgress, onWait: printToStderr }), config);
 }
@@ -45,8 +55,8 @@ export async function connectToRunningServer(config: Config): Promise<ConnectedC
 export async function withMandate<T>(
   work: (mandate: Mandate, environment: ConnectedClient['environment']) => Promise<T>,
   notFound?: string,
+  config = readConfig(process.env),
 ): Promise<T> {
-  const config = readConfig(process.env);
   const session = (await connectToRunningServer(config)) ?? (await startServerWithExistingData(config, notFound));
   try {
     return await work(session.mandate, session.environment);

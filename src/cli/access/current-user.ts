@@ -29,8 +29,10 @@ export function findLoginName(): string | undefined {
 }
 
 /** Returns the personal token, or undefined if none is set. Throws if both a token and `--as` are set. */
-export function getTokenRejectingAsConflict(as: string | undefined): string | undefined {
-  const { token } = readConfig(process.env);
+export function getTokenRejectingAsConflict(
+  as: string | undefined,
+  { token } = readConfig(process.env),
+): string | undefined {
   if (token === undefined || as === undefined) return token;
   const message =
     '--as cannot be used with MANDATE_TOKEN: the command acts as the owner of the token. Leave out --as, or unset MANDATE_TOKEN.';

@@ -2,7 +2,8 @@ import { newId } from '../../lib/new-id.ts';
 import { createRefusedOrderFact } from '../../activities/run/refused-order.ts';
 import { verifyOperator, type OrderRefusal } from '../../activities/run/verify-order.ts';
 import { createApiAccessProof } from '../../client/prove-order.ts';
-import { isTrustedNamespace, readConfig } from '../../config/config.ts';
+import { isTrustedNamespace, readConfig, type Config } from '../../config/config.ts';
+import { BadConfiguration } from '../../config/configuration-errors.ts';
 import { roleOf, type RolePermission } from '../../policy/roles.ts';
 import type { AccessSettings } from '../../store/approval/access-settings.ts';
 import type { Store } from '../../store/open.ts';
@@ -15,12 +16,13 @@ export async function requireOperator(
   as: string | undefined,
   commandToRecordIfRefused: string,
   store: Store,
+  config = readConfig(process.env),
   permissionFor?: (id: string) => RolePermission,
 ): Promise<string> {
-  const token = getTokenRejectingAsConflict(as);
+  const token = getTokenRejectingAsConflict(as, config);
   const word = token === undefined ? { by: currentUser(as) } : { proof: createApiAccessProof(token) };
   const times = { createdAtMs: 0, arrivedAtMs: Date.now() };
-  const deps = { store, ...(await readEffectiveAccessSettings(store)) };
+  const deps = { store, ...(await readEffectiveAccessSettings(store, config)) };
   const verified = await verifyOperator(word, { to: 'api' }, times, deps, permissionFor);
   return verified.ok ? verified.by : refuseCommand(commandToRecordIfRefused, verified, store);
 }
@@ -45,9 +47,10 @@ export async function requireLocalOperator(
   as: string | undefined,
   commandToRecordIfRefused: string,
   store: Store,
+  config = readConfig(process.env),
 ): Promise<string> {
-  return (await hasOperatorWithValidAccess(store))
-    ? requireOperator(as, commandToRecordIfRefused, store)
+  return (await hasOperatorWithValidAccess(store, config))
+    ? requireOperator(as, commandToRecordIfRefused, store, config)
     : currentUser(as);
 }
 
@@ -55,16 +58,24 @@ export async function requireLocalOperator(
  * Returns the workers' rules, or those of this environment before the first worker. This environment can withdraw
  * trust, but not add it.
  */
-export async function readEffectiveAccessSettings(store: Store): Promise<AccessSettings> {
-  const config = readConfig(process.env);
+export async function readEffectiveAccessSettings(
+  store: Store,
+  config = readConfig(process.env),
+): Promise<AccessSettings> {
   const { trustNamespace, operators, auditors } = config;
   const own = { trustNamespace: isTrustedNamespace(config, process.env, undefined), operators, auditors };
-  const rules = (await store.accessSettings.get()) ?? own;
+  const saved = await store.accessSettings.get();
+  if (saved === undefined && config.ignored === 'file') {
+    throw new BadConfiguration(
+      "Can't check that you're an operator without the configuration file, because no server has used this database yet. Fix the settings and try again.",
+    );
+  }
+  const rules = saved ?? own;
   return { ...rules, trustNamespace: rules.trustNamespace && trustNamespace !== false };
 }
 
-async function hasOperatorWithValidAccess(store: Store): Promise<boolean> {
-  const rules = await readEffectiveAccessSettings(store);
+async function hasOperatorWithValidAccess(store: Store, config: Config): Promise<boolean> {
+  const rules = await readEffectiveAccessSettings(store, config);
   const now = new Date().toISOString();
   const [people, tokens] = await Promise.all([store.principals.list(), store.tokens.list()]);
   return people.some(

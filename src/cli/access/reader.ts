@@ -1,7 +1,7 @@
 import { createReadActivities } from '../../activities/read-activities.ts';
 import { MandateError } from '../../client/error.ts';
 import { createReader, type Reader } from '../../client/reader.ts';
-import { isNoServerConfigured, readConfig } from '../../config/config.ts';
+import { isNoServerConfigured, readConfig, type Config } from '../../config/config.ts';
 import { readDirectly } from '../../contract/read-activities.ts';
 import type { Store } from '../../store/open.ts';
 import { pauseText } from '../dispatch/pause-text.ts';
@@ -15,6 +15,7 @@ interface ReadOptions {
    * workers' database even if a server is configured, and prints no warning.
    */
   readonly prefersStore?: boolean;
+  readonly config?: Config;
 }
 
 /**
@@ -23,14 +24,13 @@ interface ReadOptions {
  */
 export async function withReader<T>(
   read: (reader: Reader, store?: Store) => Promise<T>,
-  { prefersStore = false }: ReadOptions = {},
+  { prefersStore = false, config = readConfig(process.env) }: ReadOptions = {},
 ): Promise<T> {
   const run = async (reader: Reader, store?: Store): Promise<T> => {
     const answer = await read(reader, store);
     if (!prefersStore) await warnAboutStop(reader);
     return answer;
   };
-  const config = readConfig(process.env);
   let unknown: unknown;
   if (isNoServerConfigured(process.env) || (prefersStore && hasAccessToWorkersStore(config))) {
     try {
@@ -38,7 +38,7 @@ export async function withReader<T>(
         // This shell may lack the server's configuration file.
         const { hardening } = (await store.accessSettings.getLimits()) ?? config;
         return run(createReader(readDirectly(createReadActivities({ store, hardening }))), store);
-      });
+      }, config);
     } catch (error) {
       if (!(error instanceof MandateError)) throw error;
       unknown = error;

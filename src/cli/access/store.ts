@@ -25,8 +25,7 @@ interface StoreOptions {
 }
 
 /** Runs a command on the database, without a server. Throws NothingHere if the database does not exist. */
-export async function withStore<T>(work: (store: Store) => Promise<T>): Promise<T> {
-  const config = readConfig(process.env);
+export async function withStore<T>(work: (store: Store) => Promise<T>, config = readConfig(process.env)): Promise<T> {
   requireDirectDatabaseAccess(config);
   if (hasLocalCalls(config.dataFolder)) await createStoreForHooks(config);
   const missing = findMissingStorePath(config);

@@ -8,6 +8,7 @@ import { escapeControls } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
+import { readConfigForOrder } from '../access/stop-config.ts';
 import { EXIT } from '../errors.ts';
 import { parseExpiry } from '../standing-approval/grant-options.ts';
 import { parseApprovalOptions } from '../standing-approval/grant.ts';
@@ -75,11 +76,12 @@ function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', de
       `\nExample:\n  mandate agents ${order} packer --reason "incident 42"\n\nExit codes: 0 done, 3 refused`,
     )
     .action(async (given: string, { reason, as, json = false }: OrderOptions) => {
-      const agent = await resolveAgentOrSession(given);
+      const config = await readConfigForOrder(order);
+      const agent = await resolveAgentOrSession(given, config);
       const wanted = { agent, order, reason: parseReason(reason) };
-      const answer = await giveOrder(`agents ${order}`, as, (orders) => orders.orderAgent(wanted));
+      const answer = await giveOrder(`agents ${order}`, as, (orders) => orders.orderAgent(wanted), { config });
       printOrderAnswer(json, answer, { agent, ...answer });
-      if (order === 'revoke') await (await import('../run/pause-warnings.ts')).warnAboutRevocation(agent);
+      if (order === 'revoke') await (await import('../run/pause-warnings.ts')).warnAboutRevocation(agent, config);
     });
 }
 

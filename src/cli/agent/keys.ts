@@ -9,6 +9,7 @@ import { describeSource } from '../../policy/rule-source.ts';
 import { keepEarlierFile } from '../../rules/fallback.ts';
 import type { Store } from '../../store/open.ts';
 import { requireLocalOperator } from '../access/operator.ts';
+import { describeStore, readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
 import { parseTokenLabel, parseTokenLifetimeMs } from '../approval/tokens.ts';
 import { CommandError, usageError } from '../errors.ts';
@@ -197,8 +198,9 @@ function selectKeys(keys: readonly ListedKey[], text: string): ListedKey[] {
 async function revokeKeys(given: string, { as, json = false }: Options): Promise<void> {
   // Also accepts the key itself.
   const name = parseAgentKey(given)?.id ?? given;
+  const config = await readConfigToStop(describeStore);
   const revoked = await withStore(async (store) => {
-    const by = await requireLocalOperator(as, 'keys revoke', store);
+    const by = await requireLocalOperator(as, 'keys revoke', store, config);
     const found = selectKeys(await listKeys(store), name);
     // Other values are not shown: they may be a mistyped key.
     const missing = isTokenId(name) ? `Key ${name} not found.` : 'No key matches this ID or agent name.';
@@ -206,7 +208,7 @@ async function revokeKeys(given: string, { as, json = false }: Options): Promise
     const open = found.filter(({ revokedAt }) => revokedAt === null);
     for (const { id } of open) await store.tokens.revokeWithSessions(id, { by, time: new Date().toISOString() });
     return open.map(({ id, agent }) => ({ id, agent }));
-  });
+  }, config);
   printAnswer(json, { outcome: revoked.length > 0 ? 'revoked' : 'already_revoked', keys: revoked }, () =>
     revoked.length > 0
       ? revoked.map(({ id, agent }) => `Revoked key ${id} of ${agent}.`).join('\n')

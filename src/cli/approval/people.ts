@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { z } from 'zod';
+import { readConfig, type Config } from '../../config/config.ts';
 import { EmailAddress, GroupName, KnownId, type Principal } from '../../contract/approval/principal.ts';
 import { quoteInvalidValue, escapeControls } from '../../values/plain-text.ts';
 import { roleOf, type Roles } from '../../policy/roles.ts';
@@ -9,6 +10,7 @@ import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 import { readEffectiveAccessSettings, requireLocalOperator } from '../access/operator.ts';
+import { describeStore, readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
 import { addLinkAccountCommand } from './link-account.ts';
 import { formatLocalTime } from '../times.ts';
@@ -172,10 +174,17 @@ async function runPrincipalUpdate(
   options: Options,
   command: keyof typeof UPDATED,
 ): Promise<void> {
+  const config = command === 'disable' ? await readConfigToStop(describeStore) : readConfig(process.env);
   const changed = requireUpdated(
     id,
-    await withStore(async (store) =>
-      store.principals.update(id, wanted, await requireAuthorizedChanger(options, `people ${command}`, store)),
+    await withStore(
+      async (store) =>
+        store.principals.update(
+          id,
+          wanted,
+          await requireAuthorizedChanger(options, `people ${command}`, store, config),
+        ),
+      config,
     ),
   );
   const { outcome, principal } = changed;
@@ -238,9 +247,10 @@ async function requireAuthorizedChanger(
   { as }: Options,
   commandToRecordIfRefused: string,
   store: Store,
+  config?: Config,
 ): Promise<Changer> {
   return {
-    by: await requireLocalOperator(as, commandToRecordIfRefused, store),
+    by: await requireLocalOperator(as, commandToRecordIfRefused, store, config),
     time: new Date().toISOString(),
   };
 }

@@ -1,4 +1,5 @@
 import { Option, type Command } from 'commander';
+import type { Config } from '../../config/config.ts';
 import { createPersonalToken } from '../../activities/approval/decision-proof.ts';
 import { DURATION_EXAMPLES } from '../../values/duration.ts';
 import { isTokenId, MAX_TOKEN_LIFE_DAYS, parsePersonalToken } from '../../policy/approval/token.ts';
@@ -8,6 +9,7 @@ import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatTable, formatFields } from '../output.ts';
 import { formatMoment, parsePositiveDurationToMs, toTimeCell } from '../times.ts';
 import { requireLocalOperator } from '../access/operator.ts';
+import { describeStore, readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
 import { getTokenState } from './owned-token.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
@@ -154,9 +156,9 @@ async function printTokens(principal: string | undefined, { json = false }: { js
   );
 }
 
-async function resolveTokenId(given: string): Promise<string> {
+async function resolveTokenId(given: string, config: Config): Promise<string> {
   if (!/^[\da-f]{1,15}$/.test(given)) return given;
-  const tokens = await withStore((store) => store.tokens.list());
+  const tokens = await withStore((store) => store.tokens.list(), config);
   const found = tokens.filter(({ id }) => id.startsWith(given));
   const candidates = found.map(({ id, principal, label }) => ({ id, cells: [principal, label] }));
   return pickId(given, candidates, 'change') ?? given;
@@ -164,17 +166,18 @@ async function resolveTokenId(given: string): Promise<string> {
 
 /** Revokes a token and ends the sessions that it opened. */
 async function revokeToken(idOrToken: string, { as, json = false }: { as?: string; json?: boolean }): Promise<void> {
+  const config = await readConfigToStop(describeStore);
   // Also accepts the token itself.
-  const id = parsePersonalToken(idOrToken)?.id ?? (await resolveTokenId(idOrToken));
+  const id = parsePersonalToken(idOrToken)?.id ?? (await resolveTokenId(idOrToken, config));
   // The value is not shown: it may be a mistyped token.
   if (!isTokenId(id))
     throw usageError('A token ID has 16 hex digits. List tokens with: mandate tokens', {
       field: 'id',
     });
   const revoked = await withStore(async (store) => {
-    const by = await requireLocalOperator(as, 'tokens revoke', store);
+    const by = await requireLocalOperator(as, 'tokens revoke', store, config);
     return store.tokens.revokeWithSessions(id, { by, time: new Date().toISOString() });
-  });
+  }, config);
   if (revoked.outcome === 'unknown')
     throw new CommandError('UnknownToken', `Token ${id} not found.`, {
       given: id,

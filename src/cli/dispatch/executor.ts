@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidArgumentError, type Command } from 'commander';
+import { readConfig } from '../../config/config.ts';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../values/duration.ts';
 import { isTaken } from '../../contract/orders.ts';
 import { escapeControls } from '../../values/plain-text.ts';
@@ -9,6 +10,7 @@ import { withReader } from '../access/reader.ts';
 import { EXIT } from '../errors.ts';
 import { printAnswer, colors, printToStderr, formatTable } from '../output.ts';
 import { formatLocalTime, formatAge } from '../times.ts';
+import { readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
 import { printOrderAnswer, type OrderOptions } from '../order.ts';
 import { orderPause } from '../run/pause.ts';
@@ -53,7 +55,7 @@ export function addExecutorCommands(program: Command): void {
 const EXECUTORS = { scope: 'executors' } as const;
 
 async function resumeExecutors(options: OrderOptions): Promise<void> {
-  const answer = await orderPause('executor start', 'resume', EXECUTORS, options);
+  const answer = await orderPause('executor start', 'resume', EXECUTORS, options, readConfig(process.env));
   const outcome = answer.outcome === 'accepted' ? 'started' : answer.outcome;
   printOrderAnswer(options.json, answer, { outcome, ...answer.pause });
   const pauses = await withReader((reader) => reader.pauses(), { prefersStore: true });
@@ -67,9 +69,10 @@ async function resumeExecutors(options: OrderOptions): Promise<void> {
 const LOOK_MS = 500;
 const TELL_EVERY_MS = 10_000;
 
-function drainExecutors({ wait = Infinity, ...options }: OrderOptions & { wait?: number }): Promise<void> {
+async function drainExecutors({ wait = Infinity, ...options }: OrderOptions & { wait?: number }): Promise<void> {
+  const config = await readConfigToStop();
   return withStore(async (store) => {
-    const answer = await orderPause('executor stop', 'pause', EXECUTORS, options);
+    const answer = await orderPause('executor stop', 'pause', EXECUTORS, options, config);
     if (!isTaken(answer)) return printOrderAnswer(options.json, answer);
     const begun = await waitForRunningActions(store, Date.now() + wait * 1_000);
     const outcome = answer.outcome === 'accepted' ? 'stopped' : answer.outcome;
@@ -77,7 +80,7 @@ function drainExecutors({ wait = Infinity, ...options }: OrderOptions & { wait?:
       [escapeControls(answer.message), ...(begun.length === 0 ? [] : [runningActionsText(begun)])].join('\n'),
     );
     process.exitCode = begun.length === 0 ? EXIT.ok : EXIT.denied;
-  });
+  }, config);
 }
 
 interface RunningAction {

@@ -1,5 +1,5 @@
 import type { Reader } from '../../client/reader.ts';
-import { readConfig } from '../../config/config.ts';
+import { readConfig, type Config } from '../../config/config.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
 import { isToolSubject } from '../../contract/dispatch/subject.ts';
@@ -12,9 +12,9 @@ import { printAnswer, printToStderr, formatTable } from '../output.ts';
 import { formatDuration, formatAge } from '../times.ts';
 
 export async function printLimits({ json = false, ...options }: ChoiceOptions & { json?: boolean }): Promise<void> {
-  const { agent } = parseLimitTarget(options);
-  const tool = options.tool === undefined ? undefined : parseToolOption(options.tool);
   const config = readConfig(process.env);
+  const { agent } = parseLimitTarget(options, config);
+  const tool = options.tool === undefined ? undefined : parseToolOption(options.tool, config);
   replaceConfiguredKindNames(config);
   const read = async (reader: Reader) => ({
     configured: await hasLimits(reader),
@@ -49,19 +49,19 @@ export interface Choice {
   readonly agent: string | undefined;
 }
 
-export function parseLimitTarget({ tool, agent }: ChoiceOptions): Choice {
+export function parseLimitTarget({ tool, agent }: ChoiceOptions, config: Config): Choice {
   if (agent !== undefined && (agent.trim() === '' || agent.length > 200 || /\p{Cc}/u.test(agent))) {
     throw usageError(`--agent ${quoteInvalidValue(agent)} is not a valid ID: use 1 to 200 printable characters.`, {
       field: 'agent',
       given: agent,
     });
   }
-  return { tool: tool === undefined ? undefined : parseOrderedName(tool), agent: agent?.trim() };
+  return { tool: tool === undefined ? undefined : parseOrderedName(tool, config), agent: agent?.trim() };
 }
 
 /** Leaves `tool:` off a name that could be a kind's, because this machine may not know all of the server's kinds. */
-function parseOrderedName(text: string): string {
-  const subject = parseToolOption(text);
+function parseOrderedName(text: string, config: Config): string {
+  const subject = parseToolOption(text, config);
   const namesOnlyTools = isToolSubject(text) || splitNames(subject).every((name) => name.includes('/'));
   return namesOnlyTools ? subject : subject.replace(/^tool:/, '');
 }

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isTaken } from '../../contract/orders.ts';
+import { readConfigForOrder } from '../access/stop-config.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { parseLimitTarget, printLimits, type ChoiceOptions } from './limits-show.ts';
 import { parseReason } from './pause-text.ts';
@@ -43,9 +44,10 @@ const OUTCOMES = {
 } as const;
 
 async function orderLimits(order: keyof typeof OUTCOMES, options: ChoiceOptions & OrderOptions): Promise<void> {
-  const choice = parseLimitTarget(options);
+  const config = await readConfigForOrder(order);
+  const choice = parseLimitTarget(options, config);
   const wanted = { order, reason: parseReason(options.reason), ...omitUndefined(choice) };
-  const answer = await giveOrder(`limits ${order}`, options.as, (orders) => orders.orderLimits(wanted));
+  const answer = await giveOrder(`limits ${order}`, options.as, (orders) => orders.orderLimits(wanted), { config });
   const { tool = null, agent = null } = choice;
   const document = { outcome: OUTCOMES[order][answer.changed ? 0 : 1], tool, agent, ...answer.pause };
   printOrderAnswer(options.json, answer, isTaken(answer) ? document : answer);

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { readConfigToStop } from '../access/stop-config.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { resolveId } from '../ids.ts';
 
@@ -21,9 +22,13 @@ function addRunOrderCommand(program: Command, order: 'revoke' | 'cancel', descri
     .option('--json', 'print one JSON document: {runId, outcome, status, message, goesOn}')
     .addHelpText('after', `\nExample:\n  mandate ${order} 5062745219882361 --reason "wrong branch"\n\n${NOTES}`)
     .action(async (given: string, { as, json, reason }: OrderOptions) => {
-      const runId = await resolveId(given, 'run', 'change');
-      const answer = await giveOrder(order, as, (orders) =>
-        orders.operate(runId, { order, ...omitUndefined({ reason }) }),
+      const config = await readConfigToStop();
+      const runId = await resolveId(given, 'run', 'change', config);
+      const answer = await giveOrder(
+        order,
+        as,
+        (orders) => orders.operate(runId, { order, ...omitUndefined({ reason }) }),
+        { config },
       );
       printOrderAnswer(json, { runId, ...answer });
     });

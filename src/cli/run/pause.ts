@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
+import type { Config } from '../../config/config.ts';
 import type { PauseOutcome, PauseTarget } from '../../client/orders.ts';
 import type { Reader } from '../../client/reader.ts';
 import type { RunStopProgress } from '../../contract/global-stop.ts';
@@ -10,6 +11,7 @@ import { redactSecrets } from '../../values/secrets.ts';
 import { withReader } from '../access/reader.ts';
 import { parseLimitTarget, type ChoiceOptions } from '../dispatch/limits-show.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
+import { readConfigForOrder } from '../access/stop-config.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { printAnswer, printToStderr } from '../output.ts';
@@ -27,13 +29,14 @@ export function orderPause(
   change: Change,
   target: PauseTarget,
   { as, reason }: OrderOptions,
+  config: Config,
 ): Promise<PauseOutcome> {
   // An emergency stop and the pause of a run are never refused for their reason, which may be a pasted alert.
   const isRunPause = change === 'pause' && target.scope === 'run';
   const line = isRunPause ? toReasonLine(reason) : command === 'stop-all' ? toReasonLine(reason, 490) : reason;
   const options = line === undefined ? {} : { reason: parseReason(line) };
   const wholeReason = isRunPause && line !== undefined ? redactSecrets(reason ?? '') : undefined;
-  return giveOrder(command, as, (orders) => orders[change](target, options), wholeReason);
+  return giveOrder(command, as, (orders) => orders[change](target, options), { config, wholeReason });
 }
 
 export function addPauseCommand(program: Command): void {
@@ -67,7 +70,7 @@ export function addStartAgainCommand(program: Command): void {
 function addGlobalCommand(program: Command, name: string, change: Change, description: string): Command {
   return addOrderOptions(program.command(name).description(description))
     .option('--json', 'print one JSON document: {outcome, message, standstill?, runs}')
-    .action((options: OrderOptions) => changeEverything(name, change, options));
+    .action(async (options: OrderOptions) => changeEverything(name, change, options, await readConfigForOrder(change)));
 }
 
 interface TargetOptions extends OrderOptions, ChoiceOptions {
@@ -89,41 +92,43 @@ function addTargetCommand(program: Command, change: Change, description: string)
     )
     .option('--json', 'print one JSON document; for a run: {runId, outcome, status, message, goesOn}')
     .action(async (given: string | undefined, options: TargetOptions) => {
-      const typed = parseTarget(change, given, options);
-      const run = given && (await resolveId(given, 'run', 'change'));
+      const config = await readConfigForOrder(change);
+      const typed = parseTarget(change, given, options, config);
+      const run = given && (await resolveId(given, 'run', 'change', config));
       const target = run === undefined ? typed : ({ scope: 'run', run } as const);
-      if (target.scope === 'everything') return changeEverything(change, change, options);
+      if (target.scope === 'everything') return changeEverything(change, change, options, config);
       const {
         pause: _pause,
         changed: _changed,
         ...answer
-      }: PauseOutcome & { changed?: boolean } = await orderPause(change, change, target, options);
+      }: PauseOutcome & { changed?: boolean } = await orderPause(change, change, target, options, config);
       const isStopping = change === 'pause' && (answer.goesOn?.length ?? 0) > 0;
       const rest = isStopping && {
         goesOn: await waitBriefly(
           async (reader) => findRunningWork(target, await reader.pauses()),
           (running) => running.length === 0,
+          config,
         ),
       };
       const document = { ...(run === undefined ? target : { runId: run }), ...answer, ...rest };
       // After a resume, running work is expected, so only the JSON lists it.
       printOrderAnswer(options.json, change === 'resume' ? { ...document, goesOn: [] } : document, document);
       if (change === 'pause' && run === undefined && isTaken(answer) && !options.json)
-        await printLimitsOfPause(options);
+        await printLimitsOfPause(options, config);
     });
 }
 
-async function printLimitsOfPause(options: TargetOptions): Promise<void> {
+async function printLimitsOfPause(options: TargetOptions, config: Config): Promise<void> {
   printToStderr(REACH);
-  await printWarnings(options);
+  await printWarnings(options, config);
 }
 
-async function printWarnings(options: ChoiceOptions): Promise<void> {
+async function printWarnings(options: ChoiceOptions, config: Config): Promise<void> {
   const { warnAboutPause } = await import('./pause-warnings.ts');
-  await warnAboutPause(options);
+  await warnAboutPause(options, config);
 }
 
-function parseTarget(change: Change, run: string | undefined, options: TargetOptions): PauseTarget {
+function parseTarget(change: Change, run: string | undefined, options: TargetOptions, config: Config): PauseTarget {
   const { tool, agent, executors, all } = options;
   if ([run, tool ?? agent, executors, all].filter((each) => each !== undefined).length !== 1) {
     const message = `"mandate ${change}" needs exactly one target: a run, --tool or --agent or both, --executors, or --all.`;
@@ -134,12 +139,12 @@ function parseTarget(change: Change, run: string | undefined, options: TargetOpt
   }
   if (run !== undefined) return { scope: 'run', run };
   if (all) return { scope: 'everything' };
-  return executors ? { scope: 'executors' } : toPauseTarget(parseLimitTarget(options));
+  return executors ? { scope: 'executors' } : toPauseTarget(parseLimitTarget(options, config));
 }
 
 /** Stops everything or resumes the next step, and prints how far each run has stopped. */
-async function changeEverything(command: string, change: Change, options: OrderOptions): Promise<void> {
-  const { outcome, message } = await orderPause(command, change, { scope: 'everything' }, options);
+async function changeEverything(command: string, change: Change, options: OrderOptions, config: Config): Promise<void> {
+  const { outcome, message } = await orderPause(command, change, { scope: 'everything' }, options, config);
   const isDone = (runs: readonly RunStopProgress[]): boolean => change === 'resume' || runs.every(hasStopped);
   // Without a worker, the state is unknown.
   const view =
@@ -148,11 +153,12 @@ async function changeEverything(command: string, change: Change, options: OrderO
       : await waitBriefly(
           (reader) => reader.standstill(),
           ({ runs }) => isDone(runs),
+          config,
         );
   printAnswer(options.json ?? false, { outcome, message, ...view }, () =>
     [escapeControls(localizeTimes(message)), ...(change === 'pause' ? view.runs.map(runStopText) : [])].join('\n'),
   );
-  if (change === 'pause' && isTaken({ outcome }) && !options.json) await printWarnings({});
+  if (change === 'pause' && isTaken({ outcome }) && !options.json) await printWarnings({}, config);
   process.exitCode = isTaken({ outcome }) && isDone(view.runs) ? EXIT.ok : EXIT.denied;
 }
 
@@ -161,7 +167,11 @@ const STOPPED_WITHIN_MS = 3_000;
 const LOOK_EVERY_MS = 250;
 
 /** Returns what `look` finds once it is final, or after a few seconds. */
-function waitBriefly<T>(look: (reader: Reader) => Promise<T>, isFinal: (found: T) => boolean): Promise<T> {
+function waitBriefly<T>(
+  look: (reader: Reader) => Promise<T>,
+  isFinal: (found: T) => boolean,
+  config: Config,
+): Promise<T> {
   return withReader(
     async (reader) => {
       for (const giveUpAt = Date.now() + STOPPED_WITHIN_MS; ; await sleep(LOOK_EVERY_MS)) {
@@ -169,7 +179,7 @@ function waitBriefly<T>(look: (reader: Reader) => Promise<T>, isFinal: (found: T
         if (isFinal(found) || Date.now() >= giveUpAt) return found;
       }
     },
-    { prefersStore: true },
+    { prefersStore: true, config },
   );
 }
 

@@ -8,6 +8,7 @@ import { connectToRunningServer, withMandate, type ConnectedClient } from '../ac
 import { formatMoment } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { currentUser, getTokenRejectingAsConflict } from '../access/current-user.ts';
+import { readConfigForOrder } from '../access/stop-config.ts';
 import { hasAccessToWorkersStore, withStore } from '../access/store.ts';
 import { createRunRequestFromFile } from './run-request.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
@@ -102,15 +103,19 @@ export function addScheduleCommands(program: Command): void {
 
 const AS_HELP = 'act as this user if MANDATE_TOKEN is not set (default: your login name)';
 
-function changeSchedule(
+async function changeSchedule(
   command: string,
   name: string,
   as: string | undefined,
   change: (schedules: Schedules, by: string | undefined) => Promise<void>,
 ): Promise<void> {
-  getTokenRejectingAsConflict(as);
-  return withMandate(async ({ schedules }, environment) =>
-    change(schedules, await requireScheduleOperator(command, name, as, environment)),
+  const config = await readConfigForOrder(command);
+  getTokenRejectingAsConflict(as, config);
+  return withMandate(
+    async ({ schedules }, environment) =>
+      change(schedules, await requireScheduleOperator(command, name, as, environment, config)),
+    undefined,
+    config,
   );
 }
 
@@ -120,13 +125,16 @@ async function requireScheduleOperator(
   name: string,
   as: string | undefined,
   environment: ConnectedClient['environment'],
+  config = readConfig(process.env),
 ): Promise<string | undefined> {
   if (environment.source === 'api') return undefined;
-  const config = readConfig(process.env);
   const hasToken = config.token !== undefined;
   if (hasAccessToWorkersStore(config)) {
     const { requireOperator } = await import('../access/operator.ts');
-    return withStore((store) => requireOperator(hasToken ? undefined : as, `schedule ${command}`, store));
+    return withStore(
+      (store) => requireOperator(hasToken ? undefined : as, `schedule ${command}`, store, config),
+      config,
+    );
   }
   const by = currentUser(as);
   // The library has a worker check a token.

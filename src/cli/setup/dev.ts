@@ -16,6 +16,7 @@ import { warnAboutStop } from '../access/reader.ts';
 import { HOOK_FOLDER } from '../../hook/hook-server.ts';
 import { endOnDemand } from '../../hook/on-demand.ts';
 import { releaseServerStart } from '../../hook/start-in-background.ts';
+import { describeDataFolder, readConfigToStop } from '../access/stop-config.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatFields } from '../output.ts';
 import { enterProject, formatProjectExports, PROJECT_CLI, PROJECT_DATA, withQuietLog } from '../project/settings.ts';
@@ -82,7 +83,7 @@ export function addDevCommand(program: Command): void {
 }
 
 async function stopDevServer({ json = false }: DevOptions): Promise<void> {
-  const config = readConfig(process.env);
+  const config = await readConfigToStop(describeDataFolder);
   requireOwnFolder(config, 'mandate dev --stop', config.mode.stopAdvice);
   const stopped = await stopRunningServer(config.dataFolder);
   printAnswer(json, { stopped }, () =>

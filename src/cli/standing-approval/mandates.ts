@@ -5,7 +5,7 @@ import type {
   WithdrawalOutcome,
 } from '../../contract/standing-approval.ts';
 import { withdrawStandingApproval } from '../../activities/withdraw-standing-approval.ts';
-import { readConfig } from '../../config/config.ts';
+import type { Config } from '../../config/config.ts';
 import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
 import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
@@ -17,6 +17,7 @@ import { CommandError, EXIT, usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
 import { formatMoment, formatLocalTime, toTimeCell } from '../times.ts';
+import { describeStore, readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
 import { resolveId } from '../ids.ts';
 
@@ -53,13 +54,17 @@ export function defineWithdraw(command: Command): void {
 }
 
 /** Cancels the request for a standing approval. Returns undefined if there is none. */
-async function tryCancelRequest(mandateId: string): Promise<StandingRequestStatus | undefined> {
+async function tryCancelRequest(mandateId: string, config: Config): Promise<StandingRequestStatus | undefined> {
   try {
-    return await withMandate(async (_mandate, environment) => {
-      if (environment.source === 'api') return undefined;
-      const { cancelStandingRequest } = await import('../../client/standing-approval.ts');
-      return cancelStandingRequest(environment.client, mandateId);
-    });
+    return await withMandate(
+      async (_mandate, environment) => {
+        if (environment.source === 'api') return undefined;
+        const { cancelStandingRequest } = await import('../../client/standing-approval.ts');
+        return cancelStandingRequest(environment.client, mandateId);
+      },
+      undefined,
+      config,
+    );
   } catch (error) {
     if (error instanceof CommandError && error.type === 'NothingHere') return undefined;
     throw error;
@@ -94,18 +99,19 @@ async function runWithdrawal(given: string, { reason: why, as, json = false }: W
       field: 'reason',
     });
   const reason = parseReason(why);
-  const id = await resolveId(given, ['standingApproval', 'request'], 'change');
-  const api = getApiAccessRequiringToken(readConfig(process.env));
+  const config = await readConfigToStop(describeStore);
+  const id = await resolveId(given, ['standingApproval', 'request'], 'change', config);
+  const api = getApiAccessRequiringToken(config);
   const ended =
     api === undefined
       ? await withStore(async (store) => {
           const granted = await store.standingApprovals.get(id);
-          const by = await requireOperator(as, 'withdraw', store, (person) =>
+          const by = await requireOperator(as, 'withdraw', store, config, (person) =>
             permissionNeededToWithdraw(person, granted),
           );
           const withdrawal = { id, by, reason, time: new Date().toISOString() };
-          return withdrawStandingApproval(withdrawal, store, tryCancelRequest);
-        })
+          return withdrawStandingApproval(withdrawal, store, (mandateId) => tryCancelRequest(mandateId, config));
+        }, config)
       : await (await import('../../client/api-client.ts')).createApiCaller(api)(
           'withdraw',
           { mandateId: id },
