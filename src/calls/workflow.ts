@@ -36,7 +36,7 @@ export async function startMissingWorkflow(client: Client, request: CallRequest)
 }
 
 /** Tells the workflow of a changed or ended call, if it has one. Without the signal, it finds out at its next timer. */
-export async function signalWorkflow(client: Client, { workflowId }: CallRequest): Promise<void> {
+export async function signalWorkflow(client: Client, { workflowId }: Pick<CallRequest, 'workflowId'>): Promise<void> {
   try {
     await withinTime(client, () => client.workflow.getHandle(workflowId).signal(GO_ON));
   } catch (error) {

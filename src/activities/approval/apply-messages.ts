@@ -34,6 +34,7 @@ import type { EarlierRejections } from './earlier-rejections.ts';
 import { applyApprovalPath } from './approval-path.ts';
 import type { ApprovalPath } from './request-deps.ts';
 import type { PreparedMessage } from './prepare-message.ts';
+import { cancelForViolation } from './tightened-rules.ts';
 
 interface AppliedMessages extends Pick<JudgedMessages, 'refusals' | 'objectors'> {
   readonly state: RequestState;
@@ -51,13 +52,17 @@ export function applyMessages(
   nowMs: number,
 ): AppliedMessages {
   const changes = createEmptyChanges();
-  const { refusedBefore, globalStop, rejected } = circumstances;
+  const { refusedBefore, globalStop, rejected, ruleViolation } = circumstances;
   let now = repeatRejection(state, rejected, changes, nowMs);
-  if (areDecisionsFrozen(globalStop)) now = changeApproval(now, (approval) => preventDueAutoApproval(approval, nowMs));
+  if (areDecisionsFrozen(globalStop) || ruleViolation !== undefined)
+    now = changeApproval(now, (approval) => preventDueAutoApproval(approval, nowMs));
   now = applyRights(changeApproval(now, circumstances.heedObjections), circumstances.entitled, changes);
   const objectors: string[] = [];
   const cancellation = messages.find(({ kind }) => kind === 'cancel');
   const answers = messages.map((message) => {
+    // A rejection or a cancellation that comes first still applies.
+    if (message.kind === 'decision' && message.wire.verdict === 'approve')
+      now = applyRuleViolation(now, ruleViolation, changes, nowMs);
     const messageChanges = createEmptyChanges();
     try {
       // Workflows receive a cancellation after all other messages, even if it was requested first.
@@ -88,6 +93,7 @@ export function applyMessages(
     }
   });
   if (untilMs !== undefined) {
+    now = applyRuleViolation(now, ruleViolation, changes, nowMs);
     now = applyDueEvents(now, changes, Math.min(untilMs, nowMs));
     now = finishApproverChange(now, !areDecisionsFrozen(globalStop), changes);
   }
@@ -167,6 +173,8 @@ export interface Circumstances {
   readonly rejected: EarlierRejections;
   /** The people of each level who may decide now. Undefined unless people are being asked. */
   readonly entitled: Approver[][] | undefined;
+  /** Set if the approval rules have changed, and the open request no longer meets them. */
+  readonly ruleViolation: string | undefined;
   /** The facts that the request of a call shows. */
   readonly facts: Omit<ActionFacts, 'requestId'> | undefined;
   /** Applies the objections in the request's run. */
@@ -178,6 +186,16 @@ function applyRights(state: RequestState, entitled: Circumstances['entitled'], c
   const asked = new ApprovalLifecycle(state, state.question, changes);
   asked.applyRights(entitled);
   return { ...state, question: asked.question };
+}
+
+function applyRuleViolation(
+  state: RequestState,
+  violation: string | undefined,
+  changes: RequestChanges,
+  nowMs: number,
+): RequestState {
+  if (violation === undefined) return state;
+  return applyRequestEndToDraft(cancelForViolation(state, violation, changes, nowMs), changes);
 }
 
 /** Does what is left to a worker after the server has changed the approvers of a tool call. */

@@ -2,6 +2,7 @@ import type { Action } from '../../contract/action.ts';
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import { EscalationLevelInput, type ApprovalTerms } from '../../contract/approval/terms.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
+import { digestOf } from '../../contract/canonical.ts';
 import { isFullyReversible, listKindNames, getReversibility } from '../../contract/dispatch/kinds.ts';
 import { isToolSubject, toToolSubject } from '../../contract/dispatch/subject.ts';
 import { ANY_REVERSIBLE_KIND, MANDATE_GRANT, StandingApprovalScope } from '../../contract/standing-approval.ts';
@@ -42,6 +43,15 @@ export async function explainApprovalRuleViolation(
     if (fault !== undefined) return fault;
   }
   return undefined;
+}
+
+/** Identifies the approval rules that apply to a request. */
+export function digestApprovalRules(
+  { action, irreversible }: ApprovalTerms,
+  { approvalRules }: Pick<ApprovalRulesDeps, 'approvalRules'>,
+): string {
+  // Canonical JSON has no Infinity, which is the default of `maxSeconds`.
+  return digestOf(JSON.stringify(findRulesForAction(action, irreversible, approvalRules)));
 }
 
 /**

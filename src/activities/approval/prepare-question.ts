@@ -8,7 +8,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { openApproval } from '../../policy/approval/opening.ts';
 import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
 import { nameCommit } from '../../policy/github/subject.ts';
-import { isApprovalReasonRequired, explainApprovalRuleViolation } from './approval-rules.ts';
+import { digestApprovalRules, isApprovalReasonRequired, explainApprovalRuleViolation } from './approval-rules.ts';
 import { readObjections } from './objections.ts';
 import { prepareRequest } from './prepare-request.ts';
 import type { RequestDeps } from './request-deps.ts';
@@ -59,6 +59,7 @@ export async function prepareQuestion(
       subject,
       approval: heedObjections(opened.state),
       askedAs,
+      approvalRulesDigest: digestApprovalRules(opened.state.terms, deps),
       remindedAtMs: nowMs,
       refused: 0,
       ...(warnings.length > 0 && { warnings }),

@@ -119,7 +119,7 @@ export const InboxItem = z.object({
   votes: z.array(DecisionRecord).readonly(),
   /** Why the latest refused decision does not count. Senders of signals receive no other answer. */
   lastRefusal: z.string().exactOptional(),
-  /** Says which agent has withdrawn the request, and why. */
+  /** Says why the request was withdrawn: by its agent, or because the approval rules have changed. */
   withdrawal: z.string().exactOptional(),
   /** The kind of the first warning with which approvers were asked, such as `possible_duplicate`. */
   warningCode: z.string().exactOptional(),

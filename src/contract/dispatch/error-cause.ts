@@ -13,6 +13,7 @@ const ActionErrorCode = z.enum([
   'superseded',
   'facts_changed',
   'rules_changed',
+  'approval_rules_changed',
   'duplicate_started',
   // The same up to 0.5.0, which only noticed a start after the approval.
   'overtaken',

@@ -252,7 +252,7 @@ export class ApprovalLifecycle {
     this.transition(cancelRequest(this.approval, nowMs));
   }
 
-  /** Cancels the request for its agent, and tells approvers why, also if they have already approved. */
+  /** Cancels the request and tells approvers why, also if they have already approved. */
   withdraw(why: string, nowMs: number): void {
     this.question = { ...this.question, withdrawal: why };
     if (isEnded(this.approval)) this.notifyOfEnd();

@@ -41,6 +41,8 @@ export interface ApprovalQuestion {
   readonly warnings?: readonly Warning[];
   /** The approvers and each escalation level before groups were resolved. Missing in requests of earlier versions. */
   readonly askedAs?: readonly ApproverList[];
+  /** The approval rules under which the request was opened. Missing in requests of 0.6.0 and earlier. */
+  readonly approvalRulesDigest?: string;
   /** The approvers who were added to Mandate after the request was made, and have joined it since. */
   readonly welcomed?: readonly string[];
   /** The people who have joined, until a worker notifies them. The server may not know the workers' channels. */
@@ -49,7 +51,7 @@ export interface ApprovalQuestion {
   readonly refused: number;
   /** Why the last refused decision did not count. */
   readonly lastRefusal?: string;
-  /** Says which agent has withdrawn the request, and why. */
+  /** Says why the request was withdrawn: by its agent, or because the approval rules have changed. */
   readonly withdrawal?: string;
   /** The earlier request in which people rejected the same action, if that ended this one. */
   readonly rejectedIn?: string;

@@ -32,6 +32,7 @@ const REPLACEMENTS: Phrases = {
 /** These only summarize it. */
 const SUMMARIES: Phrases = {
   duplicate_approved: 'a possible duplicate was approved first',
+  approval_rules_changed: 'the approval rules changed while it was waiting',
   undecided: 'no decision before the deadline',
   start_overdue: "it didn't start in time",
   workflow_terminated: 'it was stopped before it started',
