@@ -4,10 +4,11 @@ import type { CallState } from '../policy/call/call-state.ts';
 import type { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { toCallState, type Call } from './call.ts';
-import { changeCall, type Changed } from './change.ts';
+import { buildCallUpdate, saveUpdate, type Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { listFactRecords } from './log.ts';
 import { findBudget, type Ruling } from './ruling.ts';
+import { saveForPollers } from './save-later.ts';
 import { notifyWorkflow } from './workflow.ts';
 
 interface Asking {
@@ -22,8 +23,9 @@ interface Asking {
 /** Passes an action to people that a line or a standing approval no longer covers. A worker opens the request. */
 export async function passToPeople(call: Call, asking: Asking, deps: CallDeps): Promise<Changed> {
   const { action, ruling } = asking;
-  const facts = listFactRecords(action.state.requestId, call, ruling);
-  const reopened = await changeCall(action, deps.store, (draft) => reopen(draft, call, asking), facts);
+  const update = buildCallUpdate(action.state, (draft) => reopen(draft, call, asking));
+  update.changes.judged.push(...listFactRecords(action.state.requestId, call, ruling));
+  const reopened = await saveUpdate(action, deps.store, { ...update, saveRelated: saveForPollers(call, update.state) });
   return notifyWorkflow(deps.client, reopened);
 }
 

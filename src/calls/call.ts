@@ -15,6 +15,7 @@ import { findEdits, identifyCall, type CallDraft, type CallRequest } from '../po
 import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
 import { digestGist, findComparedRemarks } from '../policy/call/remarks.ts';
 import type { RecordedCall } from '../store/agent/agent-sessions.ts';
+import type { NewLaterCall } from '../store/call/later-calls.ts';
 import { citeRuling, type Ruling } from './ruling.ts';
 
 /** What differs between the calls of frameworks, MCP servers and hooks. */
@@ -74,6 +75,8 @@ export interface Call {
   readonly attemptDigest: string | undefined;
   /** The request to people, without the terms of the rules. */
   readonly question: CallQuestion;
+  /** What pollers need to run a call with `later`. Unset for their own calls. */
+  readonly forPollers?: Omit<NewLaterCall, 'actionId'>;
 }
 
 // A call with `later` keeps no process waiting, so its request can outlast a weekend and a holiday.

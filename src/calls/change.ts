@@ -1,7 +1,6 @@
 import { createEmptyChanges, type RequestChanges } from '../policy/approval/request-state.ts';
 import type { CallDraft, CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
-import type { CallRecord } from '../policy/call/logged-call.ts';
 import { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { RequestUpdate } from '../store/approval/requests.ts';
@@ -34,11 +33,8 @@ export function changeCall(
   stored: StoredCall,
   store: Pick<Store, 'requests'>,
   change: (draft: DraftLifecycle) => Partial<CallState> | void,
-  records: readonly CallRecord[] = [],
 ): Promise<Changed> {
-  const update = buildCallUpdate(stored.state, change);
-  update.changes.judged.push(...records);
-  return saveUpdate(stored, store, update);
+  return saveUpdate(stored, store, buildCallUpdate(stored.state, change));
 }
 
 /** Saves the next state of a call, unless the call has changed since it was read. */

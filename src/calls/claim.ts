@@ -21,6 +21,7 @@ import { listFactRecords } from './log.ts';
 import { isFromOtherSession } from './other-session.ts';
 import { markUnknown } from './report.ts';
 import { citeRuling, findBudget, type Ruling } from './ruling.ts';
+import { saveForPollers } from './save-later.ts';
 import { notifyWorkflow } from './workflow.ts';
 
 // If the database takes longer, the call is judged again, since it may have been stopped in the meantime.
@@ -121,7 +122,7 @@ async function saveClaim(
       if (unsaved === undefined && !isWaiting)
         update.changes.judged.push(...listFactRecords(state.requestId, call, ruling));
       ({ state } = update);
-      return unsaved === undefined ? update : { ...update, check: checkPredecessor(state) };
+      return { ...update, saveRelated: saveForPollers(call, state), check: unsaved && checkPredecessor(state) };
     },
     unsaved && { ...action, unsaved },
   );

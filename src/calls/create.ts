@@ -15,6 +15,7 @@ import { hidesLostClaim } from './claim.ts';
 import type { CallDeps } from './deps.ts';
 import { describeSuccession, inherit, resolveIdClash, type Predecessors } from './inherit.ts';
 import { listCreationRecords } from './log.ts';
+import { saveForPollers } from './save-later.ts';
 import type { CallStep } from './step.ts';
 import type { Ruling } from './ruling.ts';
 
@@ -40,7 +41,7 @@ export async function createAction(
   const call = edits === undefined ? given : withEdits(given, edits);
   for (let repetition = (before?.draft.call.repetition ?? -1) + 1; ; repetition += 1) {
     const action = buildAction(call, ruling, repetition, { before, replaced: replaced?.state, sessionApproval });
-    const inserted = isSavedLater ? action : await insertAction(action, deps);
+    const inserted = isSavedLater ? action : await insertAction(call, action, deps);
     // Other clients can choose the ids of their requests.
     if (inserted !== 'taken') return inserted;
   }
@@ -69,16 +70,16 @@ function buildAction(call: Call, ruling: Ruling, repetition: number, earlier: Pr
 }
 
 async function insertAction(
+  call: Call,
   { unsaved, ...action }: Required<StoredCall>,
   { store }: CallDeps,
 ): Promise<Changed | 'taken'> {
   const { state, execution, given } = action;
   const caller = { ...createCaller(state.requestId), execution, given };
+  const update = { state, changes: unsaved, saveRelated: saveForPollers(call, state), check: checkPredecessor(state) };
   const version = await store.requests
     .upsertRequest<number | 'changed' | 'taken'>(caller, (existing) =>
-      existing === undefined
-        ? { state, changes: unsaved, check: checkPredecessor(state), createCallerAnswer: (saved) => saved }
-        : resolveIdClash(existing, state),
+      existing === undefined ? { ...update, createCallerAnswer: (saved) => saved } : resolveIdClash(existing, state),
     )
     .catch(yieldToEqualCall);
   return typeof version === 'string' ? version : { ...action, lastCall: caller.call, version };

@@ -38,7 +38,7 @@ import { createFrameworkEntrance } from './entrances/framework.ts';
 import { chooseForm, toFormerCall } from './former-call.ts';
 import { giveBackAttempt } from './give-back.ts';
 import { createLaterId } from './later-id.ts';
-import { followAction, matchDueCall, recordForPollers } from './later.ts';
+import { followAction, matchDueCall, recordForPollers, type Answered } from './later.ts';
 import { nextCallStep } from './next.ts';
 import { START, type Progress } from './progress.ts';
 import { readSituation } from './read-situation.ts';
@@ -46,6 +46,7 @@ import { createRecheck } from './recheck.ts';
 import { recordDuplicate } from './record-duplicate.ts';
 import { findCall, markOverdue, markUnknown, reportOutcome, readCallAnswer } from './report.ts';
 import type { Ruling } from './ruling.ts';
+import { findSavedActionId, prepareForPollers } from './save-later.ts';
 import type { CallStep } from './step.ts';
 import { Wait } from './wait.ts';
 import { listWaiting } from './waiting.ts';
@@ -116,12 +117,13 @@ export function createCalls(deps: CallDeps): Calls {
           },
           listDefaultApprovers(deps),
         );
-      const call = await findForm(toCall(given), former && toCall(former), deps);
-      if ('status' in call) return call;
-      const { step, answer } = await passGate(call, deps);
+      const found = await findForm(toCall(given), former && toCall(former), deps);
+      if ('status' in found) return found;
+      const call = prepareForPollers(found, given, laterId);
+      const { step, answer, savedActionId } = await passGate(call, deps);
       if (step !== undefined) await recordDuplicate(call, step, answer, deps.store);
       if (call.entrance.offersLater !== true) return answer;
-      if (step !== undefined) await recordForPollers(call, given, { step, answer, laterId }, deps);
+      if (step !== undefined) await recordForPollers(call, given, { step, answer, savedActionId }, deps);
       return addAdvice(call, answer, deps.store);
     },
 
@@ -177,10 +179,11 @@ async function findForm(current: Call, former: Call | undefined, deps: CallDeps)
 }
 
 /** Returns the answer to a call, and the step that has given it. */
-async function passGate(call: Call, deps: CallDeps): Promise<{ answer: CallAnswer; step?: CallStep }> {
+async function passGate(call: Call, deps: CallDeps): Promise<Partial<Answered> & { answer: CallAnswer }> {
   const tooLarge = validateActionSize(call.action);
   if (tooLarge !== undefined) return { answer: { status: 'denied', message: `Not done. ${tooLarge}` } };
   const wait = new Wait(call, deps);
+  let savedActionId: string | undefined;
   try {
     for (let progress = START; ;) {
       const situation = await readSituation(call, progress, deps);
@@ -189,7 +192,8 @@ async function passGate(call: Call, deps: CallDeps): Promise<{ answer: CallAnswe
         step.do !== 'wait' && 'ruling' in step ? step.ruling : {};
       for (const each of sources) await storeProjectRules(each, deps.store);
       const result = await takeStep(step, call, wait, deps);
-      if (result !== 'changed' && 'status' in result) return { answer: result, step };
+      if (result !== 'changed' && 'status' in result) return { answer: result, step, savedActionId };
+      savedActionId = findSavedActionId(call, step, result) ?? savedActionId;
       progress = remember(progress, step, result);
     }
   } finally {

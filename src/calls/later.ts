@@ -50,28 +50,30 @@ export async function followAction(
   return 'changed';
 }
 
-interface Answered {
+export interface Answered {
   readonly step: CallStep;
   readonly answer: CallAnswer;
-  /** Set if the call has `later`. */
-  readonly laterId: string | undefined;
+  /** Set if an earlier step has stored the call for pollers. */
+  readonly savedActionId: string | undefined;
 }
 
 /** Records what an answer means for pollers. `sent` is the call as the program has made it. */
 export async function recordForPollers(
   call: Call,
   sent: ToolCall,
-  { step, answer, laterId }: Answered,
+  { step, answer, savedActionId }: Answered,
   { store }: CallDeps,
 ): Promise<void> {
-  const { agent, callId, attemptDigest, connection } = call;
-  const { session, tool, input, hints, dueId } = sent;
+  const { attemptDigest, connection, forPollers } = call;
+  const { session, dueId } = sent;
   if (dueId !== undefined) return endDueCall({ ...call, dueId }, step, answer, store);
   if (answer.status === 'waiting') {
-    if (laterId === undefined || answer.waitsFor === 'call') return;
-    const content = { callId, input, hints };
-    return store.laterCalls.add({ id: laterId, agent, session, tool, actionId: answer.id, content });
+    if (forPollers === undefined || answer.waitsFor === 'call' || answer.id === savedActionId) return;
+    // The call has joined an action that was already waiting.
+    return store.laterCalls.add({ ...forPollers, actionId: answer.id });
   }
+  // The call didn't have to wait after all, for example because a standing approval covers it.
+  if (forPollers !== undefined && savedActionId !== undefined) await store.laterCalls.remove(forPollers.id);
   const reachesModel = attemptDigest !== undefined && connection.signal?.aborted !== true;
   if (!reachesModel) return;
   for (const action of await listToldActions(call, step, store)) {

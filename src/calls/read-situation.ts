@@ -68,7 +68,8 @@ async function readApprovalFacts(
   const isPaused = await isStillPaused(call, action.state, deps);
   // A poller has waited for its turn to get its lease.
   const isRepeat = call.given.later === true && call.given.dueId === undefined && action.unsaved === undefined;
-  const awaitsTurn = isRepeat && (await store.laterCalls.awaitsTurn(action.state.requestId, call.given.session));
+  const awaitsTurn =
+    isRepeat && (await store.laterCalls.awaitsTurn(action.state.requestId, call.given.session, call.forPollers?.id));
   return { claim, lapse, mayClaim, awaitsTurn, exceeded, restore, isPaused };
 }
 

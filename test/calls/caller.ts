@@ -4,6 +4,7 @@ import { remember, takeStep } from '../../src/calls/gate.ts';
 import { createLaterId } from '../../src/calls/later-id.ts';
 import { recordForPollers } from '../../src/calls/later.ts';
 import { nextCallStep } from '../../src/calls/next.ts';
+import { findSavedActionId, prepareForPollers } from '../../src/calls/save-later.ts';
 import type { CallStep } from '../../src/calls/step.ts';
 import { START, type Progress } from '../../src/calls/progress.ts';
 import { reportOutcome } from '../../src/calls/report.ts';
@@ -35,14 +36,14 @@ export class Caller {
   edits: JsonObject | undefined;
   /** The last request for which the caller has waited. */
   asked: CallRequest | undefined;
-  readonly call: Call;
+  call: Call;
   private readonly deps: CallDeps;
-  private readonly laterId = createLaterId(Date.now());
+  private savedActionId: string | undefined;
   private progress: Progress = START;
   private step: CallStep | undefined;
 
   constructor(call: Call, its: CallDeps) {
-    this.call = call;
+    this.call = withLaterId(call);
     this.deps = its;
   }
 
@@ -61,15 +62,19 @@ export class Caller {
     const result =
       step.do === 'wait' ? toWaiting(step.action.state) : await takeStep(step, call, new Wait(call, its), its);
     if (result === 'changed' || !('status' in result)) {
+      this.savedActionId = findSavedActionId(call, step, result) ?? this.savedActionId;
       this.progress = remember(this.progress, step, result);
       return;
     }
-    const { laterId } = this;
-    if (call.given.later === true) await recordForPollers(call, call.given, { step, answer: result, laterId }, its);
+    const { savedActionId } = this;
+    if (call.given.later === true)
+      await recordForPollers(call, call.given, { step, answer: result, savedActionId }, its);
     this.answer = result.status;
     this.id = step.do === 'wait' ? '' : (result.id ?? '');
     this.edits = 'edits' in result ? result.edits : undefined;
     this.progress = START;
+    this.savedActionId = undefined;
+    this.call = withLaterId(call);
   }
 
   async finish(): Promise<CallAnswer['status']> {
@@ -101,6 +106,10 @@ export class Caller {
     const answer = await reportOutcome({ agent, id: this.id, connection: {} }, outcome, this.deps);
     return answer.status === 'recorded' ? answer.retryAt : undefined;
   }
+}
+
+function withLaterId(call: Call): Call {
+  return prepareForPollers(call, call.given, call.given.later === true ? createLaterId(Date.now()) : undefined);
 }
 
 function toWaiting({ requestId: id, draft }: CallRequest): CallAnswer {

@@ -73,7 +73,7 @@ export interface RequestUpdate<Answer> {
   readonly versionFrom?: number;
   /** Set if the update saves a claim. */
   readonly claimEnd?: ClaimEnd | undefined;
-  /** Saves rows of other tables that belong to the change. */
+  /** Saves rows of other tables that belong to the `changes`. */
   readonly saveRelated?: ((tx: Transaction<Tables>) => Promise<void>) | undefined;
   /** Runs under the ledger's lock, so it sees each change that has won a race against this one. Throws to roll back. */
   readonly check?: ((tx: Transaction<Tables>) => Promise<void>) | undefined;
@@ -328,7 +328,6 @@ async function saveRequestChange<Answer>(
   await removePassedDecisions(tx, id, update.judgedPassed ?? []);
   await saveDecision(tx, state, current?.state);
   await saveRequestKeys(tx, state, current?.state);
-  await update.saveRelated?.(tx);
   if (changes === undefined) return result;
   await notices.enqueue(tx, changes.notices, { key: `${id}/${version}`, nowMs });
   await saveStandingApprovals(tx, changes.standingApprovals);
@@ -340,6 +339,8 @@ async function saveRequestChange<Answer>(
     toLedgerFact(fact, `${state.workflowId}/${version}/${index}`, nowMs),
   );
   const claimed = isCall(state) ? await saveCall(database, tx, state, current?.state.draft, changes.judged) : undefined;
+  // After `saveCall`, which moves the `later` calls of a replaced action here.
+  await update.saveRelated?.(tx);
   // All transactions wait for the ledger's lock, so it is taken last, and held for one round trip.
   const allFacts = claimed === undefined ? facts : [...facts, toCallFact(claimed)];
   await appendFacts(database, tx, allFacts, combineChecks(update, tx));

@@ -51,7 +51,9 @@ export function createLaterCalls(database: Database) {
   return {
     markDelivered,
 
-    add: (call: NewLaterCall): Promise<void> => database.write((tx) => addLaterCall(tx, call)),
+    remove,
+
+    add: (call: NewLaterCall): Promise<void> => database.write((tx) => replaceLaterCall(tx, call)),
 
     async get(agent: string, id: string): Promise<LaterCallWithAction | undefined> {
       const row = await database.read((db) =>
@@ -127,10 +129,11 @@ export function createLaterCalls(database: Database) {
         return { ...call, work };
       }),
 
-    /** Returns whether a session's call for an action has to wait for its turn. */
-    async awaitsTurn(actionId: string, session: string): Promise<boolean> {
+    /** Returns whether a session's call for an action has to wait for its turn. `newId` is the call that is being made. */
+    async awaitsTurn(actionId: string, session: string, newId: string | undefined): Promise<boolean> {
       const later = await findOfSession(actionId, session);
-      return later !== undefined && database.read((db) => isHeldUp(db, later, '', Date.now()));
+      if (later === undefined || later.id === newId) return false;
+      return database.read((db) => isHeldUp(db, later, '', Date.now()));
     },
 
     /** Ends the lease of a poller, unless another one has taken the call since. */
@@ -191,6 +194,12 @@ export async function addLaterCall(tx: Transaction<Tables>, { content, ...call }
         conflict.columns(['actionId', 'session']).doUpdateSet(open).where('later_calls.endedAs', 'is not', null),
       ),
   );
+}
+
+/** Stores a call that the gate may already have stored with another action. */
+export async function replaceLaterCall(tx: Transaction<Tables>, call: NewLaterCall): Promise<void> {
+  await send(tx, tx.deleteFrom('later_calls').where('id', '=', call.id));
+  await addLaterCall(tx, call);
 }
 
 /** Ends a session's wait for an action that goes on for other sessions. */
