@@ -166,7 +166,8 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
             message: `Action ${draftId} has already ended with status ${status}. List unknown outcomes with: mandate inbox --unknown`,
           };
         }
-        const message = `The workflow of action ${draftId} was terminated while the action was ${status}. Within a minute, a worker checks whether the effect happened. Then list unknown outcomes with: mandate inbox --unknown`;
+        // The workflow may have been terminated, but an allowed tool call runs without one.
+        const message = `Action ${draftId} can't be reconciled right now: its status is ${status}. Try again in a minute if it's listed by: mandate inbox --unknown`;
         return { outcome: 'NotUnknown', status, message };
       }
     },

@@ -53,6 +53,8 @@ export interface Action {
   isSettled?: boolean;
   /** Set if no call gets its answer from this action any more. */
   isReplaced?: boolean;
+  /** Set if a call with other facts has taken its place. */
+  isSuperseded?: boolean;
   /** Set if its tool was never started or failed temporarily, so that the next equal call can use the approval. */
   isInterrupted?: boolean;
   /** The attempt that has read of its withdrawal. */

@@ -92,6 +92,7 @@ function renewRequest(state: State, call: ToolCall, action: Action, ruling: Ruli
   state.withdraw(action, `${cause}, so a new request asks again.`);
   // A model that cancels flight B while the cancellation of flight A waits has made another call.
   const isOtherCall = !isOvertaken && call.dueId === undefined;
+  action.isSuperseded = isOtherCall;
   const renewed = isOtherCall ? state.add(call, 'approved') : state.replace(action, call);
   renewed.edits = action.edits;
   renewed.changedFacts = changedFacts;

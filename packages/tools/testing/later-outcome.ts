@@ -81,6 +81,11 @@ function describeEnding(due: DueCall, status: Ending, correction: Correction | u
           `Not done: ${call} was withdrawn. This does not affect any call made since.`,
           'Tell the user that it was cancelled, unless you already have.',
         ];
+      if (action.isSuperseded === true)
+        return [
+          `Replaced: ${call} did not run as first requested, because its facts changed.`,
+          'A newer request took its place and has its own result. Tell the user only what you know of that one.',
+        ];
       if (action.status === 'failed') return [`Not done: ${call} has failed, and had no effect.`, TELL_FAILURE];
       return [`Not done: ${call} did not run. ${error}`, TELL_FAILURE];
   }

@@ -8,7 +8,7 @@ import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import { tryExpandEdits } from '../../policy/approval/edit-paths.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import type { GlobalStop } from '../../contract/global-stop.ts';
+import type { Gap, GlobalStop } from '../../contract/global-stop.ts';
 import { minimumRuleForCall, type MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import { preventDueAutoApproval } from '../../policy/approval/deadline.ts';
 import type { DecisionResult } from '../../policy/approval/decide.ts';
@@ -26,6 +26,7 @@ import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
 import type { ActionFacts } from '../../policy/call/logged-call.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
+import { findRestoreObstacle } from '../../policy/dispatch/obstacle.ts';
 import { getExpiryMs } from '../../policy/dispatch/ttl.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { refuseCallEdit } from './call-edit.ts';
@@ -76,7 +77,7 @@ export function applyMessages(
       now = changeApproval(now, (approval) => applyObjections(approval, objecting));
       appendChanges(changes, messageChanges);
       for (const { proof, answer } of messageChanges.refusedProofs) refusedBefore.set(proof, answer);
-      return judged.answer;
+      return judged.answer && addHold(judged.answer, now, circumstances.gap);
     } catch (error) {
       // Refuse only this message. A retry would block all others forever.
       const { requestId } = state;
@@ -108,6 +109,12 @@ export function applyMessages(
     ...(refusals.length > 0 && { refusals }),
     ...(objectors.length > 0 && { objectors }),
   };
+}
+
+/** An approver would otherwise assume that the action runs now. */
+function addHold(answer: DecisionAnswer, state: RequestState, gap: Gap | undefined): DecisionAnswer {
+  const isApproved = answer.outcome === 'accepted' && state.draft?.status === 'approved';
+  return isApproved && findRestoreObstacle(state, gap) !== undefined ? { ...answer, isHeld: true } : answer;
 }
 
 function changeApproval(state: RequestState, change: (approval: ApprovalState) => ApprovalState): RequestState {
@@ -170,6 +177,7 @@ function isCancellationBeforeDecision(
 export interface Circumstances {
   readonly refusedBefore: Map<string, DecisionAnswer>;
   readonly globalStop: GlobalStop | undefined;
+  readonly gap: Gap | undefined;
   readonly rejected: EarlierRejections;
   /** The people of each level who may decide now. Undefined unless people are being asked. */
   readonly entitled: Approver[][] | undefined;

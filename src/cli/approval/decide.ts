@@ -17,6 +17,7 @@ import { currentUser } from '../access/current-user.ts';
 import { createDecider, type Decider } from './decider.ts';
 import {
   acceptedDecisionText,
+  explainHeldApproval,
   listEditSentences,
   type RequestSnapshot,
   unacceptedDecisionText,
@@ -151,6 +152,7 @@ async function runDecision(
         ? acceptedDecisionText(accepted, editSentences)
         : [reminder ?? unacceptedDecisionText(verdict, decided), ...editSentences].join(' '),
       ...(session && after !== undefined ? [describeSessionGrant(after.item)] : []),
+      ...(decided.outcome === 'accepted' && decided.isHeld ? [explainHeldApproval(requestId)] : []),
       // The embedded server ends with this command.
       ...(isAlone && isDecisionStored(decided) ? [isToolCall ? START_MANDATE : CONTINUE_RUN] : []),
     ].join('\n');

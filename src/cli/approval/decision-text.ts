@@ -37,6 +37,10 @@ export function acceptedDecisionText(decision: AcceptedDecision, edits: readonly
   return notes.length === 0 ? headline : [ensureEndPunctuation(headline), ...notes].join(' ');
 }
 
+export function explainHeldApproval(requestId: string): string {
+  return `It's on hold, because it may already have happened before Mandate was restored from a backup. If it didn't, an operator can let it run with: mandate reconcile ${escapeControls(requestId)} did-not-happen`;
+}
+
 function describeVerdict({ verdict, status, requestsChanges }: AcceptedDecision): string {
   if (status === 'approved') return 'Approved';
   if (status === 'rejected') return requestsChanges ? 'Changes requested' : 'Rejected';

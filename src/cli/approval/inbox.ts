@@ -26,7 +26,7 @@ import { formatInbox } from './inbox-table.ts';
 import { findConfiguredToken } from './owned-token.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
-import { formatBlocking, formatUnknowns } from './unknown-text.ts';
+import { formatBlocking, formatHeld, formatUnknowns } from './unknown-text.ts';
 import { resolveId } from '../ids.ts';
 import { readWidth } from '../text-width.ts';
 import { formatMoment } from '../times.ts';
@@ -146,7 +146,8 @@ async function printInbox(filters: InboxFilters, limit: number, json: boolean): 
   const rows = found.slice(0, limit);
   printAnswer(json, rows, () => {
     const table = rows.length === 0 ? '' : formatInbox(rows, readWidth());
-    return [table, formatBlocking(unknowns)].filter((text) => text !== '').join('\n\n') || explainEmptyInbox(filters);
+    const parts = [table, formatBlocking(unknowns), formatHeld(unknowns)];
+    return parts.filter((text) => text !== '').join('\n\n') || explainEmptyInbox(filters);
   });
   const teamPage = findTeamPage(readConfig(process.env));
   if (teamPage !== undefined) printToStderr(`Your coding agents' requests are in your team's web UI: ${teamPage}`);

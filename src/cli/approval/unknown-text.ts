@@ -20,6 +20,16 @@ export function formatBlocking(rows: readonly DispatchOutcome[]): string {
     .join('\n\n');
 }
 
+/** Formats the approved actions that a restore holds. Returns an empty text without any. */
+export function formatHeld(rows: readonly DispatchOutcome[]): string {
+  const held = rows.filter(({ status, blockedAt }) => status === 'approved' && blockedAt === undefined);
+  if (held.length === 0) return '';
+  return formatBlock('Approved, but on hold. Did it happen before the backup was restored?', [
+    ...held.map((row) => [shortenId(row.draftId), `${describeAction(row)} (${row.agent})`] as const),
+    ['answer', `mandate reconcile ID ${OUTCOMES}`],
+  ]);
+}
+
 /** Formats all unknown outcomes, those with the same agent, tool and error together. */
 export function formatUnknowns(rows: readonly DispatchOutcome[]): string {
   const groups = groupUnknowns(rows).map((group) => formatGroup(group, rows));

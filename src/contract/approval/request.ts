@@ -159,6 +159,8 @@ export const DecisionAnswer = z.object({
   status: ApprovalStatus,
   /** True if the same decision was accepted before. */
   duplicate: z.boolean().exactOptional(),
+  /** Set if the approved action may have happened before a restore, and waits until an operator reconciles it. */
+  isHeld: z.literal(true).exactOptional(),
   /** One line: why the decision was refused and what to do. */
   message: z.string().exactOptional(),
   /** With `Invalid`: why the edited action isn't allowed. */

@@ -2,6 +2,7 @@ import type { LaterOutcome } from '../../contract/call/due.ts';
 import type { Json } from '../../contract/json.ts';
 import { truncate } from '../../contract/text.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { readErrorCause } from '../legacy-sentences.ts';
 import { explainActionEnd } from './answer.ts';
 import { findChanges, getArguments, type CallRequest } from './call-request.ts';
 import { getCallStatus, hasEndedWithdrawn } from './call-status.ts';
@@ -100,6 +101,7 @@ function describeEnding(later: LaterCall, action: CallRequest, status: Ending, c
     case 'denied':
     case 'failed':
       if (wasWithdrawn(later, action)) return describeWithdrawn(call);
+      if (readErrorCause(action.draft).code === 'facts_changed') return describeReplaced(call);
       // The error is the tool's, which the application may hide from its model.
       if (getCallStatus(action) === 'failed' || action.draft.call.retryAtMs !== undefined)
         return [`Not done: ${call} has failed, and had no effect.`, TELL_FAILURE];
@@ -115,6 +117,14 @@ function describeOwnEnd(later: LaterCall, action: CallRequest, call: string): Wo
     return [`Not done: ${call} did not run.`, reason ?? TELL_FAILURE];
   }
   return hasEndedWithdrawn(action) ? describeWithdrawn(call) : explainLeft(call);
+}
+
+/** The newer request may be pending, or may have run by the time that this is delivered. */
+function describeReplaced(call: string): Wording {
+  return [
+    `Replaced: ${call} did not run as first requested, because its facts changed.`,
+    'A newer request took its place and has its own result. Tell the user only what you know of that one.',
+  ];
 }
 
 function describeWithdrawn(call: string): Wording {

@@ -46,11 +46,13 @@ const NETWORK_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/\bE(?:CONN[A-Z]+|NOTFOUND|AI_AGAIN|PIPE|HOSTUNREACH)\b/, 'the connection to the other service failed'],
 ];
 
+export const ON_HOLD = "it's on hold until an operator lets it continue";
+
 const WAITS: Readonly<Record<Deferral['result'], string>> = {
   debounced: "it's waiting for a rate limit",
   deferred_thermal: "it's waiting because too many actions ran in a short time",
   circuit_open: "it's waiting because earlier actions of this kind failed",
-  frozen: "it's on hold until an operator lets it continue",
+  frozen: ON_HOLD,
   nothing_started: "Mandate hasn't been able to start it yet",
 };
 

@@ -10,7 +10,7 @@ import { actionLabel, STATUS_LABELS } from '../../policy/dispatch/status-text.ts
 import { hasRequestedChanges, readChangesInError } from '../../policy/review/requested-changes.ts';
 import { toRejectionError } from '../../policy/approval/state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { explainDeferral, explainStoredError, type OutcomeReason } from './outcome-reason.ts';
+import { explainDeferral, explainStoredError, ON_HOLD, type OutcomeReason } from './outcome-reason.ts';
 
 /** The state of an action or a request. `idle`: it was withdrawn or replaced. */
 export type OutcomeGroup = 'done' | 'failed' | 'rejected' | 'expired' | 'idle' | 'unknown' | 'open';
@@ -110,6 +110,8 @@ export function getRequestOutcome(state: RequestState): ShownOutcome {
   const outcome = readRequestOutcome(state);
   if (draft?.call === undefined || draft.status !== 'approved') return rewordOutcome(outcome);
   if (draft.restoredFrom !== undefined) {
+    // No reason is stored until the agent tries to run the call.
+    if (draft.deferred === undefined) return { ...outcome, text: STATUS_LABELS.approved, reason: ON_HOLD };
     // A pause can also delay a held action.
     const cause: ErrorCause = { code: draft.deferred?.reason === draft.error ? 'restored' : 'other' };
     return rewordOutcome({ ...outcome, text: STATUS_LABELS.approved, cause });

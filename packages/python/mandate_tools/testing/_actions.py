@@ -107,6 +107,8 @@ class Action:
     is_settled: bool = False
     is_replaced: bool = False
     """Set if no call gets its answer from this action any more."""
+    is_superseded: bool = False
+    """Set if a call with other facts has taken its place."""
     told_to: str | None = None
     """The attempt that has read of its withdrawal."""
     is_interrupted: bool = False

@@ -91,6 +91,7 @@ def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdic
     state.withdraw(action, f"{cause}, so a new request asks again.")
     # A model that cancels flight B while the cancellation of flight A waits has made another call.
     is_other_call = not is_overtaken and call.due_id is None
+    action.is_superseded = is_other_call
     renewed = state.add(call, "approved") if is_other_call else state.replace(action, call)
     renewed.edits = action.edits
     renewed.changed_facts = changed_facts

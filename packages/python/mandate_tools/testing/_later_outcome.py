@@ -75,6 +75,11 @@ def _describe_ending(due: DueCall, status: str) -> tuple[str, str]:
             f"Not done: {call} was withdrawn. This does not affect any call made since.",
             "Tell the user that it was cancelled, unless you already have.",
         )
+    if action.is_superseded:
+        return (
+            f"Replaced: {call} did not run as first requested, because its facts changed.",
+            "A newer request took its place and has its own result. Tell the user only what you know of that one.",
+        )
     if action.status == "failed":
         return f"Not done: {call} has failed, and had no effect.", TELL_FAILURE
     return f"Not done: {call} did not run. {error}", TELL_FAILURE
