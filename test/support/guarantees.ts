@@ -6,6 +6,7 @@ export const GUARANTEES = [
   'activities/**/*',
   'calls/**/*',
   'ci/sets',
+  'cli/run/stop-with-bad-settings',
   'decisions/**/*',
   'entrances/**/*',
   'examples/demo',
