@@ -2,7 +2,13 @@ import { MandateError } from '../client/error.ts';
 import { findClosestName } from '../values/closest-name.ts';
 import { readExplicitTtl } from '../contract/dispatch/ttl.ts';
 import type { ActionRule, ApprovalSettings, Pipeline, Stage } from '../contract/run/pipeline.ts';
-import { advanceRequest, nextDueMs, nextReminderMs, openUndecidedRequest, type Timing } from '../policy/approval/deadline.ts';
+import {
+  advanceRequest,
+  nextDueMs,
+  nextReminderMs,
+  openUndecidedRequest,
+  type Timing,
+} from '../policy/approval/deadline.ts';
 import { listAllStages } from '../policy/run/stage-paths.ts';
 
 // A longer timeout would no longer pass "within seconds".

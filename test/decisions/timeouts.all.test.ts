@@ -96,7 +96,7 @@ describe.each(SUBJECTS)('the timeout of $subject', ({ start, ends }) => {
     expect(await countEffects(runId)).toBe(0);
     expect(await skip(requestId, '1h')).toMatchObject(AT_DEADLINE[onTimeout]);
     const end = async () => ({
-      status: (await within('the result', result())).status,
+      status: (await within<{ status: string }>('the result', result())).status,
       effects: await countEffects(runId),
     });
     return { requestId, end };
