@@ -8,6 +8,7 @@ import { openCli, type Cli } from '../cli/support/mandate-cli.ts';
 import { createChatApi } from '../server/calls/chat-api.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { describeOnSharedDatabases } from '../support/databases.ts';
+import { openGap } from '../support/gap.ts';
 
 let world: CallWorld;
 let cli: Cli;
@@ -56,12 +57,15 @@ describeOnSharedDatabases('what Mandate says about a call', (useDatabase) => {
     expect(answer).toEqual({ outcome: 'NotUnknown', status: 'executing', message });
   });
 
-  describe('that is approved after a restore', () => {
+  describe.each([
+    ['a restore', restore],
+    ['a gap', () => openGap(world.mandate.store)],
+  ])('that is approved after %s', (_, setBack) => {
     let id: string;
     let printed: string;
     beforeAll(async () => {
       ({ id } = await send('refund', {}));
-      await restore();
+      await setBack();
       printed = (await cli.run(['approve', id, '--as', 'ana'])).stdout;
     });
 

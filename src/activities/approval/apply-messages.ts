@@ -26,6 +26,7 @@ import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
 import type { ActionFacts } from '../../policy/call/logged-call.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
+import { holdDraft } from '../../policy/dispatch/draft-state.ts';
 import { findRestoreObstacle } from '../../policy/dispatch/obstacle.ts';
 import { getExpiryMs } from '../../policy/dispatch/ttl.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
@@ -71,13 +72,13 @@ export function applyMessages(
         ? applyMessage(now, cancellation, circumstances, messageChanges, nowMs).state
         : now;
       const judged = applyMessage(before, message, circumstances, messageChanges, nowMs);
-      now = judged.state;
+      now = holdForGap(judged.state, circumstances.gap);
       const objecting = listObjectors(message, judged.answer, now);
       objectors.push(...objecting);
       now = changeApproval(now, (approval) => applyObjections(approval, objecting));
       appendChanges(changes, messageChanges);
       for (const { proof, answer } of messageChanges.refusedProofs) refusedBefore.set(proof, answer);
-      return judged.answer && addHold(judged.answer, now, circumstances.gap);
+      return judged.answer && addHold(judged.answer, now);
     } catch (error) {
       // Refuse only this message. A retry would block all others forever.
       const { requestId } = state;
@@ -111,10 +112,18 @@ export function applyMessages(
   };
 }
 
+/** Stores the hold that an approved action's claim would meet, so that operators can see and lift it before then. */
+function holdForGap(state: RequestState, gap: Gap | undefined): RequestState {
+  const { draft } = state;
+  if (draft?.status !== 'approved' || draft.restoredFrom !== undefined) return state;
+  const obstacle = findRestoreObstacle(state, gap);
+  return obstacle?.why === 'unconfirmed' ? { ...state, draft: holdDraft(draft, obstacle.restoredFrom) } : state;
+}
+
 /** An approver would otherwise assume that the action runs now. */
-function addHold(answer: DecisionAnswer, state: RequestState, gap: Gap | undefined): DecisionAnswer {
-  const isApproved = answer.outcome === 'accepted' && state.draft?.status === 'approved';
-  return isApproved && findRestoreObstacle(state, gap) !== undefined ? { ...answer, isHeld: true } : answer;
+function addHold(answer: DecisionAnswer, { draft }: RequestState): DecisionAnswer {
+  const isHeld = answer.outcome === 'accepted' && draft?.status === 'approved' && draft.restoredFrom !== undefined;
+  return isHeld ? { ...answer, isHeld } : answer;
 }
 
 function changeApproval(state: RequestState, change: (approval: ApprovalState) => ApprovalState): RequestState {
