@@ -20,9 +20,9 @@ const ESSENTIAL: ReadonlySet<string> = new Set([
   'MANDATE_PAYLOAD_KEYS',
 ]);
 
-// Matches guessed names, such as MANDATE_DATA_DIR or MANDATE_SERVER.
+// Matches guessed names, such as MANDATE_DATA_DIR or MANDATE_SERVER, but not MANDATE_LOG_DIR.
 const ESSENTIAL_WORD =
-  /_(?:DATA|TRUST|PAYLOAD|TEMPORAL)|_(?:DB|DIR|FOLDER|HOME|URL|API|ENDPOINT|HOST|SERVER|ADDRESS|NAMESPACE|PROFILE)(?:_|$)/i;
+  /^MANDATE_(?:DATA|TRUST|PAYLOAD|TEMPORAL|(?:API|BASE)_URL|(?:DB|DIR|FOLDER|HOME|URL|ENDPOINT|HOST|SERVER|ADDRESS|NAMESPACE|PROFILE)(?:_|$))/i;
 
 /**
  * Reads the configuration without its invalid parts. Throws {@link BadConfiguration} if an essential variable is
@@ -47,6 +47,12 @@ export function readUsableConfig(env: Env): UsableConfig {
 function selectVariables(env: Env): { usable: Env; problems: string[] } {
   const defaults = getDefaultFileSettings();
   const usable = Object.fromEntries(Object.entries(env).filter(([name]) => !mayIgnore(name)));
+  const unknown = Object.keys(usable).find((name) => isUnknownSetting(name, env[name]));
+  if (unknown !== undefined) {
+    throw new BadConfiguration(
+      `Unknown setting ${unknown}. Nothing was changed, because it may be meant to select or secure the installation. Correct or unset it, and run the command again.`,
+    );
+  }
   readConfig(usable, defaults);
   const problems: string[] = [];
   for (const name of Object.keys(env).filter(mayIgnore)) {

@@ -6,6 +6,8 @@ const VALID = { MANDATE_DATA: '/missing/data', MANDATE_TRUST_NAMESPACE: 'no', MA
 
 it.each([
   ['MANDATE_COLOUR', 'variables'],
+  ['MANDATE_LOG_DIR', 'variables'],
+  ['MANDATE_SLACK_WEBHOOK_URL', 'variables'],
   ['MANDATE_SLAK_URL', 'variables'],
   ['MANDATE_LOG_LEVEL', 'variables'],
   ['MANDATE_SMTP_URL_FILE', 'variables'],
