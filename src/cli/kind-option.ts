@@ -30,8 +30,8 @@ export function parseKindOption(
 export function parseToolOption(text: string, config: Config): string {
   replaceConfiguredKindNames(config);
   const subject = toToolSubject(text.replace(/^tool:/, ''));
-  // Only the file says which names are kinds. Without the prefix, a name matches either a kind or a tool.
-  if (config.ignored === 'file' && isToolPattern(subject)) return text;
+  // Without the file, a name that resembles a built-in kind may be a configured one.
+  if (config.ignored === 'file' && isToolPattern(subject)) return subject;
   const isTool =
     text.startsWith('tool:') || (!isKnownKind(text) && findClosestName(text, listKindNames()) === undefined);
   if (!isTool) return parseKindOption('tool', text, [], config);

@@ -52,7 +52,10 @@ async function resume(target: CallsTarget, order: ResumeOrder, pauses: Pauses): 
   return { outcome: 'unchanged', message, changed: false, goesOn: [] };
 }
 
-/** Finds a pause of `tool:refund` for `refund`, or the reverse. They mean the same unless a kind has that name. */
+/**
+ * Finds a pause of `tool:refund` for `refund`, or the reverse. Resuming a tool never lifts the wider pause, because that
+ * may hold a kind that this process doesn't know.
+ */
 async function findOtherSpelling(
   target: CallsTarget,
   pauses: Pauses,
@@ -62,7 +65,8 @@ async function findOtherSpelling(
   const tool = bare === target.tool ? toSubjectPattern(bare) : bare;
   const isPaused = (await pauses.list()).some((pause) => pause.tool === tool && pause.agent === target.agent);
   if (!isPaused) return undefined;
-  return { target: { ...target, tool }, isSynonym: !listKindNames().some((kind) => namesSubject(bare, kind)) };
+  const isSynonym = tool !== bare && !listKindNames().some((kind) => namesSubject(bare, kind));
+  return { target: { ...target, tool }, isSynonym };
 }
 
 function authorText({ by, since, reason }: Pause): string {

@@ -49,7 +49,7 @@ export interface Choice {
   readonly agent: string | undefined;
 }
 
-export function parseLimitTarget({ tool, agent }: ChoiceOptions, config: Config): Choice {
+function parseLimitTarget({ tool, agent }: ChoiceOptions, config: Config): Choice {
   if (agent !== undefined && (agent.trim() === '' || agent.length > 200 || /\p{Cc}/u.test(agent))) {
     throw usageError(`--agent ${quoteInvalidValue(agent)} is not a valid ID: use 1 to 200 printable characters.`, {
       field: 'agent',
@@ -57,6 +57,19 @@ export function parseLimitTarget({ tool, agent }: ChoiceOptions, config: Config)
     });
   }
   return { tool: tool === undefined ? undefined : parseOrderedName(tool, config), agent: agent?.trim() };
+}
+
+/** Reads the target of an order. A name that looks like a misspelled kind can be resumed if it's paused. */
+export async function readOrderedTarget(order: string, options: ChoiceOptions, config: Config): Promise<Choice> {
+  try {
+    return parseLimitTarget(options, config);
+  } catch (error) {
+    if (order !== 'resume') throw error;
+    const { tool, agent } = options;
+    const pauses = await withReader((reader) => reader.pauses(), { prefersStore: true, config }).catch(() => []);
+    if (pauses.some((pause) => pause.tool === tool && pause.agent === agent)) return { tool, agent };
+    throw error;
+  }
 }
 
 /** Leaves `tool:` off a name that could be a kind's, because this machine may not know all of the server's kinds. */

@@ -3,7 +3,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isTaken } from '../../contract/orders.ts';
 import { readConfigForOrder } from '../access/stop-config.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
-import { parseLimitTarget, printLimits, type ChoiceOptions } from './limits-show.ts';
+import { printLimits, readOrderedTarget, type ChoiceOptions } from './limits-show.ts';
 import { parseReason } from './pause-text.ts';
 
 export function addLimitsCommands(program: Command): void {
@@ -45,7 +45,7 @@ const OUTCOMES = {
 
 async function orderLimits(order: keyof typeof OUTCOMES, options: ChoiceOptions & OrderOptions): Promise<void> {
   const config = await readConfigForOrder(order);
-  const choice = parseLimitTarget(options, config);
+  const choice = await readOrderedTarget(order, options, config);
   const wanted = { order, reason: parseReason(options.reason), ...omitUndefined(choice) };
   const answer = await giveOrder(`limits ${order}`, options.as, (orders) => orders.orderLimits(wanted), { config });
   const { tool = null, agent = null } = choice;

@@ -9,7 +9,7 @@ import { findRunningWork, toPauseTarget, toReasonLine } from '../../policy/pause
 import { escapeControls } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { withReader } from '../access/reader.ts';
-import { parseLimitTarget, type ChoiceOptions } from '../dispatch/limits-show.ts';
+import { readOrderedTarget, type ChoiceOptions } from '../dispatch/limits-show.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
 import { readConfigForOrder } from '../access/stop-config.ts';
 import { EXIT, usageError } from '../errors.ts';
@@ -93,7 +93,7 @@ function addTargetCommand(program: Command, change: Change, description: string)
     .option('--json', 'print one JSON document; for a run: {runId, outcome, status, message, goesOn}')
     .action(async (given: string | undefined, options: TargetOptions) => {
       const config = await readConfigForOrder(change);
-      const typed = parseTarget(change, given, options, config);
+      const typed = await parseTarget(change, given, options, config);
       const run = given && (await resolveId(given, 'run', 'change', config));
       const target = run === undefined ? typed : ({ scope: 'run', run } as const);
       if (target.scope === 'everything') return changeEverything(change, change, options, config);
@@ -128,7 +128,12 @@ async function printWarnings(options: ChoiceOptions, config: Config): Promise<vo
   await warnAboutPause(options, config);
 }
 
-function parseTarget(change: Change, run: string | undefined, options: TargetOptions, config: Config): PauseTarget {
+async function parseTarget(
+  change: Change,
+  run: string | undefined,
+  options: TargetOptions,
+  config: Config,
+): Promise<PauseTarget> {
   const { tool, agent, executors, all } = options;
   if ([run, tool ?? agent, executors, all].filter((each) => each !== undefined).length !== 1) {
     const message = `"mandate ${change}" needs exactly one target: a run, --tool or --agent or both, --executors, or --all.`;
@@ -139,7 +144,7 @@ function parseTarget(change: Change, run: string | undefined, options: TargetOpt
   }
   if (run !== undefined) return { scope: 'run', run };
   if (all) return { scope: 'everything' };
-  return executors ? { scope: 'executors' } : toPauseTarget(parseLimitTarget(options, config));
+  return executors ? { scope: 'executors' } : toPauseTarget(await readOrderedTarget(change, options, config));
 }
 
 /** Stops everything or resumes the next step, and prints how far each run has stopped. */

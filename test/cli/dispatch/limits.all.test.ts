@@ -116,7 +116,7 @@ describe('mandate limits', () => {
 
   it("doesn't narrow a name to tools, because the server may know a kind with that name", async () => {
     expect(await cli.json(['pause', '--tool', 'refund'])).toMatchObject({ tool: 'refund' });
-    expect(await cli.json(['resume', '--tool', 'tool:refund'])).toMatchObject({ outcome: 'accepted' });
+    expect(await cli.json(['resume', '--tool', 'refund'])).toMatchObject({ outcome: 'accepted' });
   });
 
   it('pauses an agent with its programs, and quotes its id for a shell', async () => {

@@ -63,11 +63,15 @@ it.each([
   expect(await mandate.store.globalStops.getGlobalStop()).toBeUndefined();
 });
 
-it('pauses a name that may be a configured kind, and resumes it after the repair', async () => {
-  await run('pause --tool refund');
-  expect(await mandate.store.pauses.list()).toMatchObject([{ scope: 'tool', tool: 'refund' }]);
+it.each([
+  ['refund', 'refund'],
+  ['webhooks', 'webhooks'],
+  ['mcp__shop__send', 'tool:shop/send'],
+])('pauses %s without knowing the kinds, and resumes it after the repair', async (name, tool) => {
+  await run(`pause --tool ${name}`);
+  expect(await mandate.store.pauses.list()).toMatchObject([{ scope: 'tool', tool }]);
 
-  await run('resume --tool refund', WITHOUT_FILE);
+  await run(`resume --tool ${name}`, WITHOUT_FILE);
   expect(await mandate.store.pauses.list()).toEqual([]);
 });
 

@@ -43,20 +43,18 @@ describeOnEachDatabase('the name in a pause', (fresh) => {
     expect(Object.fromEntries(counts)).toEqual({ mail: 0, 'tool:shop/*': 1, webhook: 1 });
   });
 
-  it.each([
-    ['tool:mail', 'mail'],
-    ['mail', 'tool:mail'],
-  ])('%s is resumed as %s, because no kind has that name', async (paused, resumed) => {
+  it('tool:mail is resumed as mail, because no kind has that name', async () => {
     const store = await openFresh(fresh);
-    await pause(store, paused);
+    await pause(store, 'tool:mail');
 
-    expect(await resume(store, resumed)).toMatchObject({ changed: true });
+    expect(await resume(store, 'mail')).toMatchObject({ changed: true });
     expect(await store.pauses.list()).toEqual([]);
   });
 
   it.each([
     ['tool:webhook', 'webhook'],
     ['webhook', 'tool:webhook'],
+    ['mail', 'tool:mail'],
   ])('%s stays when %s is resumed, and the answer says so', async (paused, resumed) => {
     const store = await openFresh(fresh);
     for (const name of [paused, resumed]) await pause(store, name);
