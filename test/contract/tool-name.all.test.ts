@@ -64,8 +64,8 @@ it('does not waive an approval because another name has allowNone', () => {
   expect(minimumRuleForCall(rules, { kind: 'tool_call', target: { tool: 'bank/pay' } }).allowNone).toBe(false);
 });
 
-it('does not take the pause of a kind for that of a tool with its name', () => {
-  expect(findToolPauses([pauseKey({ scope: 'tool', tool: 'webhook' })], 'tool:crm/webhook', 'support')).toEqual([]);
+it('applies the pause of a kind to a tool with its name', () => {
+  expect(findToolPauses([pauseKey({ scope: 'tool', tool: 'webhook' })], 'tool:crm/webhook', 'support')).toHaveLength(1);
 });
 
 it.each([
