@@ -1,7 +1,7 @@
 import { types } from 'node:util';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { escapeControls } from '../values/plain-text.ts';
-import { REDACTED, redactSecretsIn } from '../values/secrets.ts';
+import { redactKnownSecrets, redactSecretsIn } from '../values/secrets.ts';
 
 const LOG_LEVELS = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
@@ -86,7 +86,7 @@ const SDK_DETAILS: ReadonlySet<string> = new Set([
 ]);
 
 function toErrorFields(error: unknown, secrets: readonly string[]): Readonly<Record<string, unknown>> {
-  const redact = (text: string): string => secrets.reduce((kept, secret) => kept.replaceAll(secret, REDACTED), text);
+  const redact = (text: string): string => redactKnownSecrets(text, secrets);
   if (!isError(error)) return { error: typeof error === 'string' ? redact(error) : error };
   const type = 'type' in error && typeof error.type === 'string' ? error.type : error.name;
   return { errorType: type, error: redact(messageWithCauses(error)), stack: error.stack && redact(error.stack) };

@@ -50,6 +50,11 @@ const PLAIN = /^(?:[A-Za-z]{0,15}|sha256:[0-9a-f]{64}|[\d-]{10}T[\d:.]{12}Z)$/;
 
 export const REDACTED = '[removed]';
 
+/** Removes secrets whose values are known, in the given order. */
+export function redactKnownSecrets(text: string, secrets: readonly string[]): string {
+  return secrets.reduce((kept, secret) => kept.replaceAll(secret, REDACTED), text);
+}
+
 /** Returns whether a credential has been redacted anywhere in some data. */
 export function isRedacted(data: unknown): boolean {
   return data !== undefined && JSON.stringify(data).includes(REDACTED);

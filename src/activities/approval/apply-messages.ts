@@ -22,12 +22,11 @@ import {
   type RequestChanges,
   type RequestState,
 } from '../../policy/approval/request-state.ts';
+import { addHold, holdForGap } from '../../policy/approval/restore-hold.ts';
 import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
 import type { ActionFacts } from '../../policy/call/logged-call.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
-import { holdDraft } from '../../policy/dispatch/draft-state.ts';
-import { findRestoreObstacle } from '../../policy/dispatch/obstacle.ts';
 import { getExpiryMs } from '../../policy/dispatch/ttl.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { refuseCallEdit } from './call-edit.ts';
@@ -110,20 +109,6 @@ export function applyMessages(
     ...(refusals.length > 0 && { refusals }),
     ...(objectors.length > 0 && { objectors }),
   };
-}
-
-/** Stores the hold that an approved action's claim would meet, so that operators can see and lift it before then. */
-function holdForGap(state: RequestState, gap: Gap | undefined): RequestState {
-  const { draft } = state;
-  if (draft?.status !== 'approved' || draft.restoredFrom !== undefined) return state;
-  const obstacle = findRestoreObstacle(state, gap);
-  return obstacle?.why === 'unconfirmed' ? { ...state, draft: holdDraft(draft, obstacle.restoredFrom) } : state;
-}
-
-/** An approver would otherwise assume that the action runs now. */
-function addHold(answer: DecisionAnswer, { draft }: RequestState): DecisionAnswer {
-  const isHeld = answer.outcome === 'accepted' && draft?.status === 'approved' && draft.restoredFrom !== undefined;
-  return isHeld ? { ...answer, isHeld } : answer;
 }
 
 function changeApproval(state: RequestState, change: (approval: ApprovalState) => ApprovalState): RequestState {

@@ -35,13 +35,15 @@ export function parseAsStored<Output>(
 
   const parsed = parseWithDefaults(parse, given, differing, fresh.value);
   if (!parsed.ok) return refuseChangedSchema(`it no longer accepts a value that it filled in (${parsed.reason})`);
-  const remaining = listDifferingValues(storedValues, findAdjustments(given, parsed.value));
-  const value = restoreValue(parsed.value, nestAddedValues(remaining)) as Output;
-  const restored = findAdjustments(given, value);
-  // An amount that was converted with today's default currency must not run with the stored currency.
+  const computed = findAdjustments(given, parsed.value);
+  const remaining = listDifferingValues(storedValues, computed);
   const isComputedBySchema = remaining.length === 0 && !isRedacted(differing);
-  const expected = isComputedBySchema ? { ...stored, outputDigest: restored.outputDigest ?? '' } : stored;
-  if (canonicalize(restored) === canonicalize(expected)) return { ok: true, value };
+  if (isComputedBySchema && describeChangedFields(stored, computed) === undefined) return parsed;
+
+  // This compares the whole output's digest too: an amount that was converted with today's default currency must not run
+  // with the stored currency.
+  const value = restoreValue(parsed.value, nestAddedValues(remaining)) as Output;
+  if (canonicalize(findAdjustments(given, value)) === canonicalize(stored)) return { ok: true, value };
   return {
     ok: false,
     reason: `The kind's schema now gives another value for ${namePaths(differing.map(({ path }) => path))}, and the recorded one can't be restored. If that value is different every time, generate it in the kind's "execute" instead.`,

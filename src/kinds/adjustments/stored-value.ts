@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { Json } from '../../contract/json.ts';
 import { isRecord, ownValue } from '../../values/own-value.ts';
-import { REDACTED } from '../../values/secrets.ts';
+import { redactKnownSecrets } from '../../values/secrets.ts';
 
 /** Converts a schema's output to JSON, without the given secrets. */
 export function toStoredValue(value: unknown, secrets: readonly string[] = []): Json {
@@ -10,8 +10,7 @@ export function toStoredValue(value: unknown, secrets: readonly string[] = []): 
     // `member` has been through `toJSON`, which lists each byte of a Buffer.
     const original = this[name];
     if (ArrayBuffer.isView(original)) return describeBytes(original);
-    if (typeof member === 'string')
-      return secrets.reduce((text, secret) => text.replaceAll(secret, REDACTED), member).toWellFormed();
+    if (typeof member === 'string') return redactKnownSecrets(member, secrets).toWellFormed();
     if (typeof member === 'bigint' || member instanceof RegExp) return String(member);
     if (typeof member === 'number' && !Number.isFinite(member)) return String(member);
     if (member instanceof Map) return Object.fromEntries(member);

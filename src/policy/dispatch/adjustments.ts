@@ -59,6 +59,6 @@ export function toAdjustmentsField(adjustments: Adjustments | undefined): JsonOb
   return isEmpty ? {} : { schemaAdjustments: adjustments };
 }
 
-export function readAdjustmentsField(context: JsonObject = {}): Adjustments {
+export function readAdjustmentsField(context: JsonObject): Adjustments {
   return Adjustments.safeParse(context['schemaAdjustments']).data ?? { added: {}, dropped: [] };
 }
