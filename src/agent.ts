@@ -36,8 +36,14 @@ export interface Packet {
   artifacts: { name: string; path: string; digest: string; size: number }[];
   /** The agent's plan as it was approved. Only in `EXECUTE`, if the stage has a plan. */
   plan?: JsonObject | undefined;
-  /** Why the work was sent back: the end of a failed check's output, or a reviewer's text. */
-  feedback?: { cause: 'check' | 'review'; check?: string | undefined; message: string } | undefined;
+  /** Why the work or `plan` was sent back: the end of a failed check's output, or a reviewer's text. */
+  feedback?:
+    | { cause: 'check' | 'review'; check?: string | undefined; message: string; plan?: JsonObject | undefined }
+    | undefined;
+  /** What approvers wrote about the stage's plans and findings, oldest first. */
+  comments?:
+    | { by: string; verdict: 'approve' | 'reject'; text: string; about: string; title?: string | undefined }[]
+    | undefined;
   /** New instructions for agents of this run that repeated an error, or that an operator redirected. */
   clarifiedPlans?: ClarifiedPlan[] | undefined;
   /** Only for overseers: an agent that repeated one error. Answer with `plan({ adjustments })`. */
@@ -102,7 +108,16 @@ export interface Decision {
     status: 'pending' | 'approved' | 'executing' | Exclude<Decision['outcome'], 'refused'>;
     receipt?: JsonObject;
     reason?: string;
+    comments?: Decision['comments'];
   };
+  /** What happened and what to do next, as text for a model. */
+  message?: string;
+  /** What approvers want changed in a rejected action. Propose a corrected one. */
+  requestedChanges?: string;
+  /** What approvers wrote. It didn't change the action. */
+  comments?: { by: string; verdict: 'approve' | 'reject'; text: string }[];
+  /** The IDs of the run's identical actions that ran or may still run. */
+  duplicateOf?: string[];
   note?: string;
   correction?: JsonObject;
   /** New instructions that an operator gave during this turn. */

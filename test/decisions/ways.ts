@@ -143,7 +143,13 @@ const slack: Read = async (office, person, item) => {
   const message = office.slack.messages.findLast(isAbout);
   return viewMessage(office, item, JSON.stringify(message ?? ''), async ({ verdict, reason = '', code }) => {
     const action_id = verdict === 'approve' && reason ? BUTTONS.approveWithReason : BUTTONS[verdict];
-    const blocks = [{ type: 'actions', elements: [{ text: { text: verdict }, action_id, value: code }] }];
+    const blocks = [
+      {
+        ...message?.blocks.find(({ type }) => type === 'actions'),
+        type: 'actions',
+        elements: [{ text: { text: verdict }, action_id, value: code }],
+      },
+    ];
     await office.slack.press({ ...message!, blocks }, verdict, person);
     if (action_id !== BUTTONS.approve) await office.slack.submit(person, reason);
   });

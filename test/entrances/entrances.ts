@@ -22,7 +22,7 @@ import { APPROVAL_FROM, HOOK_SECRET, type World } from './world.ts';
 export interface Session {
   /** Makes a new call, as a model does. Returns when the call has an answer, or has to wait. */
   call(refund: Refund): Promise<unknown>;
-  /** Sees a waiting call through. By default, the agent makes the call again. */
+  /** Sees a waiting call through, and returns its answer. By default, the agent makes the call again. */
   finish?(): Promise<unknown>;
 }
 
@@ -82,7 +82,10 @@ async function viaPlugin(world: World): Promise<Entrance> {
       return {
         async call(input) {
           let isAnswered = false;
-          answer = chat.executeUpdate('refund', { args: [input] }).then(() => (isAnswered = true), String);
+          answer = chat
+            .executeUpdate('refund', { args: [input] })
+            .catch(String)
+            .finally(() => (isAnswered = true));
           await until('the activity', () => isAnswered || isWaiting());
         },
         finish: () => within('the activity', answer),
@@ -144,11 +147,13 @@ async function serveBank({ bank }: World, request: IncomingMessage, response: Se
 async function viaHook({ bank, project, url }: World): Promise<Entrance> {
   const agent = 'claude';
   const headers = { Authorization: `Bearer ${HOOK_SECRET}`, 'X-Agent-Client': agent };
-  async function call(input: Refund): Promise<void> {
+  async function call(input: Refund): Promise<string> {
     const message = { session_id: input.order, cwd: project, tool_name: 'mcp__shop__refund', tool_input: input };
     const answer = await fetch(`${url}/agent-calls`, { method: 'POST', headers, body: JSON.stringify(message) });
+    const text = await answer.text();
     // The coding agent runs the tool itself, unless the hook objects.
-    if (!(await answer.text()).includes('"permissionDecision":"deny"')) await bank.pay(input).catch(String);
+    if (!text.includes('"permissionDecision":"deny"')) await bank.pay(input).catch(String);
+    return text;
   }
   return { agent, open: async () => ({ call }) };
 }
@@ -182,7 +187,9 @@ async function viaRun(world: World): Promise<Entrance> {
         const states = await mandate.store.requests.listStates({ run: runId, limit: 10 });
         return states.some(({ draft }) => draft?.status === 'pending' || draft?.deferred !== undefined);
       };
+      let lastId = '';
       async function propose(id: string, refund: Refund): Promise<void> {
+        lastId = id;
         puppet.propose(id, toRefundAction(refund));
         await until('the proposal', () => puppet.decisions.has(id) || isWaiting());
       }
@@ -194,7 +201,8 @@ async function viaRun(world: World): Promise<Entrance> {
           // A stubborn model ignores what the refusal says about the earlier action.
           if (puppet.decisions.get('1')?.outcome === 'refused') await propose('2', refund);
         },
-        finish: () => until('the decision', async () => ((await isRevoked()) ? hasEnded() : puppet.decisions.has('1'))),
+        finish: () =>
+          until('the decision', async () => ((await isRevoked()) ? hasEnded() : puppet.decisions.get(lastId))),
       };
     },
   };

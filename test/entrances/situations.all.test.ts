@@ -87,6 +87,27 @@ const SITUATIONS: Record<string, Situation> = {
     },
   },
 
+  'a rejection': {
+    async play(story) {
+      await story.refund(250, 'wet box');
+      await story.reject('too much');
+      expect(await story.finish()).toMatch(/too much.*another way/);
+    },
+    result: { paid: [] },
+  },
+
+  'a request for changes, and the corrected call': {
+    async play(story) {
+      await story.refund(250, 'wet box');
+      await story.reject('Request changes: offer 120');
+      expect(await story.finish()).toMatch(/A reviewer asked for changes: offer 120.*again now/);
+      await story.refund(120, 'wet box');
+      await story.approve(120);
+      await story.finish();
+    },
+    result: { paid: [120] },
+  },
+
   'an edit': {
     async play(story) {
       await story.refund(250, 'wet box');

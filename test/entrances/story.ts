@@ -40,18 +40,18 @@ export class Story {
     await this.refund(amount, reason);
   }
 
-  /** The agent sees its waiting call through. */
-  async finish(): Promise<void> {
+  /** The agent sees its waiting call through. Returns what its model reads. */
+  async finish(): Promise<string> {
     if (this.last === undefined) throw new Error('The agent has made no call.');
     const { session, refund } = this.last;
-    await (session.finish?.() ?? session.call(refund));
+    return JSON.stringify(await (session.finish?.() ?? session.call(refund)));
   }
 
-  async reject(): Promise<void> {
+  async reject(reason = 'checked'): Promise<void> {
     await castVote(this.world.client, await this.requireRequestId(), {
       by: 'ana',
       verdict: 'reject',
-      reason: 'checked',
+      reason,
     });
   }
 

@@ -2,8 +2,9 @@ import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import type { WorkflowHandle } from '@temporalio/client';
 import { onTestFinished, vi } from 'vitest';
+import { waitForDraftOutcome } from '../../src/activities/agent/turn/outcome.ts';
 import { deliver } from '../../src/agent-runtime/coding/deliver.ts';
-import { deriveDraftId, submitProposal, waitForDraftOutcome } from '../../src/activities/agent/turn/proposals.ts';
+import { deriveDraftId, submitProposal } from '../../src/activities/agent/turn/proposals.ts';
 import { createArtifactStore } from '../../src/store/artifact-store.ts';
 import { createHandlers } from '../../src/agent-runtime/enforcement/handlers.ts';
 import { AgentRunInput } from '../../src/contract/agent/agent.ts';
@@ -120,7 +121,12 @@ export async function startDeliveryWorld({
     return createActivityEnvironment({}, { client }).run(async () => {
       const answer = await submitProposal(id, spec, proposal, draftOf(proposal.id), deps);
       if (answer.outcome === 'refused') throw new Error(answer.reason);
-      return waitForDraftOutcome(proposal.id, answer, store, AbortSignal.timeout(240_000));
+      const agent = (await store.agents.get(id))!;
+      return waitForDraftOutcome(
+        { proposal: proposal.id, accepted: answer, agent },
+        store,
+        AbortSignal.timeout(240_000),
+      );
     });
   }
 

@@ -19,6 +19,7 @@ export interface SlackMessage {
 
 interface SlackBlock {
   readonly type: string;
+  readonly block_id?: string;
   readonly text?: { readonly type: string; readonly text: string };
   readonly elements?: readonly {
     readonly text: { readonly text: string };
@@ -39,6 +40,8 @@ export interface FakeSlack {
   readonly env: Record<string, string>;
   /** All messages in their current state. */
   readonly messages: SlackMessage[];
+  /** The dialogs that users have filled in. */
+  readonly dialogs: SlackView[];
   readonly connections: number;
   /** The number of all connections so far, including closed ones. */
   readonly opened: number;
@@ -156,9 +159,11 @@ export async function startFakeSlack(accounts: Readonly<Record<string, string>>)
     get opened() {
       return opened;
     },
+    dialogs: [],
     pressPayload({ channel, ts, blocks }, label, user) {
       const button = blocks.flatMap(({ elements = [] }) => elements).find((each) => each.text.text === label);
       if (button === undefined) throw new Error(`The message has no button ${label}.`);
+      const { block_id = 'b1' } = blocks.find(({ elements }) => elements?.includes(button)) ?? {};
       return {
         type: 'block_actions',
         user: { id: user, username: user, team_id: 'T1' },
@@ -167,13 +172,14 @@ export async function startFakeSlack(accounts: Readonly<Record<string, string>>)
         trigger_id: `${user}.${(seconds += 1)}`,
         team: { id: 'T1', domain: 'acme' },
         channel: { id: channel, name: 'directmessage' },
-        actions: [{ ...button, type: 'button', block_id: 'b1', action_ts: `${(seconds += 1)}.000200` }],
+        actions: [{ ...button, type: 'button', block_id, action_ts: `${(seconds += 1)}.000200` }],
       };
     },
     press: (message, label, user) => slack.deliver(slack.pressPayload(message, label, user)),
     async submit(user, reason) {
       const view = await until(`a dialog for ${user}`, () => views.get(user));
       views.delete(user);
+      slack.dialogs.push(view);
       const state = { values: { reason: { reason: { type: 'plain_text_input', value: reason } } } };
       return slack.deliver({
         type: 'view_submission',

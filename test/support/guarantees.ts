@@ -28,6 +28,7 @@ export const GUARANTEES = [
   'values/**/*',
   'vectors/**/*',
   'worker/unhandled-rejections',
+  'workflows/**/approvers',
   'workflows/**/attempts',
   'workflows/**/killed',
   'workflows/**/lifecycle',

@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Action } from '../../src/contract/action.ts';
-import { DecisionLine } from '../../src/contract/agent/protocol.ts';
+import { AgentPacket, DecisionLine } from '../../src/contract/agent/protocol.ts';
 import { until } from './until.ts';
 
 const PROGRAM = fileURLToPath(new URL('agents/puppet.mjs', import.meta.url));
@@ -12,6 +12,8 @@ const PROGRAM = fileURLToPath(new URL('agents/puppet.mjs', import.meta.url));
 export class Puppet {
   /** The answers that the current program has received, by proposal ID. */
   decisions = new Map<string, DecisionLine>();
+  /** What each start of the program has received first. */
+  readonly packets: AgentPacket[] = [];
   private readonly sockets: Socket[] = [];
   private readonly server = createServer({ noDelay: true }, (socket) => {
     this.sockets.push(socket.on('error', () => undefined));
@@ -32,6 +34,7 @@ export class Puppet {
     const lines = createInterface(socket).on('error', () => undefined);
     lines.on('line', (line) => {
       const message = JSON.parse(line) as { type?: string; proposal?: string };
+      if (message.type === undefined) this.packets.push(AgentPacket.parse(message));
       if (message.type === 'decision') decisions.set(message.proposal, DecisionLine.parse(message));
     });
   }

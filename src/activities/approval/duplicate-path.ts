@@ -1,4 +1,5 @@
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
+import { digestOf } from '../../contract/canonical.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import { describeEarlierStatus } from '../../policy/agent/earlier-actions.ts';
 import { prependWarning } from '../../policy/approval/warnings.ts';
@@ -9,25 +10,40 @@ import { checkActionForApproval } from '../dispatch/admission.ts';
 import type { ApprovalPath } from './request-deps.ts';
 
 const MAX_NAMED = 3;
+const RUNS_AS_WELL = 'If you approve this one, it runs as well.';
 
-/** Returns the path that `choose` finds. A restarted agent's possible duplicate needs an approver, who is warned. */
+/**
+ * Returns the path that `choose` finds. A restarted agent's possible duplicate needs an approver, who is warned. An agent
+ * that repeats an action knowingly may mean to, so that only adds a warning.
+ */
 export async function askAboutDuplicates(
-  { draftId, stage }: DispatchInput,
+  { draftId, run, stage, action }: DispatchInput,
   { agents, requests }: Pick<Store, 'agents' | 'requests'>,
   choose: (mustAsk: boolean) => Promise<ApprovalPath>,
 ): Promise<ApprovalPath> {
-  const earlier = stage === undefined ? [] : await agents.listDuplicatedActions(draftId);
-  const path = await choose(earlier.length > 0);
-  if (earlier.length === 0) return path;
-  const named = await nameDuplicates(earlier, requests);
-  if (path.kind === 'refused')
+  if (stage === undefined) return choose(false);
+  const forgotten = await agents.listDuplicatedActions(draftId);
+  const path = await choose(forgotten.length > 0);
+  if (path.kind === 'refused' && forgotten.length > 0) {
+    const named = await nameDuplicates(forgotten, requests);
     return { ...path, reason: `${named} It needs approval, which can't be requested. ${path.reason}` };
+  }
   if (path.kind !== 'asked') return path;
-  const consequence = earlier.some(({ status }) => status === 'pending')
+
+  const identical = await agents.listIdenticalActions(run, draftId, [digestOf(action)]);
+  const known = identical.filter(({ actionId }) => !forgotten.some((each) => each.actionId === actionId));
+  const sentences: string[] = [];
+  if (forgotten.length > 0) sentences.push(await nameDuplicates(forgotten, requests), explainRestart(forgotten));
+  if (known.length > 0) sentences.push(await nameDuplicates(known, requests), RUNS_AS_WELL);
+  if (sentences.length === 0) return path;
+  return { ...path, question: prependWarning(path.question, { code: 'similar_action', text: sentences.join(' ') }) };
+}
+
+function explainRestart(forgotten: readonly EarlierAction[]): string {
+  const consequence = forgotten.some(({ status }) => status === 'pending')
     ? 'If you approve this one, it runs. An earlier one that is still waiting by then only runs if you approve it too.'
-    : 'If you approve this one, it runs as well.';
-  const text = `${named} The agent has been restarted since, and may not know that. ${consequence}`;
-  return { ...path, question: prependWarning(path.question, { code: 'similar_action', text }) };
+    : RUNS_AS_WELL;
+  return `The agent has been restarted since, and may not know that. ${consequence}`;
 }
 
 async function nameDuplicates(earlier: readonly EarlierAction[], requests: Store['requests']): Promise<string> {
@@ -43,6 +59,6 @@ async function nameDuplicates(earlier: readonly EarlierAction[], requests: Store
     sentences.push(`Possible duplicate of “${name}”, which ${describeEarlierStatus(status)} (action ${actionId}).`);
   }
   const more = earlier.length - sentences.length;
-  if (more > 0) sentences.push(`This stage has ${countText(more, 'more similar action')}.`);
+  if (more > 0) sentences.push(`This run has ${countText(more, 'more similar action')}.`);
   return sentences.join(' ');
 }

@@ -4,24 +4,25 @@ import { getTool, isCall, type CallRequest } from '../../policy/call/call-reques
 import { matchSentBack, mayCorrect } from '../../policy/call/match-correction.ts';
 import type { CallCorrection } from '../../policy/call/model-messages.ts';
 import { selectRepeatable } from '../../policy/call/possible-repeat.ts';
-import {
-  getDecidedAtMs,
-  isSibling,
-  readGuidance,
-  risksSecondEffect,
-  selectCopies,
-} from '../../policy/call/sent-back.ts';
+import { getDecidedAtMs, isSibling, readGuidance, risksSecondEffect, sharesGist } from '../../policy/call/sent-back.ts';
 import { listPossibleDuplicates } from '../../rules/display/duplicate-warnings.ts';
 import type { Store } from '../../store/open.ts';
+import { mayReturnToAgent } from './sent-back-actions.ts';
 
 type CallStore = Pick<Store, 'toolCalls'>;
 
 // A session can have thousands of calls, and a correction comes soon or never.
 const MAX_CALLS = 100;
 
-/** Returns whether the agent may be told to correct a call. Undefined for other kinds of request. */
-export async function maySendBack(state: RequestState, store: CallStore): Promise<boolean | undefined> {
-  if (!isCall(state)) return undefined;
+/** Returns a request's `mayRequestChanges`, which is false if a correction could cause a second effect. */
+export function maySendBack(
+  state: RequestState,
+  store: CallStore & Pick<Store, 'agents'>,
+): Promise<boolean | undefined> {
+  return isCall(state) ? mayCorrectCall(state, store) : mayReturnToAgent(state, store);
+}
+
+async function mayCorrectCall(state: CallRequest, store: CallStore): Promise<boolean> {
   const copies = [...(await listPossibleDuplicates(state, store)), ...(await listMcpCopies(state, store))];
   return !risksSecondEffect(state, copies);
 }
@@ -30,14 +31,14 @@ export async function maySendBack(state: RequestState, store: CallStore): Promis
 async function listMcpCopies(state: CallRequest, { toolCalls }: CallStore): Promise<CallRequest[]> {
   if (state.draft.call.retryGroup === undefined) return [];
   const latest = await toolCalls.listLatest(state.draft.request.run, { limit: MAX_CALLS });
-  return selectCopies(state, selectRepeatable(latest, Date.now()));
+  return selectRepeatable(latest, Date.now()).filter((other) => isSibling(state, other) && sharesGist(state, other));
 }
 
 /** Returns what the model should correct. Signals and emails can request changes to any call, so this checks again. */
 export async function findCorrection(state: RequestState, store: CallStore): Promise<CallCorrection | undefined> {
   if (!isCall(state)) return undefined;
   const guidance = readGuidance(state);
-  if (guidance === undefined || !(await maySendBack(state, store))) return undefined;
+  if (guidance === undefined || !(await mayCorrectCall(state, store))) return undefined;
   // An MCP client knows `bank/pay` as `pay`.
   const tool = getTool(state.draft).replace(/^[^/]*\//, '');
   return { guidance, tool, mayBeMade: await mayBeCorrected(state, store) };

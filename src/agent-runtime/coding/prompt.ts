@@ -1,23 +1,29 @@
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import type { AgentPacket } from '../../contract/agent/protocol.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
+import { describeFeedback, describeTurnComments } from '../../policy/agent/turn-prompt.ts';
 import { quoteForShell } from '../../values/plain-text.ts';
 import { createCommandContext, renderCommand, validateTemplate } from '../../policy/run/template.ts';
 import { askForCommitMessage, describeSubfolder } from './commit-message.ts';
 import { describeFollowUp } from './follow-up.ts';
 
 /** Returns the prompt of a turn. It repeats task and plan, so that it also works if the session was lost. */
-export function createPrompt({ phase, objective, feedback, artifacts }: AgentPacket, agent: AgentRecord): string {
+export function createPrompt(
+  { phase, objective, feedback, comments, artifacts }: AgentPacket,
+  agent: AgentRecord,
+): string {
   const files = artifacts.map(({ name, path }) => `- ${name}: ${path}`).join('\n');
   const task = [
     `# Task\n\n${objective}`,
     describeSubfolder(agent.coding?.conventions),
     ...describeFollowUp(agent),
     files && `Files from earlier stages:\n${files}`,
+    describeTurnComments(comments) ?? '',
   ];
   if (phase === 'PLAN') {
     return join([
       ...task,
+      feedback !== undefined && describeFeedback(feedback),
       '# Now\n\nRead what you need and change nothing. Your last message is your plan for this task: keep it short, because a person reads and may correct it before you start.',
     ]);
   }

@@ -10,6 +10,20 @@ import { ClarifiedPlan, Plan } from './plan.ts';
 /** Changes only when an existing agent would break. */
 const AGENT_PROTOCOL = 1;
 
+export const ApproverComment = z.strictObject({
+  by: z.string().describe("the approver's ID"),
+  verdict: z.enum(['approve', 'reject']),
+  text: z.string(),
+});
+export type ApproverComment = z.infer<typeof ApproverComment>;
+
+/** A comment on a request that the agent waited for between two turns. */
+export const TurnComment = ApproverComment.extend({
+  about: z.string().describe('the kind of the request, such as plan or finding'),
+  title: z.string().optional().describe("the finding's title"),
+});
+export type TurnComment = z.infer<typeof TurnComment>;
+
 /**
  * The first line on an agent's standard input: the task of this turn and the actions it may propose. Fields with text
  * from other agents come last, so that a shell script can find the others by their first occurrence.
@@ -63,9 +77,14 @@ export const AgentPacket = z.strictObject({
       cause: z.enum(['check', 'review']),
       check: z.string().optional().describe('the name of the check that failed'),
       message: z.string().describe("the end of the check's output, or the reviewer's text"),
+      plan: JsonObject.optional().describe('the plan that was sent back; answer with a new one'),
     })
     .optional()
-    .describe('why the work was sent back to the agent, in a stage with maxRounds'),
+    .describe('why a plan was sent back to the agent, or the work in a stage with maxRounds'),
+  comments: z
+    .array(TurnComment)
+    .optional()
+    .describe("what approvers wrote about the stage's plans and findings, oldest first"),
   clarifiedPlans: z
     .array(ClarifiedPlan)
     .optional()
@@ -184,6 +203,7 @@ export const EarlierAction = z.strictObject({
   status: DraftStatus,
   receipt: JsonObject.optional(),
   reason: z.string().optional(),
+  comments: z.array(ApproverComment).optional(),
 });
 export type EarlierAction = z.infer<typeof EarlierAction>;
 
@@ -201,6 +221,13 @@ export const DecisionLine = z.strictObject({
     'sent in place of a result when nothing was executed: the reason and what to do',
   ),
   clarifiedPlans: z.array(ClarifiedPlan).optional().describe('new instructions that an operator gave during this turn'),
+  requestedChanges: z.string().optional().describe('what approvers want changed; propose a corrected action'),
+  comments: z.array(ApproverComment).optional().describe("what approvers wrote, which didn't change the action"),
+  duplicateOf: z
+    .array(z.string())
+    .optional()
+    .describe("the IDs of the run's identical actions that ran or may still run"),
+  message: z.string().optional().describe('what happened and what to do next, as text for a model'),
 });
 export type DecisionLine = z.infer<typeof DecisionLine>;
 

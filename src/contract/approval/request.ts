@@ -139,7 +139,9 @@ export const InboxItem = z.object({
   undelivered: z.string().exactOptional(),
   /** Checks, cost and denied calls of the agents whose work is decided. Absent in lists. */
   review: Review.exactOptional(),
-  /** Whether an open tool call can be sent back with a reason that starts with `Request changes:`. Absent in lists. */
+  /** Set if the run's agent gets the reasons of approvals too, and not only those of rejections. */
+  sharesComments: z.boolean().exactOptional(),
+  /** Whether an open call, action or plan can be sent back with the reason `Request changes: ...`. Absent in lists. */
   mayRequestChanges: z.boolean().exactOptional(),
   /** Why a tool call asks, in a sentence. Absent in lists, and if `context.because` says it all. */
   explanation: z.string().exactOptional(),

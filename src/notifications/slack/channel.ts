@@ -1,6 +1,7 @@
 import { isDecisionNeeded, SLACK_CHANNEL } from '../../contract/notification.ts';
 import { errorMessage, truncate } from '../../contract/text.ts';
 import { abortAfter } from '../../lib/abort-after.ts';
+import { findCommentReader } from '../../policy/approval/comments.ts';
 import type { Channel, Message } from '../channel.ts';
 import { reconnectUntilAborted } from '../reconnect.ts';
 import {
@@ -150,7 +151,9 @@ function createMessageContent(message: Message): SlackContent {
   ];
   const hasButtons = code !== undefined && isDecisionNeeded(type);
   const { text, blocks } = createSlackBlocks(message);
-  return { text, blocks: [...blocks, ...(hasButtons ? [{ type: 'actions', elements }] : [])] };
+  // Slack returns the block's ID with a press, which tells the dialog who reads a comment.
+  const buttons = { type: 'actions', block_id: request && findCommentReader(request), elements };
+  return { text, blocks: hasButtons ? [...blocks, buttons] : blocks };
 }
 
 function createLine(text: string): SlackContent {

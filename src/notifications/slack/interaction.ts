@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import { tryParseJson } from '../../contract/json.ts';
+import { COMMENT_NOTES } from '../../policy/approval/comments.ts';
+import { ownValue } from '../../values/own-value.ts';
 import type { Answer } from '../channel.ts';
 import type { SlackCall } from './web-api.ts';
 
@@ -23,7 +25,16 @@ const Press = z.object({
   user: User,
   trigger_id: z.string(),
   container: z.object({ message_ts: z.string(), channel_id: z.string() }),
-  actions: z.array(z.object({ action_id: z.string(), value: z.string().optional(), action_ts: z.string() })).min(1),
+  actions: z
+    .array(
+      z.object({
+        action_id: z.string(),
+        block_id: z.string().default(''),
+        value: z.string().optional(),
+        action_ts: z.string(),
+      }),
+    )
+    .min(1),
 });
 
 const Submission = z.object({
@@ -77,7 +88,8 @@ export async function handleInteraction(payload: unknown, { call, onAnswer }: In
     case BUTTONS.approveWithReason:
     case BUTTONS.reject: {
       const verdict = action.action_id === BUTTONS.reject ? 'reject' : 'approve';
-      const view = createReasonDialog(verdict, JSON.stringify({ ...answer, verdict }));
+      const hint = verdict === 'approve' ? ownValue<string>(COMMENT_NOTES, action.block_id) : undefined;
+      const view = createReasonDialog(verdict, JSON.stringify({ ...answer, verdict }), hint);
       await call('views.open', { trigger_id, view }, AbortSignal.timeout(DIALOG_WITHIN_MS));
       return undefined;
     }
@@ -86,7 +98,7 @@ export async function handleInteraction(payload: unknown, { call, onAnswer }: In
   }
 }
 
-function createReasonDialog(verdict: Verdict, metadata: string): object {
+function createReasonDialog(verdict: Verdict, metadata: string, hint: string | undefined): object {
   const createPlainText = (text: string): object => ({ type: 'plain_text', text });
   return {
     type: 'modal',
@@ -100,6 +112,7 @@ function createReasonDialog(verdict: Verdict, metadata: string): object {
         type: 'input',
         block_id: 'reason',
         label: createPlainText('Reason'),
+        ...(hint !== undefined && { hint: createPlainText(hint) }),
         element: { type: 'plain_text_input', action_id: 'reason', multiline: true, max_length: MAX_REASON },
       },
     ],

@@ -25,6 +25,13 @@ export interface RequestState {
   readonly draft?: DraftState;
 }
 
+/** A request with something to execute: a run's action, a dispatched one or a tool call. */
+export type ActionRequest = RequestState & { readonly draft: DraftState };
+
+export function isAction(state: RequestState): state is ActionRequest {
+  return state.draft !== undefined;
+}
+
 export type RequestIdentity = Pick<RequestState, 'requestId' | 'workflowId' | 'createdAtMs'>;
 
 /** The description of a request, which does not affect how it is judged. */
@@ -47,6 +54,8 @@ export interface ApprovalQuestion {
   readonly welcomed?: readonly string[];
   /** The people who have joined, until a worker notifies them. The server may not know the workers' channels. */
   readonly toNotify?: readonly string[];
+  /** Set if the run's agent reads the comments. Requests of 0.6.0 and earlier didn't tell their approvers so. */
+  readonly sharesComments?: true;
   readonly remindedAtMs: number;
   readonly refused: number;
   /** Why the last refused decision did not count. */

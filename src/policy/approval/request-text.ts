@@ -7,6 +7,7 @@ import { factRows } from '../call/fact-rows.ts';
 import { toEscapedJson, formatTwoColumns, escapeControls } from '../../values/plain-text.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
+import { explainComment } from './comments.ts';
 import { isEditableName, readNamedValue } from './edit-paths.ts';
 import type { Needs } from './quorum.ts';
 import { listNamedFiles } from './request-files.ts';
@@ -63,6 +64,7 @@ export function requestText(
         : `an approver has edited the action; its first digest was ${item.digests[0] ?? ''}`,
     ],
     ['votes', item.votes.length === 0 ? undefined : item.votes.map(voteText).join('; ')],
+    ['comment', isOpen(item) ? explainComment(item) : undefined],
     ['refused', isOpen(item) ? lastRefusedDecisionText(item) : undefined],
     ['not notified', escapeOptional(item.undelivered)],
     // The effect of the deadline matters only while the request is open.

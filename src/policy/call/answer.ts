@@ -20,6 +20,7 @@ import {
   explainRunning,
   explainUnknownOutcome,
   explainUnopened,
+  MAY_REPEAT,
   NO_OTHER_WAY,
   TELL_FAILURE,
   TELL_NOT_REPEATED,
@@ -82,7 +83,7 @@ export function describeCall(request: CallRequest, reader: CallReader, result?: 
       return {
         status: 'failed',
         id,
-        message: `Not done: ${error} You may make the call again. Otherwise tell the user that it could not be done.`,
+        message: `Not done: ${error} ${MAY_REPEAT}`,
         error: draft.error ?? '',
       };
     case 'rejected':

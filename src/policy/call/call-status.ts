@@ -1,3 +1,4 @@
+import type { ActionRequest } from '../approval/request-state.ts';
 import { isErased } from '../retention.ts';
 import type { CallRequest } from './call-request.ts';
 
@@ -27,11 +28,11 @@ export type CallStatus =
 export function getCallStatus({
   draft: { status, call },
   question,
-}: Pick<CallRequest, 'draft' | 'question'>): CallStatus {
+}: Pick<ActionRequest, 'draft' | 'question'>): CallStatus {
   const isRejected = question?.approval.status === 'rejected';
   // An approver can take back the approval that an interrupted action has kept.
-  if (call.isInterrupted) return isRejected ? 'rejected' : 'interrupted';
-  if (call.isWithdrawn) return 'withdrawn';
+  if (call?.isInterrupted) return isRejected ? 'rejected' : 'interrupted';
+  if (call?.isWithdrawn) return 'withdrawn';
   switch (status) {
     case 'pending':
     case 'approved':

@@ -11,7 +11,9 @@ import type { Ending, LaterCall } from './later-call.ts';
 import {
   adviseOnRejection,
   askForCorrection,
+  explainFailed,
   explainLeft,
+  explainStartedUnknown,
   joinSentences,
   nameCall,
   TELL_FAILURE,
@@ -83,10 +85,7 @@ function describeEnding(later: LaterCall, action: CallRequest, status: Ending, c
       // The result may be a refusal, such as "discount too large".
       return [`Finished: ${call} has run.`, 'Tell the user what came of it, and do not repeat the call.'];
     case 'unknown':
-      return [
-        `Outcome unknown: ${call} was started, and may or may not have taken effect. A person will check.`,
-        'Tell the user only that it is being checked, and do not repeat the call.',
-      ];
+      return explainStartedUnknown(call);
     case 'expired': {
       const isUndecided = action.question?.approval.status === 'expired';
       const cause = isUndecided ? 'nobody reviewed it before the deadline' : 'it expired before it could run';
@@ -104,7 +103,7 @@ function describeEnding(later: LaterCall, action: CallRequest, status: Ending, c
       if (readErrorCause(action.draft).code === 'facts_changed') return describeReplaced(call);
       // The error is the tool's, which the application may hide from its model.
       if (getCallStatus(action) === 'failed' || action.draft.call.retryAtMs !== undefined)
-        return [`Not done: ${call} has failed, and had no effect.`, TELL_FAILURE];
+        return [explainFailed(call), TELL_FAILURE];
       return [`Not done: ${call} did not run. ${explainActionEnd(action)}`, TELL_FAILURE];
   }
 }

@@ -24,6 +24,7 @@ export const NO_OTHER_WAY = 'do not try to do the same in another way.';
 export const TELL_NOT_REPEATED =
   'Tell the user that it was not repeated, and only what you know of its earlier result.';
 export const TELL_FAILURE = 'Tell the user that it could not be done.';
+export const MAY_REPEAT = 'You may make the call again. Otherwise tell the user that it could not be done.';
 
 const REVIEWS: Readonly<Record<EarlierCall | 'first', string>> = {
   first: `Pending review. Nothing has been done yet. A person will review this and may decline it. Tell the user only that it is under review, ${PROMISE_NOTHING}`,
@@ -76,6 +77,17 @@ export function explainRunning(id: string): string {
 
 export function explainUnknownOutcome(id: string, error: string): string {
   return `Outcome unknown. This may or may not have been done: ${error} It will not be repeated until a person has checked. If the error plainly refuses the call, correct the arguments or tell the user what it says. Otherwise tell the user only that it is being checked, and ${NO_OTHER_WAY} (action ${id})`;
+}
+
+export function explainStartedUnknown(call: string): [state: string, advice: string] {
+  return [
+    `Outcome unknown: ${call} was started, and may or may not have taken effect. A person will check.`,
+    'Tell the user only that it is being checked, and do not repeat the call.',
+  ];
+}
+
+export function explainFailed(call: string): string {
+  return `Not done: ${call} has failed, and had no effect.`;
 }
 
 /** Says what to tell the user about a rejection. That of a duplicate doesn't undo the first call. */

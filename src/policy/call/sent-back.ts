@@ -1,13 +1,15 @@
 import { joinRequestedChanges } from '../../contract/agent/rounds.ts';
+import { digestOf } from '../../contract/canonical.ts';
 import type { Warning } from '../../contract/warning.ts';
+import type { ActionRequest } from '../approval/request-state.ts';
 import { listConcerns, listRequestWarnings } from '../approval/warnings.ts';
 import { readErrorCause } from '../legacy-sentences.ts';
 import { getArguments, getTool, type CallRequest } from './call-request.ts';
 import { getCallStatus } from './call-status.ts';
-import { digestGist } from './remarks.ts';
+import { splitRemarks } from './remarks.ts';
 
-// A call is sent back by a rejection whose reason starts with "Request changes:". The model then makes a corrected
-// call. That has other arguments, so no check for duplicates connects it to the first one.
+// A tool call or a run's action is sent back by a rejection whose reason starts with "Request changes:". The model then
+// makes a corrected call. That has other arguments, so no check for duplicates connects it to the first one.
 
 const MAY_HAVE_RUN: readonly Warning['code'][] = [
   'already_ran',
@@ -20,8 +22,9 @@ const MAY_HAVE_RUN: readonly Warning['code'][] = [
 ];
 
 /** Returns whether a corrected call could take effect on top of a copy of this one. */
-export function risksSecondEffect(request: CallRequest, possibleDuplicates: readonly CallRequest[]): boolean {
-  const warnings = [...listRequestWarnings(request), ...listConcerns(request.draft.call)];
+export function risksSecondEffect(request: ActionRequest, possibleDuplicates: readonly ActionRequest[]): boolean {
+  const { call } = request.draft;
+  const warnings = [...listRequestWarnings(request), ...(call ? listConcerns(call) : [])];
   if (warnings.some(({ code }) => MAY_HAVE_RUN.includes(code))) return true;
   return possibleDuplicates.some((other) => {
     // Only the first copy that is sent back gets a correction.
@@ -30,24 +33,26 @@ export function risksSecondEffect(request: CallRequest, possibleDuplicates: read
   });
 }
 
-/** Returns the actions of a call's session that differ from it only in remarks, before or after edits. */
-export function selectCopies(call: CallRequest, others: readonly CallRequest[]): CallRequest[] {
-  const gists = listGists(call);
-  return others.filter((other) => isSibling(call, other) && listGists(other).some((gist) => gists.includes(gist)));
+/** Returns whether two actions of one tool or kind differ only in remarks, before or after edits. */
+export function sharesGist(one: ActionRequest, other: ActionRequest): boolean {
+  const gists = listGists(one);
+  return listGists(other).some((gist) => gists.includes(gist));
 }
 
-function listGists({ draft }: CallRequest): string[] {
-  const versions = new Set([draft.request.action.payload, getArguments(draft)]);
-  return [...versions].map((input) => digestGist(draft.call.sessionId, getTool(draft), input, true));
+function listGists({ draft }: ActionRequest): string[] {
+  const { target, payload } = draft.request.action;
+  // A call's target only says where the call came from.
+  const subject = draft.call === undefined ? target : null;
+  return [...new Set([payload, getArguments(draft)])].map((input) => digestOf([subject, splitRemarks(input).others]));
 }
 
 /** Returns what approvers have asked the agent to change, if they sent this call back. */
-export function readGuidance({ draft }: CallRequest): string | undefined {
+export function readGuidance({ draft }: ActionRequest): string | undefined {
   const { code, rejections = [] } = readErrorCause(draft);
   return code === 'rejected' ? joinRequestedChanges(rejections) : undefined;
 }
 
-export function getDecidedAtMs({ question }: CallRequest): number {
+export function getDecidedAtMs({ question }: ActionRequest): number {
   return question?.approval.endedAtMs ?? Infinity;
 }
 

@@ -2,6 +2,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { NotificationClass } from '../../contract/notification.ts';
 import { truncate } from '../../contract/text.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
+import { explainComment } from '../approval/comments.ts';
 import { isOpen } from '../approval/request-state.ts';
 import { getMessageName, type MessageRequest } from './message-request.ts';
 import { listRequestParagraphs, type BodyParts } from './request-body.ts';
@@ -64,9 +65,12 @@ function listReferences(item: InboxItem, { link, hidden }: BodyParts): string[] 
   return [`To open this request in a terminal, run: mandate inbox ${quoteIdForShell(item.requestId)}`];
 }
 
-function explainHowToDecide({ needs }: InboxItem): string {
-  const approve = needs['reason'] === true ? 'APPROVE: your reason' : 'APPROVE';
-  return `To decide, reply with one of these as your first line:\n\n${approve}\nREJECT: your reason`;
+function explainHowToDecide(item: InboxItem): string {
+  const offer = (approve: string): string =>
+    `To decide, reply with one of these as your first line:\n\n${approve}\nREJECT: your reason`;
+  if (item.needs['reason'] === true) return `${offer('APPROVE: your reason')}\n\n${explainComment(item)}`;
+  if (item.sharesComments === true) return `${offer('APPROVE\nAPPROVE: your comment')}\n\n${explainComment(item)}`;
+  return offer('APPROVE');
 }
 
 const HOW_TO_REJECT = 'To reject, reply with this as your first line:\n\nREJECT: your reason';

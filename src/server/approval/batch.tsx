@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { Action } from '../../contract/action.ts';
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import { toValueText } from '../../judge/display/shown-values.ts';
+import { explainComment } from '../../policy/approval/comments.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import { toLabel } from '../../values/label.ts';
 import { guessMoney } from '../../values/money.ts';
@@ -116,6 +117,7 @@ interface BarProps {
  */
 function BatchDecisionButtons({ items, total, decimals }: BarProps): Html {
   const needsReason = items.some(({ needs }) => needs['reason'] === true);
+  const commented = items.find(({ sharesComments }) => sharesComments) ?? items[0];
   const sheet = `reject-${items[0]?.requestId ?? ''}`;
   const chosen = (
     <>
@@ -140,6 +142,7 @@ function BatchDecisionButtons({ items, total, decimals }: BarProps): Html {
           <textarea name="reason" rows={2} required maxlength={10_000}></textarea>
         </label>
       )}
+      {needsReason && commented && <p class="small">{explainComment(commented)}</p>}
       <p class="buttons">
         {needsReason ? (
           <button class="button button-reject" name="verdict" value="reject" data-busy="Rejecting…">

@@ -44,10 +44,7 @@ export function RejectSheet({ item, viewer, entered = {} }: FormProps): Html {
           {entered['verdict'] === 'reject' && asText(entered['reason'])}
         </textarea>
       </label>
-      <p class="small">
-        The requester and the agent will see your reason.
-        {item.mayRequestChanges === true && ' Rejecting is final: the agent is told not to try another way.'}
-      </p>
+      <p class="small">{explainReaders(item)} </p>
       <p class="buttons">
         <button class="button" type="button" popovertarget="reject">
           Back
@@ -58,6 +55,14 @@ export function RejectSheet({ item, viewer, entered = {} }: FormProps): Html {
       </p>
     </RejectingForm>
   );
+}
+
+function explainReaders(item: InboxItem): string {
+  // A stage ends when its gate, plan or finding is rejected.
+  if (item.stage !== undefined && !doesMandateExecuteAction(item))
+    return "The requester will see your reason. A rejection is final, so this stage won't continue.";
+  const final = item.mayRequestChanges === true ? ' Rejecting is final: the agent is told not to try another way.' : '';
+  return `The requester and the agent will see your reason.${final}`;
 }
 
 function explainRejection(item: InboxItem): string {
@@ -79,11 +84,7 @@ export function ChangesSheet({ item, viewer, entered = {} }: FormProps): Html {
           {asText(entered['changes'])}
         </textarea>
       </label>
-      <p class="small">
-        {item.kind === TOOL_CALL
-          ? "This version won't run. The agent gets your message, and is asked to try again. The rules decide whether its next version needs approval."
-          : "The agent gets your message, and you'll review its next version."}
-      </p>
+      <p class="small">{explainChanges(item)} </p>
       <p class="unsent-edits small danger">
         Your edits aren't sent. Describe them here, or go back and approve your version.
       </p>
@@ -97,6 +98,13 @@ export function ChangesSheet({ item, viewer, entered = {} }: FormProps): Html {
       </p>
     </RejectingForm>
   );
+}
+
+function explainChanges(item: InboxItem): string {
+  if (item.mayRequestChanges !== true || !doesMandateExecuteAction(item))
+    return "The agent gets your message, and you'll review its next version.";
+  const next = item.kind === TOOL_CALL ? ' The rules decide whether its next version needs approval.' : '';
+  return `This version won't run. The agent gets your message, and is asked to try again.${next}`;
 }
 
 function RejectingForm({ id, item, viewer, children }: PropsWithChildren<FormProps & { id: string }>): Html {

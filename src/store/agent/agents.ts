@@ -11,14 +11,21 @@ import type { AgentAttempt } from '../../policy/agent/earlier-actions.ts';
 import { markWaitingForOutcome } from '../../policy/agent/program.ts';
 import type { JudgedProposal, ProposalAnswer } from '../../policy/agent/proposal.ts';
 import { hasAgentEnded, type AgentRecord, type ProposedDraft } from '../../policy/agent/record.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
+import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import type { ProposalResult } from '../../policy/enforcement/repetition.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { addToTally, tallyAgentChange } from '../overview/tallies.ts';
 import { createAgentActionQueries } from './actions.ts';
-import { markPossibleDuplicate, readDuplicatedActions, readReplacementId, refuseTakenId } from './earlier-actions.ts';
+import {
+  markPossibleDuplicate,
+  readDuplicatedActions,
+  readIdenticalActions,
+  readProposedInRun,
+  readReplacementId,
+  refuseTakenId,
+} from './earlier-actions.ts';
 import { releaseNonExpiringLocks, ENDED_STATUSES } from './locks.ts';
 import { readTrust } from './trust.ts';
 import { createWorkflowTurnQueries } from './workflow-turns.ts';
@@ -134,6 +141,11 @@ export function createAgents(database: Database) {
 
     listDuplicatedActions: (draftId: string): Promise<EarlierAction[]> =>
       database.read((db) => readDuplicatedActions(db, draftId)),
+
+    listIdenticalActions: (run: string, draftId: string, digests: readonly string[]): Promise<EarlierAction[]> =>
+      database.read((db) => readIdenticalActions(db, run, draftId, digests)),
+
+    listProposedInRun: (run: string): Promise<ActionRequest[]> => database.read((db) => readProposedInRun(db, run)),
 
     findReplacementId: (draftId: string): Promise<string | undefined> =>
       database.read((db) => readReplacementId(db, draftId)),

@@ -2,11 +2,19 @@ import type { Kysely } from 'kysely';
 import type { Action } from '../../contract/action.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
-import { explainTakenId, mayDuplicate, takesPlaceOf, type AgentAttempt } from '../../policy/agent/earlier-actions.ts';
+import {
+  explainTakenId,
+  mayDuplicate,
+  mayTakeEffect,
+  takesPlaceOf,
+  type AgentAttempt,
+} from '../../policy/agent/earlier-actions.ts';
 import type { ProposalAnswer } from '../../policy/agent/proposal.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
+import { listSharedComments } from '../../policy/approval/comments.ts';
+import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import type { Tables } from '../database/tables.ts';
 
 /** Answers a proposal whose ID belongs to another one. `draftId` is null if that one was refused. */
@@ -50,6 +58,48 @@ export async function readDuplicatedActions(db: Kysely<Tables>, draftId: string)
   return answer?.outcome === 'accepted' ? readEarlierActions(db, answer.duplicateOf ?? []) : [];
 }
 
+/** Returns a run's other proposals that have one of these digests, before or after edits, and ran or may still run. */
+export async function readIdenticalActions(
+  db: Kysely<Tables>,
+  run: string,
+  draftId: string,
+  digests: readonly string[],
+): Promise<EarlierAction[]> {
+  if (digests.length === 0) return [];
+  const rows = await selectProposalsOfRun(db, run)
+    .select(['proposals.draftId', 'proposals.digest', 'requests.state'])
+    .where('proposals.draftId', '!=', draftId)
+    // Only the state has an edited action's digest. Searching it saves loading every action of the run.
+    .where((eb) =>
+      eb.or([
+        eb('proposals.digest', 'in', digests),
+        ...digests.map((each) => eb('requests.state', 'like', `%${each}%`)),
+      ]),
+    )
+    .execute();
+  const identical = rows.filter(({ digest, state }) => {
+    const edited = state === null ? undefined : (JSON.parse(state) as RequestState).question?.approval.digest;
+    return digests.some((each) => each === digest || each === edited);
+  });
+  const actions = await readEarlierActions(
+    db,
+    identical.flatMap((row) => row.draftId ?? []),
+  );
+  return actions.filter(({ status }) => mayTakeEffect(status));
+}
+
+export async function readProposedInRun(db: Kysely<Tables>, run: string): Promise<ActionRequest[]> {
+  const rows = await selectProposalsOfRun(db, run).select('requests.state').execute();
+  return rows.flatMap(({ state }) => (state === null ? [] : (JSON.parse(state) as ActionRequest)));
+}
+
+function selectProposalsOfRun(db: Kysely<Tables>, run: string) {
+  return db
+    .selectFrom('proposals')
+    .leftJoin('requests', 'requests.id', 'proposals.draftId')
+    .where('proposals.agentId', 'in', db.selectFrom('agents').select('id').where('run', '=', run));
+}
+
 /** Returns the ID of a possible duplicate that has taken the place of an approved draft. */
 export async function readReplacementId(db: Kysely<Tables>, draftId: string): Promise<string | undefined> {
   const proposals = await db
@@ -84,9 +134,10 @@ export async function readEarlierActions(db: Kysely<Tables>, draftIds: readonly 
     .orderBy('requests.createdAt', 'desc')
     .execute();
   return rows.flatMap(({ request, state }): EarlierAction[] => {
-    const draft = state === null ? undefined : (JSON.parse(state) as RequestState).draft;
+    const { draft, question } = state === null ? {} : (JSON.parse(state) as RequestState);
     if (draft !== undefined) {
-      const details = omitUndefined({ receipt: draft.receipt, reason: draft.error });
+      const reason = draft.error && redactSecrets(draft.error);
+      const details = omitUndefined({ receipt: draft.receipt, reason, comments: listSharedComments(question) });
       return [{ actionId: draft.request.draftId, action: currentAction(draft), status: draft.status, ...details }];
     }
     if (request === null) return [];

@@ -33,7 +33,7 @@ describe.concurrent('a workflow agent', () => {
     first.call(scale());
     await run.decide('approve');
     const second = await run.next();
-    expect(second.results).toEqual([{ outcome: 'completed', receipt: { done: 'scale' } }]);
+    expect(second.results).toMatchObject([{ outcome: 'completed', receipt: { done: 'scale' } }]);
     second.call(postStatus());
     await run.decide('approve');
     (await run.next()).finish('Checkout is fast again.');

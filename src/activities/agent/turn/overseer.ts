@@ -1,6 +1,7 @@
 import { Context } from '@temporalio/activity';
 import type { Plan } from '../../../contract/agent/plan.ts';
 import type { DecisionLine } from '../../../contract/agent/protocol.ts';
+import { addMessage } from '../../../policy/agent/decision-message.ts';
 import { createOverseerQuestion } from '../../../policy/agent/next.ts';
 import { isAgentClosed } from '../../../policy/agent/record.ts';
 import type { ViolationType } from '../../../policy/agent/violation.ts';
@@ -64,7 +65,7 @@ export async function consultOverseer(id: string, deps: AgentDeps, { signal }: A
       if (event.type !== 'proposal') return undefined;
       const reason =
         'This agent is the overseer of another agent, so it cannot propose actions. Write a plan event with instructions for the other agent.';
-      return { type: 'decision', proposal: event.id, outcome: 'refused', reason };
+      return addMessage({ type: 'decision', proposal: event.id, outcome: 'refused', reason });
     },
   };
   const outcome = await runAgentProgram(program, deps);

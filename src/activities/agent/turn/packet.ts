@@ -8,7 +8,7 @@ import { omitUndefined } from '../../../values/omit-undefined.ts';
 
 /** Creates the packet for a turn. New instructions replace the stage's objective. */
 export function createAgentPacket(
-  { spec, phase, deferred, kills = 0, round, plan, feedback }: AgentRecord,
+  { spec, phase, deferred, kills = 0, round, plan, feedback, planFeedback, comments }: AgentRecord,
   clarified: readonly ClarifiedPlan[],
   own: ClarifiedPlan | undefined,
   workspace: string,
@@ -34,7 +34,7 @@ export function createAgentPacket(
     },
     inputs,
     artifacts,
-    ...omitUndefined({ plan, feedback }),
+    ...omitUndefined({ plan, feedback: planFeedback ?? feedback, comments: comments && [...comments] }),
     ...(clarified.length > 0 && { clarifiedPlans: [...clarified] }),
   };
 }

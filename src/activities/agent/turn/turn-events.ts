@@ -6,6 +6,7 @@ import type { JsonObject } from '../../../contract/json.ts';
 import type { LedgerEntryType } from '../../../contract/ledger.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
+import { addMessage } from '../../../policy/agent/decision-message.ts';
 import { outputClass } from '../../../policy/agent/phase.ts';
 import { markOutcomeReceived } from '../../../policy/agent/program.ts';
 import type { ProposalAnswer } from '../../../policy/agent/proposal.ts';
@@ -19,7 +20,8 @@ import { wouldTimeoutCancelRun, NOBODY_DECIDED } from '../../../agent-runtime/ag
 import type { RetryIfUnavailable } from '../../../agent-runtime/turn-recorder.ts';
 import type { Redirections } from '../../../agent-runtime/clarified-plans.ts';
 import { hasActionStarted } from './drafts.ts';
-import { deriveDraftId, judgeProposal, submitProposal, waitForDraftOutcome } from './proposals.ts';
+import { waitForDraftOutcome } from './outcome.ts';
+import { deriveDraftId, judgeProposal, submitProposal } from './proposals.ts';
 
 interface TurnEventsOptions {
   readonly id: string;
@@ -154,7 +156,7 @@ export class TurnEvents {
     const isKnown = this.options.agent.deferred?.some(({ proposalId }) => proposalId === proposal) ?? false;
     if (revoked || (endsTurn && !isKnown)) this.stopTurn();
     const details = omitUndefined({ correction, earlier });
-    return this.addNewPlans({ type: 'decision', proposal, outcome: 'refused', reason, ...details });
+    return this.addNewPlans(addMessage({ type: 'decision', proposal, outcome: 'refused', reason, ...details }));
   }
 
   private async applyEvent(change: (changing: AgentLifecycle) => void): Promise<void> {
@@ -218,7 +220,7 @@ export class TurnEvents {
     if (answer.outcome === 'refused') return this.answerRefusal(proposal.id, answer);
     if (leavesActionsToWorkflow && !(await hasActionStarted(answer.draftId, store))) return undefined;
     this.drafts.set(proposal.id, answer.draftId);
-    const decision = await waitForDraftOutcome(proposal.id, answer, store, gone);
+    const decision = await waitForDraftOutcome({ proposal: proposal.id, accepted: answer, agent }, store, gone);
     return decision && this.applyOutcome(answer.draftId, decision);
   }
 }
