@@ -1,5 +1,4 @@
-import type { CodedReason } from '../contract/call/grounds.ts';
-import { describeUses, OVER_BUDGET } from '../judge/budget.ts';
+import { citeBudget, describeUses } from '../judge/budget.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import type { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -35,8 +34,4 @@ export function reopen(draft: DraftLifecycle, call: Call, asking: Asking): Parti
   const exceeded = budget && citeBudget(asking.exceeded ?? describeUses(budget));
   draft.reopenUncoveredDraft(reason ?? exceeded?.because ?? 'its standing approval has ended');
   return { ...toCallState(call, ruling), ...exceeded };
-}
-
-function citeBudget(budget: string): CodedReason {
-  return { because: `${OVER_BUDGET}${budget}`, grounds: { code: 'over_budget', budget } };
 }

@@ -9,7 +9,7 @@ import type { JsonObject } from '../contract/json.ts';
 import { readNamedValue } from '../policy/approval/edit-paths.ts';
 import { joinWarnings } from '../policy/approval/warnings.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
-import { listApproverSets, type LineApprovers, type LineTerms } from '../judge/terms.ts';
+import { toNamedSets, type LineApprovers, type LineTerms } from '../judge/terms.ts';
 import { uniteSets } from '../policy/approval/sets.ts';
 import { findEdits, identifyCall, type CallDraft, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
@@ -142,9 +142,8 @@ function isKey({ key, input }: ToolCall, name: string): boolean {
 /** Returns whom a request asks. With several sets of approvers, it asks the people of all. */
 export function toPeople(terms: LineTerms): LineApprovers & Pick<CallQuestion, 'sets'> {
   if (terms.also === undefined) return terms;
-  const all = listApproverSets(terms);
-  const sets = all.flatMap(({ approvers, quorum = 1 }) => (approvers === undefined ? [] : { approvers, quorum }));
-  return { approvers: uniteSets(sets), quorum: Math.max(...all.map(({ quorum = 1 }) => quorum)), sets };
+  const { sets, quorum } = toNamedSets(terms);
+  return { approvers: uniteSets(sets), quorum, sets };
 }
 
 /** Returns a call whose request is about the arguments as approvers have changed them. */

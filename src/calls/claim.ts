@@ -1,4 +1,4 @@
-import { applyClaimRefusal } from '../activities/dispatch/claim-draft.ts';
+import { applyClaimRefusal } from '../activities/dispatch/claim-refusal.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { toActionError } from '../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';

@@ -1,5 +1,6 @@
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import { identifySeries } from '../judge/series.ts';
+import { nameFacts } from '../judge/tool-rules.ts';
 import type { CallRecord, LoggedCall } from '../policy/call/logged-call.ts';
 import { hasOnlyRemarks } from '../policy/call/remarks.ts';
 import type { Call } from './call.ts';
@@ -30,7 +31,6 @@ export function listFactRecords(requestId: string, { given }: Call, ruling: Ruli
   const { changedFacts: changes, shownFacts } = ruling;
   // An empty path stands for each fact. If each counts for the approval, the request shows them all.
   const all = shownFacts === undefined && hasOnlyRemarks(given) ? [[]] : [];
-  const facts = [...(ruling.facts ?? []), ...all];
-  const read = facts.flatMap((path) => (path.length === 0 ? Object.keys(context) : [path.join('.')]));
-  return [{ facts: { requestId, time: new Date().toISOString(), context, read: [...new Set(read)], changes } }];
+  const read = nameFacts([...(ruling.facts ?? []), ...all], context);
+  return [{ facts: { requestId, time: new Date().toISOString(), context, read, changes } }];
 }

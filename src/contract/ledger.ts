@@ -49,6 +49,7 @@ export const LedgerEntryType = z.enum([
   'approval.vote_removed',
   'approval.taken_back',
   'draft.created',
+  'draft.judged',
   'draft.edited',
   'draft.deferred',
   'draft.confirmed',

@@ -16,8 +16,10 @@ export type Warning = { readonly text: string } & (
   | { readonly code: 'restored'; readonly backupAt: string }
   /** Meant for the developer, so approvers don't see it. */
   | { readonly code: 'advice' }
-  /** Shown as it's written. `similar_action` is labelled as a possible duplicate. */
-  | { readonly code: 'other' | 'similar_action' }
+  /** Shown as it's written. */
+  | { readonly code: 'other' }
+  /** The same, but labelled as a possible duplicate of the actions in `ids`. */
+  | { readonly code: 'similar_action'; readonly ids?: readonly string[] }
   /** Stored without a code, by 0.5.0 or earlier. */
   | { readonly code: 'legacy' }
 );

@@ -1,3 +1,4 @@
+import type { CodedReason } from '../contract/call/grounds.ts';
 import { digestBudgetKey, overlapsBudget, readBudgetSubject, toBudgetKey } from './budget-name.ts';
 import { describeLine, NOT_LOADED, type Budget, type Evaluate, type RuleLine } from './rule-line.ts';
 import type { ClientToolCall } from './tool-names.ts';
@@ -147,4 +148,8 @@ export function describeUses(uses: BudgetUses): string {
 export function describeBudget({ sum, by, max, per }: Budget): string {
   const unit = sum === undefined ? (max === 1 ? 'call' : 'calls') : `of ${sum}`;
   return `${max} ${unit} per ${per}${by === undefined ? '' : ` for each ${by}`}`;
+}
+
+export function citeBudget(budget: string): CodedReason {
+  return { because: `${OVER_BUDGET}${budget}`, grounds: { code: 'over_budget', budget } };
 }

@@ -1,4 +1,4 @@
-import type { ApproverGroup } from '../contract/approval/terms.ts';
+import type { ApproverGroup, ApproverSet } from '../contract/approval/terms.ts';
 import { coversPath } from '../contract/value-path.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 
@@ -86,6 +86,13 @@ function indexByRarestName(sets: readonly LineApprovers[]): (set: LineApprovers)
 /** Returns each set of approvers that must reach its quorum. */
 export function listApproverSets({ approvers, quorum, also = [] }: LineTerms): LineApprovers[] {
   return [omitUndefined({ approvers, quorum }), ...also];
+}
+
+/** Returns the sets that name their approvers, and how many people must approve in any case. */
+export function toNamedSets(terms: LineTerms): { readonly sets: ApproverSet[]; readonly quorum: number } {
+  const all = listApproverSets(terms);
+  const sets = all.flatMap(({ approvers, quorum = 1 }) => (approvers === undefined ? [] : { approvers, quorum }));
+  return { sets, quorum: Math.max(...all.map(({ quorum = 1 }) => quorum)) };
 }
 
 /** Returns whether every approval under the `asked` terms would also be one under the `needed` terms. */

@@ -160,6 +160,11 @@ export function listFacts({ lines }: RuleSet, tool: string): FactPath[] {
   return [...new Map(paths.map((path) => [JSON.stringify(path), path])).values()];
 }
 
+/** Returns paths such as `order.total`. An empty path stands for each fact. */
+export function nameFacts(paths: readonly FactPath[], context: object): string[] {
+  return [...new Set(paths.flatMap((path) => (path.length === 0 ? Object.keys(context) : [path.join('.')])))];
+}
+
 /** Returns the text that explains a denied call to the model. */
 export function explainToolDenial({ rule, because }: Pick<ToolJudgement, 'rule' | 'because'>): string {
   const sentence = /[.?!]$/.test(because) ? because : `${because}.`;

@@ -3,7 +3,7 @@ import { ActivityExecutionFailedError, type Client } from '@temporalio/client';
 import { TimeoutFailure } from '@temporalio/common';
 import { checkDraft, type ExecutorActivities } from '../activities/dispatch/executor-activities.ts';
 import type { ExecutorDeps } from '../activities/dispatch/executor-deps.ts';
-import type { ActionCheck } from '../activities/approval/request-deps.ts';
+import type { ActionCheck, FactsAnswer } from '../activities/approval/request-deps.ts';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
@@ -12,6 +12,11 @@ import type { Store } from '../store/open.ts';
 
 // The activity that opens a request, including this check, has 10 seconds.
 const CHECK_MS = 5_000;
+const ONE_ATTEMPT = {
+  taskQueue: TASK_QUEUES.executor,
+  scheduleToCloseTimeout: CHECK_MS,
+  retry: { maximumAttempts: 1 },
+};
 const TOO_SLOW: ActionCheck = { unchecked: `the check took longer than ${CHECK_MS / 1_000} seconds` };
 
 /**
@@ -24,18 +29,29 @@ export function createActionChecker(client: Client, { executors }: Store): (draf
     try {
       const alive = await executors.listAlive(new Date().toISOString());
       if (alive.length === 0) return { unchecked: 'no executor is running' };
-      return await client.activity.typed<ExecutorActivities>().execute('check', {
-        id: `check/${draft.id}/${randomUUID()}`,
-        args: [{ draft }],
-        taskQueue: TASK_QUEUES.executor,
-        scheduleToCloseTimeout: CHECK_MS,
-        retry: { maximumAttempts: 1 },
-      });
+      return await client.activity
+        .typed<ExecutorActivities>()
+        .execute('check', { ...ONE_ATTEMPT, id: `check/${draft.id}/${randomUUID()}`, args: [{ draft }] });
     } catch (error) {
       const cause = error instanceof ActivityExecutionFailedError ? error.cause : error;
       if (cause instanceof TimeoutFailure) return TOO_SLOW;
       return { unchecked: sanitizeError(errorMessage(cause)) };
     }
+  };
+}
+
+/** Returns a function that has an executor look up an action's facts. Without an answer, the action waits. */
+export function createFactsRequester(
+  client: Client,
+  { executors }: Store,
+): (draft: Draft) => Promise<FactsAnswer | undefined> {
+  return async (draft) => {
+    const alive = await executors.listAlive(new Date().toISOString());
+    if (alive.length === 0) return undefined;
+    return client.activity
+      .typed<ExecutorActivities>()
+      .execute('provideFacts', { ...ONE_ATTEMPT, id: `facts/${draft.id}/${randomUUID()}`, args: [{ draft }] })
+      .catch(() => undefined);
   };
 }
 

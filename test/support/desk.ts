@@ -6,6 +6,7 @@ import { judgeMessages } from '../../src/activities/approval/judge-messages.ts';
 import { openActionRequest } from '../../src/activities/approval/open-request.ts';
 import { createRequestActivities } from '../../src/activities/approval/request-activities.ts';
 import type { RequestDeps } from '../../src/activities/approval/request-deps.ts';
+import { provideFacts } from '../../src/activities/dispatch/look-up-facts.ts';
 import { createArtifactStore } from '../../src/store/artifact-store.ts';
 import { executeDraft } from '../../src/activities/dispatch/execute-draft.ts';
 import type { ExecutorDeps } from '../../src/activities/dispatch/executor-deps.ts';
@@ -30,6 +31,8 @@ export interface Desk {
   readonly file: string;
   /** The executor's dependencies, which a call can override. */
   readonly deps: ExecutorDeps;
+  /** Replaces dependencies of both the worker and the executor. */
+  configure(deps: Partial<ExecutorDeps & RequestDeps>): void;
   propose(request: DispatchRequest, how?: { readonly trustNamespace?: boolean }): Promise<RequestProgress>;
   tell(draftId: string, kind: RequestMessage['kind'], payload?: unknown): Promise<RequestProgress>;
   /** Applies the time that has passed. */
@@ -84,6 +87,7 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
     channels: createChannels(config.notifications),
     standingApprovers: undefined,
     operators: undefined,
+    askForFacts: (draft) => provideFacts(draft, deps),
   };
   const deps: ExecutorDeps = {
     ...rules,
@@ -106,6 +110,10 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
     folder,
     file,
     deps,
+    configure(replaced) {
+      Object.assign(deps, replaced);
+      Object.assign(requests, replaced);
+    },
     propose: async (request, { trustNamespace = true } = {}) =>
       openActionRequest(
         request,

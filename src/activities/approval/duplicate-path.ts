@@ -1,7 +1,7 @@
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
-import { describeEarlierStatus } from '../../policy/agent/earlier-actions.ts';
+import { mayTakeEffect, describeEarlierStatus } from '../../policy/agent/earlier-actions.ts';
 import { prependWarning } from '../../policy/approval/warnings.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { Store } from '../../store/open.ts';
@@ -13,30 +13,42 @@ const MAX_NAMED = 3;
 const RUNS_AS_WELL = 'If you approve this one, it runs as well.';
 
 /**
- * Returns the path that `choose` finds. A restarted agent's possible duplicate needs an approver, who is warned. An agent
- * that repeats an action knowingly may mean to, so that only adds a warning.
+ * Returns the path that `choose` finds, with a warning about duplicates. A person has to approve the possible duplicate
+ * of a restarted agent, and an action that shares its gist with those in `alike`. Any other repeat may be intended.
  */
 export async function askAboutDuplicates(
   { draftId, run, stage, action }: DispatchInput,
+  alike: readonly EarlierAction[],
   { agents, requests }: Pick<Store, 'agents' | 'requests'>,
   choose: (mustAsk: boolean) => Promise<ApprovalPath>,
 ): Promise<ApprovalPath> {
-  if (stage === undefined) return choose(false);
-  const forgotten = await agents.listDuplicatedActions(draftId);
-  const path = await choose(forgotten.length > 0);
-  if (path.kind === 'refused' && forgotten.length > 0) {
-    const named = await nameDuplicates(forgotten, requests);
+  const forgotten = stage === undefined ? [] : await agents.listDuplicatedActions(draftId);
+  const doubtful = [...forgotten, ...omitActions(alike, forgotten)];
+  const path = await choose(doubtful.length > 0);
+  if (path.kind === 'refused' && doubtful.length > 0 && path.errorCause === undefined) {
+    const named = await nameDuplicates(doubtful, requests);
     return { ...path, reason: `${named} It needs approval, which can't be requested. ${path.reason}` };
   }
   if (path.kind !== 'asked') return path;
 
-  const identical = await agents.listIdenticalActions(run, draftId, [digestOf(action)]);
-  const known = identical.filter(({ actionId }) => !forgotten.some((each) => each.actionId === actionId));
+  const identical = stage === undefined ? [] : await agents.listIdenticalActions(run, draftId, [digestOf(action)]);
+  const all = [...doubtful, ...omitActions(identical, doubtful)];
+  if (all.length === 0) return path;
+  const known = omitActions(all, forgotten);
   const sentences: string[] = [];
   if (forgotten.length > 0) sentences.push(await nameDuplicates(forgotten, requests), explainRestart(forgotten));
-  if (known.length > 0) sentences.push(await nameDuplicates(known, requests), RUNS_AS_WELL);
-  if (sentences.length === 0) return path;
-  return { ...path, question: prependWarning(path.question, { code: 'similar_action', text: sentences.join(' ') }) };
+  if (known.length > 0) sentences.push(await nameDuplicates(known, requests));
+  if (known.some(({ status }) => mayTakeEffect(status))) sentences.push(RUNS_AS_WELL);
+  const warning = {
+    code: 'similar_action',
+    text: sentences.join(' '),
+    ids: all.map(({ actionId }) => actionId),
+  } as const;
+  return { ...path, question: prependWarning(path.question, warning) };
+}
+
+function omitActions(actions: readonly EarlierAction[], others: readonly EarlierAction[]): EarlierAction[] {
+  return actions.filter(({ actionId }) => !others.some((other) => other.actionId === actionId));
 }
 
 function explainRestart(forgotten: readonly EarlierAction[]): string {

@@ -1,3 +1,4 @@
+import type { ActionRules } from '../../rules/action-rules.ts';
 import type { ApprovalRulesDeps } from '../approval/approval-rules.ts';
 import type { TierRules } from '../../policy/agent/tier.ts';
 import type { Store } from '../../store/open.ts';
@@ -10,6 +11,7 @@ import type { FounderKeys } from './founder-keys.ts';
 /** The dependencies of the role `executor`, the only one with the draft keys and the credentials of providers. */
 export interface ExecutorDeps extends ApprovalRulesDeps {
   readonly store: Store;
+  readonly actionRules?: ActionRules;
   readonly artifacts: ArtifactStore;
   /** Loaded for each use, so that a rotated key is used immediately. */
   readonly keys: () => Promise<DraftKeys>;

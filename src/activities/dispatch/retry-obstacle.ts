@@ -2,9 +2,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { reportClaimWithRetries, type ActivityLink } from './activity-link.ts';
-import { describePause, type ClaimedDraft } from './claim-draft.ts';
+import type { ClaimedDraft } from './claim-draft.ts';
+import { describePause } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import { checkProposingRun, judgeClaimedDraft } from './judge-draft.ts';
+import { judgeByRules } from './rules-at-claim.ts';
 
 // Each reason in this file continues the sentence "Gave up after 2 attempts, because".
 export const SUSPENDED = 'the executor was suspended or delayed for too long';
@@ -57,9 +59,11 @@ async function askTemporal(
 }
 
 async function askDatabase(
-  { draft, approved, version }: ClaimedDraft,
+  { draft, action, approved, version, written }: ClaimedDraft,
   deps: ExecutorDeps,
 ): Promise<string | undefined> {
+  // Facts can take seconds, so stops are checked afterwards.
+  const ruled = await judgeByRules(written.request.state, draft, action, deps);
   const judged = await judgeClaimedDraft(approved, deps);
   const request = await deps.store.requests.get(draft.id);
   if (request === undefined || request.version < version) return 'the database was restored from a backup';
@@ -67,6 +71,7 @@ async function askDatabase(
   if (request.state.draft?.status !== 'executing') return 'the action was no longer recorded as running';
   const stop = await findStopReason(draft, deps);
   if (stop !== undefined) return stop;
+  if (ruled !== undefined && 'result' in ruled) return `the rules didn't permit another (${ruled.error})`;
   return judged.ok ? undefined : `the action is no longer permitted (${judged.refusal.error})`;
 }
 

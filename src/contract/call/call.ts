@@ -20,7 +20,7 @@ const MAX_HINTS_BYTES = 2_000;
 
 const Attempt = Line.min(16).max(100);
 
-const CallContext = JsonObject.refine(
+export const CallContext = JsonObject.refine(
   (context) => new TextEncoder().encode(JSON.stringify(context)).length <= MAX_CONTEXT_BYTES,
   `must have at most ${MAX_CONTEXT_BYTES} bytes of JSON; pass only the facts that rules and approvers need`,
 );

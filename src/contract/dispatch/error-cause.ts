@@ -19,6 +19,12 @@ const ActionErrorCode = z.enum([
   'overtaken',
   'already_done',
   'duplicate_approved',
+  // These five are for actions that Mandate executes. No new request replaces them.
+  'denied',
+  'facts_outdated',
+  'approval_missing',
+  'key_used',
+  'key_held',
   'cancelled_undecided',
   'cancelled_unstarted',
   'run_ended',
@@ -40,7 +46,7 @@ export const ErrorCause = z.object({
   takenBackBy: z.string().exactOptional(),
   /** With `rejected_earlier`: the request whose rejection still applies. */
   rejectedIn: z.string().exactOptional(),
-  /** With `now_denied`. */
+  /** With `denied` and `now_denied`. */
   denial: CodedReason.exactOptional(),
 });
 export type ErrorCause = Readonly<z.infer<typeof ErrorCause>>;

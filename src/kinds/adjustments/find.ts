@@ -51,7 +51,7 @@ function readField(record: Readonly<Record<string, unknown>>, name: string): unk
 }
 
 /** A transform can copy a `password` to a field whose name doesn't give it away. */
-function listSecrets(given: unknown, redacted: unknown): string[] {
+export function listSecrets(given: unknown, redacted: unknown): string[] {
   if (typeof given === 'string') return given !== '' && redacted === REDACTED ? [given] : [];
   if (typeof given !== 'object' || given === null) return [];
   const redactedMembers = Object.values(redacted ?? {});

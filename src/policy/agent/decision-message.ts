@@ -22,6 +22,8 @@ import { describeEarlierStatus } from './earlier-actions.ts';
 
 // These messages follow the rules in `model-messages.ts`. They say "call", because a model proposes by calling a tool.
 
+const PROPOSE_AGAIN: readonly (ErrorCause['code'] | undefined)[] = ['facts_outdated', 'approval_missing'];
+
 type Decision = Omit<DecisionLine, 'type' | 'proposal'>;
 
 /** What a message depends on, besides the decision itself. */
@@ -68,6 +70,7 @@ function describeOutcome({ outcome, reason = '', correction }: Decision, backgro
     case 'cancelled':
     case 'verify_failed':
     case 'terminal_unrecoverable':
+      if (PROPOSE_AGAIN.includes(background.cause?.code)) return `Not done yet: ${why}`;
       return joinSentences(`Not done: ${why}`, unlessCopied(TELL_FAILURE, background));
   }
 }
@@ -79,7 +82,9 @@ function unlessCopied(advice: string, { identical = [], cause }: DecisionBackgro
 
 function adviseAfterRejection(background: DecisionBackground): string | undefined {
   const { code, rejections = [] } = background.cause ?? {};
-  // Mandate rejects an invalid action without asking anyone.
+  if (code === 'key_used') return `Tell the user that it had already been done, and ${NO_OTHER_WAY}`;
+  if (code === 'key_held') return `Tell the user that it had already been requested, and ${NO_OTHER_WAY}`;
+  // Mandate rejects a denied or invalid action without asking anyone.
   if (code !== 'rejected' && code !== 'rejected_earlier')
     return `If that is a mistake in the arguments, correct them and call again. Otherwise tell the user why, and ${NO_OTHER_WAY}`;
   // The next round's feedback says what to do.

@@ -137,6 +137,11 @@ export function minimumRuleFor(
   return combineToStricterRule(own, findRuleByName(rules, IRREVERSIBLE) ?? SOMEBODY);
 }
 
+/** With `approval: rules`, an `allow` rule replaces the default for irreversible actions, but no configured rule. */
+export function waiveDefaultMinimum(rules: MinimumApprovalRules): MinimumApprovalRules {
+  return { [IRREVERSIBLE]: WrittenRule.parse({ allowNone: true }), ...rules };
+}
+
 /**
  * Returns the requirements for a call of a tool. Only configured rules count, since the rules file may allow a call. A
  * hook's call falls only under the rules that name its tool.

@@ -9,6 +9,7 @@ import { advanceRequest } from './deadline.ts';
 import { expandEdits, isEditableName, readNamedValue, tryExpandEdits } from './edit-paths.ts';
 import { refuseInvalidDecision, findDecisionRefusal, type RefusedDecision } from './refusal.ts';
 import { quorumGroups, allowsVeto, hasQuorum, canReachQuorum } from './quorum.ts';
+import { isInSet } from './sets.ts';
 import {
   currentApprovers,
   isEnded,
@@ -145,6 +146,8 @@ function findVoteGroup(
   }
   if (asked === undefined || verdict === 'reject') return { group };
   if (open.length === 1) return { group: open[0] };
+  // A rule can add approvers who are in none of the pipeline's groups.
+  if (open.length === 0 && state.terms.sets?.some((set) => isInSet({ id: by, groups: own }, set))) return { group };
   if (open.length === 0)
     return refuseInvalidDecision(
       `by: ${JSON.stringify(by)} is in none of the groups that must approve, and can only reject; ask a member of ${asked.map((each) => JSON.stringify(each)).join(' or ')}`,

@@ -49,8 +49,9 @@ export function nextRequestStep(state: RequestState, nowMs: number): NextRequest
         ? { do: 'wait' }
         : { do: 'look up', ...executionTimeLimits(draft), atMs: draft.lookAtMs };
     default:
-      // People are asked now, because the standing approval did not cover the draft.
-      return question === undefined ? { do: 'wait', untilMs: nowMs } : createWaitStep(state, getExpiryMs(draft));
+      if (question !== undefined) return createWaitStep(state, getExpiryMs(draft));
+      // The draft is judged again, because it lacked its facts, or its rule or standing approval didn't cover it.
+      return { do: 'wait', untilMs: draft.deferred?.untilMs ?? nowMs };
   }
 }
 

@@ -64,7 +64,9 @@ export interface ApprovalQuestion {
   readonly withdrawal?: string;
   /** The earlier request in which people rejected the same action, if that ended this one. */
   readonly rejectedIn?: string;
-  /** For a tool call: what `because` in the subject's context means. */
+  /** Set if the rules ask about an action: the fields of its current version that its schemas add or change. */
+  readonly converted?: JsonObject;
+  /** If the rules ask: what `because` in the subject's context means. */
   readonly grounds?: Grounds;
   /** The earlier request in which people approved the same call, if an outage kept it from running. */
   readonly approvedIn?: string;

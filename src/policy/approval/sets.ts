@@ -1,5 +1,6 @@
 import type { Approver, ApproverSet } from '../../contract/approval/terms.ts';
 import { escapeControls } from '../../values/plain-text.ts';
+import type { CallQuestion } from '../call/call-state.ts';
 
 // If several lines of a rules file count for a call, its request has a set of approvers for each. One approval counts
 // in every set that its author belongs to, because each line only asks that its own people agree.
@@ -56,4 +57,20 @@ export function openSetText({ approvals, from }: OpenSet): string {
   if (approvals === from.length && approvals <= MAX_NAMES) return names.join(' and ');
   const others = from.length > MAX_NAMES ? ` and ${from.length - MAX_NAMES} more` : '';
   return `${approvals} of ${names.join(', ') || 'a group that has no member left'}${others}`;
+}
+
+/** Returns who could approve a request with one list of approvers, as sets. Without approvers, anybody could. */
+export function listNeededSets({
+  approvers,
+  escalation = [],
+  rule,
+}: Pick<CallQuestion, 'approvers' | 'escalation' | 'rule'>): ApproverSet[] {
+  if (approvers === undefined) return [];
+  const all = [approvers, ...escalation.map(({ to }) => to)].flat();
+  const { quorum = 1 } = rule ?? {};
+  if (typeof quorum === 'number') return [{ approvers: all, quorum }];
+  return Object.entries(quorum).map(([group, count]) => ({
+    approvers: all.filter((each) => ('id' in each ? each.groups?.includes(group) : each.group === group)),
+    quorum: count,
+  }));
 }

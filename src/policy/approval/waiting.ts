@@ -24,7 +24,7 @@ export function describeWaitReason(state: RequestState): WaitingRequest | undefi
     draft?.status === 'needs_reconciliation'
       ? `The outcome of ${draft.request.action.kind} is unknown. Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${requestId}`
       : draft?.deferred &&
-        `${draft.request.action.kind} is approved, but on hold: ${escapeControls(draft.deferred.reason)}`;
+        `${draft.request.action.kind} is ${draft.status === 'approved' ? 'approved, but ' : ''}on hold: ${escapeControls(draft.deferred.reason)}`;
   return text === undefined ? undefined : { text, open: null, ...omitUndefined({ run: draft?.request.run }) };
 }
 

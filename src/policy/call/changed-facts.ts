@@ -39,7 +39,7 @@ function compareValues(path: string, before: Json | undefined, after: Json | und
 
 /** Names the changed facts without their values, because notifications and the ledger get this text. */
 export function warnOfChanges(changes: readonly FactChange[]): Warning {
-  const text = `These facts have changed since this call was first judged: ${listPaths(changes)}.`;
+  const text = `These facts have changed since this call was first judged: ${listChangedPaths(changes)}.`;
   return { code: 'facts_changed', text, ...selectPaths(changes) };
 }
 
@@ -47,10 +47,10 @@ export function warnOfChanges(changes: readonly FactChange[]): Warning {
 export function adviseOnChanges(changes: readonly FactChange[], earlier: readonly FactChange[]): string | undefined {
   const again = changes.filter(({ path }) => earlier.some((each) => each.path === path));
   if (again.length === 0) return undefined;
-  return `The call asks each time that ${listPaths(again)} changes. If that always changes, name only the lasting facts under "show" in the rules, or remove it from "context".`;
+  return `The call asks each time that ${listChangedPaths(again)} changes. If that always changes, name only the lasting facts under "show" in the rules, or remove it from "context".`;
 }
 
-function listPaths(changes: readonly FactChange[]): string {
+export function listChangedPaths(changes: readonly FactChange[]): string {
   const { paths, more } = selectPaths(changes);
   return paths.join(', ') + (more > 0 ? ` and ${more} more` : '');
 }

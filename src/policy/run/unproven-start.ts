@@ -1,4 +1,5 @@
 import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
+import { readApproval } from '../../contract/run/pipeline.ts';
 import type { RunRecord } from './record.ts';
 import { listAllStages } from './stage-paths.ts';
 
@@ -11,7 +12,7 @@ export function warnOfUnprovenStart({ isRequesterProven, request }: RunRecord): 
   const actions = listAllStages(request.pipeline, 1).flatMap(({ stage }) =>
     stage.kind === 'agent' ? stage.actions : [],
   );
-  const refused = actions.filter(({ kind, approval }) => approval !== 'none' && !isFullyReversible(kind));
+  const refused = actions.filter((rule) => readApproval(rule) !== 'none' && !isFullyReversible(rule.kind));
   if (refused.length === 0) return undefined;
   const kinds = [...new Set(refused.map(({ kind }) => kind))].join(', ');
   return (

@@ -31,6 +31,10 @@ const REPLACEMENTS: Phrases = {
 
 /** These only summarize it. */
 const SUMMARIES: Phrases = {
+  facts_outdated: 'the facts changed after the approvers were asked',
+  approval_missing: "the rules required an approval that it didn't have",
+  key_used: 'another action for the same subject has already run',
+  key_held: 'another action for the same subject was still open',
   duplicate_approved: 'a possible duplicate was approved first',
   approval_rules_changed: 'the approval rules changed while it was waiting',
   undecided: 'no decision before the deadline',

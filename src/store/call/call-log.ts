@@ -1,6 +1,7 @@
 import type { Kysely, Transaction } from 'kysely';
 import type { FactChange, SeenFacts } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import type { StoredFacts } from '../../policy/audit/compare-facts.ts';
 import type { ActionFacts, CallRecord, LoggedCall } from '../../policy/call/logged-call.ts';
 import type { Database } from '../database/database.ts';
@@ -130,6 +131,31 @@ export function createCallLog(database: Database) {
           .executeTakeFirst(),
       );
       return row && { ...(JSON.parse(row.content) as Pick<ActionFacts, 'context' | 'read'>), time: row.time };
+    },
+
+    async findFacts(requestId: string, digest: string): Promise<JsonObject | undefined> {
+      const row = await database.read((db) =>
+        db
+          .selectFrom('call_facts')
+          .select('content')
+          .where('requestId', '=', requestId)
+          .where('digest', '=', digest)
+          .executeTakeFirst(),
+      );
+      return row && (JSON.parse(row.content) as Pick<ActionFacts, 'context'>).context;
+    },
+
+    /** Stores facts for `findFacts`. They get the oldest time, so that a late lookup can't replace what approvers see. */
+    async offerFacts(requestId: string, context: JsonObject): Promise<void> {
+      const content = JSON.stringify({ context, read: [] });
+      const row = { requestId, digest: digestOf(context), seenBy: null, time: new Date(0).toISOString(), content };
+      await database.write((tx) =>
+        tx
+          .insertInto('call_facts')
+          .values(row)
+          .onConflict((conflict) => conflict.doNothing())
+          .execute(),
+      );
     },
 
     /** Returns the facts on which each person has last decided about a request. */

@@ -1,0 +1,48 @@
+import type { Draft } from '../../contract/dispatch/draft.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { citeBudget } from '../../judge/budget.ts';
+import type { ReadyAction } from '../../kinds/table.ts';
+import { explainUnusableRules, type ActionRules } from '../../rules/action-rules.ts';
+import { judgeAction, type ActionJudgement } from '../../rules/judge-action.ts';
+import type { ApprovalPath, RequestDeps } from './request-deps.ts';
+
+/**
+ * Returns what the rules say about a new action, which only decides whom to ask. They're enforced before the claim.
+ * Returns the action's path instead if they can't judge it.
+ */
+export async function judgeNewAction(
+  draft: Draft,
+  ready: ReadyAction,
+  actionRules: ActionRules,
+  deps: RequestDeps,
+): Promise<ActionJudgement | ApprovalPath> {
+  const { id: requestId, kind, agent, run: session } = draft;
+  const read = ready.readInput();
+  if (!read.ok) return { kind: 'refused', reason: read.reason };
+  const loaded = await actionRules.load();
+  const unusable = explainUnusableRules(loaded);
+  if (unusable !== undefined) return { kind: 'refused', reason: unusable };
+  const facts = ready.context === undefined ? { context: undefined } : await requestFacts(draft, deps);
+  if ('kind' in facts) return facts;
+
+  const judged = await judgeAction({ requestId, kind, ...read.value, ...facts }, loaded, deps.store);
+  const { verdict, rule, line, rulesVersion, converted } = judged.ruling;
+  const made = { agent, session, folder: '', tool: kind, input: { ...read.value.input, ...converted }, ...facts };
+  const logged = { id: requestId, requestId, time: new Date().toISOString(), isWatched: false };
+  const records = [{ call: { ...logged, ...made, verdict, rule, line, rulesVersion } }, ...judged.records];
+
+  const exceeded = await deps.store.budgets.findExceeded(agent, judged.charges);
+  return { ...judged, records, ...(exceeded && { verdict: 'ask', ...citeBudget(exceeded.text) }) };
+}
+
+async function requestFacts(
+  draft: Draft,
+  { askForFacts, store }: RequestDeps,
+): Promise<{ readonly context: JsonObject } | ApprovalPath> {
+  const answer = await askForFacts?.(draft);
+  if (answer !== undefined && 'failed' in answer) return { kind: 'refused', reason: answer.failed };
+  const context = answer && (await store.callLog.findFacts(draft.id, answer.digest));
+  return context === undefined
+    ? { kind: 'postponed', reason: 'No executor has looked up its facts yet.' }
+    : { context };
+}

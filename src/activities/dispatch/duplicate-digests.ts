@@ -1,0 +1,48 @@
+import type { EarlierAction } from '../../contract/agent/protocol.ts';
+import type { Draft } from '../../contract/dispatch/draft.ts';
+import type { ReadyAction } from '../../kinds/table.ts';
+import type { ActionRequest } from '../../policy/approval/request-state.ts';
+import { digestGist } from '../../policy/call/remarks.ts';
+import { STARTED_STATUSES, digestKey } from '../../policy/dispatch/action-key.ts';
+import { currentAction, type DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
+import { toRuleInput } from '../../policy/dispatch/ruling.ts';
+import type { Store } from '../../store/open.ts';
+
+/** `key` works for any kind. Without one, only the actions that the rules judge are compared. */
+export function digestForDuplicates(draft: Draft, ready: ReadyAction, isRuled: boolean): DuplicateDigests {
+  const { kind, run } = draft;
+  if (ready.key !== undefined) return { key: digestKey(kind, ready.key) };
+  const read = isRuled && !ready.isRepeatable ? ready.readInput() : undefined;
+  if (read?.ok !== true) return {};
+  // Parsing makes `ACME` and `acme` alike, but a generated default makes even identical proposals differ.
+  const gists = [toRuleInput(draft), read.value.input].map((input) => digestGist(run, kind, input, true));
+  return { gists: [...new Set(gists)] };
+}
+
+const OPEN_OR_DONE = ['pending', 'suspended', 'approved', ...STARTED_STATUSES];
+
+/** Spares approvers a request that couldn't run. Only the check in the claim's transaction is safe from races. */
+export async function findKeyHolder(
+  draftId: string,
+  { key }: DuplicateDigests,
+  isReopened: boolean,
+  { claims }: Pick<Store, 'claims'>,
+): Promise<ActionRequest | undefined> {
+  if (key === undefined) return undefined;
+  // Two actions that were opened together would refuse each other when both are sent for approval.
+  const others = await claims.listDuplicates(draftId, { key }, isReopened ? STARTED_STATUSES : OPEN_OR_DONE);
+  return others.find(({ draft }) => STARTED_STATUSES.includes(draft.status)) ?? others[0];
+}
+
+/** Includes actions that people have rejected, so that rewording one doesn't get around them. */
+export async function listAlikeActions(
+  draftId: string,
+  { gists }: DuplicateDigests,
+  { claims }: Pick<Store, 'claims'>,
+): Promise<EarlierAction[]> {
+  if (gists === undefined) return [];
+  const others = await claims.listDuplicates(draftId, { gists }, [...OPEN_OR_DONE, 'rejected']);
+  return others
+    .filter(({ draft, question }) => draft.status !== 'rejected' || question?.approval.status === 'rejected')
+    .map(({ requestId, draft }) => ({ actionId: requestId, action: currentAction(draft), status: draft.status }));
+}

@@ -1,0 +1,56 @@
+import { once } from 'node:events';
+import { CallContext } from '../../contract/call/call.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import type { Draft } from '../../contract/dispatch/draft.ts';
+import { summarizeIssues } from '../../contract/issues.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { errorMessage } from '../../contract/text.ts';
+import { toStoredValue } from '../../kinds/adjustments/stored-value.ts';
+import type { ReadResult } from '../../kinds/read-with.ts';
+import { parseActionWithItsKind, type ReadyAction } from '../../kinds/table.ts';
+import { abortAfter } from '../../lib/abort-after.ts';
+import { sanitizeError } from '../../lib/without-secrets.ts';
+import { isRecord } from '../../values/own-value.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import type { FactsAnswer } from '../approval/request-deps.ts';
+import type { ExecutorDeps } from './executor-deps.ts';
+
+// The activity that opens a request has ten seconds, of which the kind's `check` may take five.
+const LOOKUP_SECONDS = 4;
+
+/** Calls a kind's `context`, if it has one. */
+export async function lookUpFacts(
+  { context }: ReadyAction,
+  draft: Draft,
+  deps: ExecutorDeps,
+): Promise<ReadResult<JsonObject | undefined>> {
+  if (context === undefined) return { ok: true, value: undefined };
+  const signal = abortAfter(LOOKUP_SECONDS * 1_000);
+  const tooSlow = `it took longer than ${LOOKUP_SECONDS} seconds`;
+  try {
+    // A kind may ignore the signal.
+    const found = await Promise.race([context({ ...deps, draft, signal }), once(signal, 'abort')]);
+    if (signal.aborted) return fail(tooSlow);
+    const facts = toStoredValue(found);
+    if (!isRecord(facts)) return fail('"context" must return an object');
+    const { error } = CallContext.safeParse(facts);
+    return error === undefined ? { ok: true, value: facts } : fail(summarizeIssues(error, undefined));
+  } catch (error) {
+    return fail(signal.aborted ? tooSlow : sanitizeError(errorMessage(error)));
+  }
+}
+
+function fail(cause: string): ReadResult<never> {
+  return { ok: false, reason: `The facts for this action couldn't be looked up: ${ensureEndPunctuation(cause)}` };
+}
+
+/** Looks up a new action's facts for a worker, which reads them from the database so that Temporal never has them. */
+export async function provideFacts(draft: Draft, deps: ExecutorDeps): Promise<FactsAnswer> {
+  const { kind, target, payload } = draft;
+  const action = parseActionWithItsKind({ kind, target, payload }, draft.adjustments);
+  const found = action.ok ? await lookUpFacts(action, draft, deps) : action;
+  if (!found.ok) return { failed: found.reason };
+  const facts = found.value ?? {};
+  await deps.store.callLog.offerFacts(draft.id, facts);
+  return { digest: digestOf(facts) };
+}

@@ -1,0 +1,35 @@
+import { digestOf } from '../../contract/canonical.ts';
+import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import type { ActionError } from '../../contract/dispatch/error-cause.ts';
+import { describeEarlierStatus } from '../agent/earlier-actions.ts';
+import type { ActionRequest, RequestState } from '../approval/request-state.ts';
+import { listRequestWarnings } from '../approval/warnings.ts';
+import { toActionError } from './action-error.ts';
+
+export function digestKey(kind: string, key: string): string {
+  return digestOf(['key', kind, key]);
+}
+
+/** The statuses of an action that has had its effect, or may have. */
+export const STARTED_STATUSES: readonly DraftStatus[] = ['executing', 'needs_reconciliation', 'completed'];
+
+/** Another run may belong to someone else, so the error says nothing about its action besides the status. */
+export function toKeyError({ requestId, draft }: ActionRequest, run: string): ActionError {
+  const holder = draft.request.run === run ? `Action ${requestId}` : 'An action of another run';
+  const error = `${holder} has the same key, and ${describeEarlierStatus(draft.status)}.`;
+  return toActionError(draft.status === 'completed' ? 'key_used' : 'key_held', error);
+}
+
+/** Returns whether all who approved an action knew of a possible duplicate, because one of the two requests warned. */
+export function wasApprovedDespite(own: RequestState, other: RequestState): boolean {
+  if (own.question?.approval.status !== 'approved') return false;
+  if (warnsOf(own, other)) return true;
+  const warnedIds = warnsOf(other, own) ? (other.question?.approval.approvals ?? []).map(({ by }) => by) : [];
+  return own.question.approval.approvals.every(({ by }) => warnedIds.includes(by));
+}
+
+function warnsOf(state: RequestState, { requestId }: RequestState): boolean {
+  return listRequestWarnings(state).some(
+    (warning) => warning.code === 'similar_action' && warning.ids?.includes(requestId),
+  );
+}
