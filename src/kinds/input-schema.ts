@@ -1,8 +1,9 @@
 import type { Json, JsonObject } from '../contract/json.ts';
+import { toPortableSchema } from './portable-schema.ts';
 
 // The keywords that contain other schemas. The rest, such as `default`, contain data.
 const SCHEMA_KEYWORDS = new Set(
-  'items additionalItems contains additionalProperties propertyNames allOf anyOf oneOf not if then else'.split(' '),
+  'items additionalItems contains additionalProperties allOf anyOf oneOf not if then else'.split(' '),
 );
 const SCHEMA_MAP_KEYWORDS = new Set(['properties', 'patternProperties', 'dependencies', 'definitions', '$defs']);
 
@@ -28,17 +29,16 @@ function convert(schema: unknown, part: string): JsonObject {
   }
 }
 
-/** Returns a copy of a schema that keeps its meaning inside a model's tool. */
-function adapt(schema: JsonObject, part: string): JsonObject {
+/** Returns a copy of a schema that works inside a model's tool. */
+function adapt(original: JsonObject, part: string): JsonObject {
+  const schema = toPortableSchema(original);
   const adapted = mapValues(schema, (value, keyword) => {
     if (SCHEMA_KEYWORDS.has(keyword)) return adaptNested(value, part);
     return SCHEMA_MAP_KEYWORDS.has(keyword) ? mapValues(value as JsonObject, (each) => adaptNested(each, part)) : value;
   });
-  const { $ref, pattern } = schema;
+  const { $ref } = schema;
   // References start at the root, which is now two levels up.
   if (typeof $ref === 'string') adapted.$ref = $ref.replace(/^#/, `#/properties/${part}`);
-  // A provider's regular expressions may lack Unicode properties, as Python's do.
-  if (typeof pattern === 'string' && /\\p\{/i.test(pattern)) delete adapted.pattern;
   // The AI SDK replaces anything but a schema with `false`, which would only allow an empty object.
   if (isOpenObject(schema)) adapted.additionalProperties = {};
   return adapted;

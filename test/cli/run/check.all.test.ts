@@ -109,6 +109,22 @@ it('warns if ttlSeconds defeats onTimeout', async () => {
   });
 });
 
+it("warns if a kind's name is too long for a model's tool", async () => {
+  const [file, config] = [join(cli.folder, 'long.yaml'), join(cli.folder, 'long-config.yaml')];
+  const names = ['a'.repeat(64), 'b'.repeat(65)];
+  const module = join(EXAMPLES, 'workflow/src/actions/post-status.ts');
+  const workflows = [{ name: 'oncall', taskQueue: 'oncall' }];
+  await writeFile(config, JSON.stringify({ workflows, kinds: names.map((name) => ({ name, module })) }));
+  const agent = { id: 'teller', workflow: 'oncall', objective: 'Tell.' };
+  const actions = names.map((kind) => ({ kind, approval: 'none' }));
+  await writeFile(file, JSON.stringify({ name: 'tell', stages: [{ kind: 'agent', name: 'tell', agent, actions }] }));
+
+  expect(await cli.run(['check', file], { env: { MANDATE_CONFIG: config } })).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringMatching(/^tell: the name b{65} is longer than 64 characters.*$/),
+  });
+});
+
 const EXAMPLES = fileURLToPath(new URL('../../../examples', import.meta.url));
 const templates = readdirSync(EXAMPLES).filter((name) => existsSync(join(EXAMPLES, name, 'pipeline.yaml')));
 
