@@ -1,3 +1,5 @@
+import { toSearchText } from './search-text.ts';
+
 const WORD = /[\p{L}\p{N}](?:[\p{L}\p{N}._-]*[\p{L}\p{N}])?/gu;
 const EMAIL = /(?<![\p{L}\p{N}._%+-])[\p{L}\p{N}._%+-]+@[\p{L}\p{N}-]+(?:\.[\p{L}\p{N}-]+)+/gu;
 // As many identifiers as Mandate checks in a target and a payload.
@@ -5,15 +7,31 @@ const MAX_WORDS = 1_000;
 
 /** Returns the action's words that could be IDs and occur in `sources`, so that the sources needn't be sent. */
 export function listSeenWords(action: unknown, sources: unknown): string[] {
-  const [proposed, read] = [toText(action), toText(sources)];
-  const words = new Set([...(proposed.match(EMAIL) ?? []), ...(proposed.match(WORD) ?? [])]);
-  const possibleIds = [...words].filter((word) => word.length > 2 && /[\d.]/.test(word));
-  return possibleIds.slice(0, MAX_WORDS).filter((word) => containsWord(read, word));
+  const proposed = toText(action);
+  const read = toText(sources);
+  const verbatim = read.toLowerCase();
+  let decoded: string | undefined;
+  return listPossibleIds(`${proposed}\n${toSearchText(proposed)}`).filter((word) => {
+    if (containsWord(verbatim, word.toLowerCase())) return true;
+    decoded ??= toSearchText(read);
+    return containsWord(decoded, toSearchText(word));
+  });
+}
+
+/** These words count toward an event's size limit, so any change to the result could break a replay. */
+export function listVerbatimWords(action: unknown, sources: unknown): string[] {
+  const read = toText(sources).toLowerCase();
+  return listPossibleIds(toText(action).toLowerCase()).filter((word) => containsWord(read, word));
+}
+
+function listPossibleIds(text: string): string[] {
+  const words = new Set([...(text.match(EMAIL) ?? []), ...(text.match(WORD) ?? [])]);
+  return [...words].filter((word) => word.length > 2 && /[\d.]/.test(word)).slice(0, MAX_WORDS);
 }
 
 /** Includes keys, because a tool may return its results by ID. */
 function toText(value: unknown): string {
-  if (typeof value === 'string' || typeof value === 'number') return String(value).toLowerCase();
+  if (typeof value === 'string' || typeof value === 'number') return String(value);
   if (typeof value !== 'object' || value === null) return '';
   return (Array.isArray(value) ? value : Object.entries(value)).map(toText).join('\n');
 }

@@ -11,7 +11,7 @@ import {
   type JudgedAction,
 } from '../../policy/enforcement/handling.ts';
 import { OBSERVE, type Ladder } from '../../policy/enforcement/ladder.ts';
-import { judgeIdentifierOrigin, listScalars } from '../../policy/enforcement/provenance.ts';
+import { judgeIdentifierOrigin, listScalars, toSourceText } from '../../policy/enforcement/provenance.ts';
 import {
   findHighestConfidence,
   recommendIntervention,
@@ -109,7 +109,7 @@ async function detectUnknownIdentifiers(
   const given = { text: listScalars(spec).join('\n') };
   const verdict = judgeIdentifierOrigin(proposal.action, [given]);
   if (verdict.confidence === 'NONE') return verdict;
-  const seen = { text: listScalars(await readSeen?.()).join('\n') };
+  const seen = { text: toSourceText(await readSeen?.()) };
   return judgeIdentifierOrigin(proposal.action, [given, seen, ...(await readTextsAvailableToAgent(id, spec, deps))]);
 }
 

@@ -1,24 +1,26 @@
 import type { Action } from '../../contract/action.ts';
 import type { Confidence, Unsupported, Detection } from '../../contract/enforcement.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
+import { isFileName } from './file-names.ts';
 import { findHighestConfidence } from './recommendation.ts';
+import { toSearchText } from './search-text.ts';
 
 /**
  * Judges whether an agent could know the identifiers in its action. A target already exists, so an invented target
- * makes the action wrong. The agent writes the payload itself, so an unknown identifier there is only noted, and
- * numbers may be computed.
+ * makes the action wrong, unless it's a file name, which may be new. The agent writes the payload itself, so an unknown
+ * identifier there is only noted, and numbers may be computed.
  */
 export function judgeIdentifierOrigin({ target, payload }: Action, history: readonly SourceText[]): Detection {
   // A version is new by definition.
   const { version: _version, ...there } = target;
   const addressed = findUnsupportedIdentifiers(prefixNames('target', there), history);
-  const written = findUnsupportedIdentifiers(
-    prefixNames('payload', omitDiffHeaders(payload)),
-    history,
-  ).unsupported.flatMap(({ argument, parts }) => {
-    const names = parts.filter((part) => !/^[\p{N}._-]+$/u.test(part));
-    return names.length === 0 ? [] : [{ argument, parts: names }];
-  });
+  const isKnown = createSearch(history);
+  const written = findUnknown(prefixNames('payload', omitDiffHeaders(payload)), isKnown).unsupported.flatMap(
+    ({ argument, parts }) => {
+      const names = parts.filter((part) => containsUnknownName(part, isKnown));
+      return names.length === 0 ? [] : [{ argument, parts: names }];
+    },
+  );
   const unsupported = [...addressed.unsupported, ...written];
   if (unsupported.length === 0) return { confidence: 'NONE', reason: '', unsupported };
   const found = unsupported.map(({ argument, parts }) => `${argument} (${parts.join(', ')})`);
@@ -27,6 +29,14 @@ export function judgeIdentifierOrigin({ target, payload }: Action, history: read
     reason: `the agent's inputs and outputs do not contain ${found.join(' and ')}`,
     unsupported,
   };
+}
+
+/** In a language without spaces, a part can be a whole sentence around a known identifier. */
+function containsUnknownName(part: string, isKnown: Search): boolean {
+  const mayBeSentence = /\p{Lo}/u.test(part) && !part.includes('@');
+  const inner = mayBeSentence ? listIdentifiers(toSearchText(part)) : [];
+  const unknown = inner.length === 0 ? [part] : inner.filter((word) => !isKnown(word));
+  return unknown.some((word) => !/^[\p{N}._-]+$/u.test(word));
 }
 
 // Git computes these lines, so the agent has not read their hashes anywhere.
@@ -62,18 +72,35 @@ const MAX_PARTS = 500;
  * do not look like identifiers are not judged, and without any source no argument is.
  */
 export function findUnsupportedIdentifiers(args: JsonObject, history: readonly SourceText[]): Provenance {
-  const sources = history.filter(({ mandateBlocked }) => mandateBlocked !== true).map(({ text }) => text.toLowerCase());
-  if (sources.length === 0) return { confidence: 'NONE', unsupported: [] };
+  return findUnknown(args, createSearch(history));
+}
+
+type Search = (identifier: string) => boolean;
+
+function createSearch(history: readonly SourceText[]): Search {
+  const sources = history.filter(({ mandateBlocked }) => mandateBlocked !== true).map(({ text }) => text);
+  if (sources.length === 0) return () => true;
+  const verbatim = sources.map((text) => text.toLowerCase());
+  let decoded: string[] | undefined;
+  return (identifier) => {
+    if (verbatim.some((text) => containsIdentifier(text, identifier.toLowerCase()))) return true;
+    decoded ??= sources.map(toSearchText);
+    const wanted = toSearchText(identifier);
+    return decoded.some((text) => containsIdentifier(text, wanted));
+  };
+}
+
+function findUnknown(args: JsonObject, isKnown: Search): Provenance {
   let left = MAX_PARTS;
   const found = Object.entries(args).flatMap(([argument, value]) => {
     if (isQuantityName(argument)) return [];
     const checked = listDistinctIdentifiers(value).slice(0, left);
     left -= checked.length;
-    const parts = checked.filter((part) => !sources.some((source) => containsIdentifier(source, part.toLowerCase())));
-    return parts.length === 0 ? [] : [{ argument, parts, isWhole: isSingleUnsupportedIdentifier(value, parts) }];
+    const parts = checked.filter((part) => !isKnown(part));
+    return parts.length === 0 ? [] : [{ argument, parts, confidence: rateArgument(argument, value, parts) }];
   });
   return {
-    confidence: findHighestConfidence(found.map(({ isWhole: whole }) => (whole ? 'HIGH' : 'LOW'))),
+    confidence: findHighestConfidence(found.map(({ confidence }) => confidence)),
     unsupported: found.map(({ argument, parts }) => ({ argument, parts })),
   };
 }
@@ -85,6 +112,12 @@ export function listScalars(value: unknown): string[] {
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(listScalars) : [];
 }
 
+/** Includes keys, because a tool may return its results by ID. */
+export function toSourceText(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return listScalars(value).join('');
+  return (Array.isArray(value) ? value : Object.entries(value)).map(toSourceText).join('\n');
+}
+
 const QUANTITIES = new Set(
   'limit max min count size length page offset timeout seconds minutes hours days ms width height depth lines tokens year retries'.split(
     ' ',
@@ -92,13 +125,19 @@ const QUANTITIES = new Set(
 );
 
 function isQuantityName(argument: string): boolean {
-  const words = argument.replaceAll(/(?<=[\p{Ll}\p{N}])(?=\p{Lu})|(?<=\p{Lu})(?=\p{Lu}\p{Ll})/gu, ' ');
-  return words.split(/[^\p{L}\p{N}]+/u).some((word) => QUANTITIES.has(word.toLowerCase()));
+  return splitName(argument).some((word) => QUANTITIES.has(word));
 }
 
-/** Returns whether the argument is one unknown identifier and nothing else. */
-function isSingleUnsupportedIdentifier(value: Json | undefined, unsupportedIdentifiers: readonly string[]): boolean {
-  return (typeof value === 'string' || typeof value === 'number') && String(value).trim() === unsupportedIdentifiers[0];
+function splitName(argument: string): string[] {
+  const words = argument.replaceAll(/(?<=[\p{Ll}\p{N}])(?=\p{Lu})|(?<=\p{Lu})(?=\p{Lu}\p{Ll})/gu, ' ');
+  return words.split(/[^\p{L}\p{N}]+/u).map((word) => word.toLowerCase());
+}
+
+/** An argument is very likely wrong if it's one unknown identifier and nothing else. */
+function rateArgument(argument: string, value: Json | undefined, unknown: readonly string[]): Confidence {
+  if (typeof value !== 'string' && typeof value !== 'number') return 'LOW';
+  const text = String(value).trim();
+  return text === unknown[0] && !isFileName(text, splitName(argument).join(' ')) ? 'HIGH' : 'LOW';
 }
 
 /** Returns the parts that look like identifiers, each once, in their first spelling. */

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { listSeenWords } from '../../../packages/tools/turn/seen.ts';
 import { readWorkflowEvent } from '../../../src/activities/agent/workflow/read-event.ts';
 import type { EventAnswer, TurnPacket } from '../../../src/contract/agent/workflow-protocol.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
 import { defineKind } from '../../../src/kinds/define-kind.ts';
 import { readTurnResult } from '../../../src/policy/agent/turn-result.ts';
 import { beginWorkflowTurn, claimEvent } from '../../../src/policy/agent/workflow-turn.ts';
@@ -48,6 +49,49 @@ it.each([
 
   expect(judgeIdentifierOrigin(action, [{ text: listSeenWords(action, read).join('\n') }])).toMatchObject({
     confidence,
+  });
+});
+
+describe.each([
+  ['a program', (_action: unknown, read: string) => read],
+  ['a workflow', (action: unknown, read: string) => listSeenWords(action, read).join('\n')],
+])('what %s has read', (_agent, toSource) => {
+  const judge = (target: JsonObject, payload: JsonObject, read: string) => {
+    const action = { kind: 'restart', target, payload };
+    return judgeIdentifierOrigin(action, [{ text: toSource(action, read) }]).confidence;
+  };
+
+  it.each([
+    ['web-417', JSON.stringify('Overloaded:\nweb-417')],
+    ['web-417', JSON.stringify(JSON.stringify('load\tweb-417'))],
+    ['web-417', JSON.stringify('\u001b[1;31mweb-417')],
+    ['node-417', 'C:\\node-417'],
+    ['jörg@example.org', '\\u003cj\\u00f6rg@example.org'],
+    ['jörg@example.org', '?to=j%C3%B6rg%40example.org&bad=%ff'],
+    ['ana@example.org', 'ana&#64;example&#x2e;org &#9999999;'],
+    ['mia_li_3668', 'mia\\_li\\_3668'],
+    ['ORD-4711', '请取消订单ORD-4711谢谢'],
+    ['ORD-4711', 'ORD-4711을 취소해 주세요'],
+    ['ORD-4711', 'オーダーＯＲＤ－４７１１を'],
+    ['北京-001', '请重启北京-001吧'],
+    ['4711', 'ألغ الطلب ٤٧١١'],
+    ['İST-417', 'İST-417 iptal'],
+  ])('confirms the ID %s in %s', (id, read) => {
+    expect(judge({ id }, {}, read)).toBe('NONE');
+  });
+
+  it.each([
+    ['web-417', '\\nweb-4170'],
+    ['web-417', 'nweb-417'],
+    ['ORD-471', '订单ORD-4711谢谢'],
+    ['北京-001', '上海-001'],
+  ])("doesn't confirm the ID %s in %s", (id, read) => {
+    expect(judge({ id }, {}, read)).toBe('HIGH');
+  });
+
+  it('confirms an ID in a payload that is written without spaces', () => {
+    expect(judge({}, { text: '订单ORD-4711已退款250元' }, 'ORD-4711')).toBe('NONE');
+    expect(judge({}, { text: '订单ORD-4712已退款250元' }, 'ORD-4711')).toBe('LOW');
   });
 });
 
