@@ -53,6 +53,8 @@ export const PARTS: Readonly<Record<string, Measure>> = {
   task: async (environment, { startUps }) => (await import('./measure-task.ts')).measureTask(environment, startUps),
   'workflow-agents': async (environment, { workflowAgents }) =>
     (await import('./measure-workflow-agents.ts')).measureWorkflowAgents(environment, workflowAgents, progress),
+  proposals: async (environment, { workflowAgents }) =>
+    (await import('./measure-proposals.ts')).measureProposals(environment, workflowAgents),
   inbox: async (environment, { inbox }) => ({
     scaled: await (await import('./measure-inbox.ts')).measureInbox(environment, inbox, progress),
     scale: { few: inbox.few, many: inbox.many, things: 'open' },

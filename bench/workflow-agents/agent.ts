@@ -1,5 +1,5 @@
 import { proxyActivities } from '@temporalio/workflow';
-import { actionTools, type Turn } from '../../src/turn.ts';
+import { actionTools, propose, type Turn } from '../../src/turn.ts';
 import type { ModelActivities, ToolMessage } from './services.ts';
 
 // Temporal only notices a task that never reached a worker when this timeout expires.
@@ -14,4 +14,14 @@ export async function oncall(turn: Turn): Promise<string> {
     if ('text' in reply) return reply.text;
     messages.push({ role: 'tool', content: await tools[reply.tool]?.execute(reply.input, { messages }) });
   }
+}
+
+/** Makes all its proposals at once, each with an ID that it has read. */
+export async function notifyAll({ inputs: { count, url = '' } }: Turn): Promise<void> {
+  const customers = Array.from({ length: Number(count) }, (_, index) => `customer-${1_000 + index}`);
+  await Promise.all(
+    customers.map((text) =>
+      propose({ action: { kind: 'webhook', target: { url }, payload: { body: { text } } }, seen: text }),
+    ),
+  );
 }

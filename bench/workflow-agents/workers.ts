@@ -10,13 +10,16 @@ import type { BenchEnvironment } from '../bench-environment.ts';
 
 const MANDATE_WORKER = fileURLToPath(new URL('../../dist/worker.js', import.meta.url));
 const TASK_QUEUE = 'oncall';
+const REPORT_USAGE = 'data:text/javascript,process.on("message", () => process.send(process.cpuUsage()))';
 
 /** Resident memory in MB. */
 export type WorkerMemory = Readonly<Record<'mandate' | 'user', number>>;
 
 /** Mandate's built worker and the user's worker, each in its own process. */
 export interface Workers {
-  start(): Promise<void>;
+  readonly start: () => Promise<void>;
+  /** The processor time that Mandate's worker has used so far. */
+  readonly measureProcessorMs: () => Promise<number>;
   measureMemory(): Promise<WorkerMemory>;
   /** Sends SIGKILL to both, and waits for them to exit. */
   kill(): Promise<void>;
@@ -25,12 +28,14 @@ export interface Workers {
 interface WorkerProcess {
   readonly ready: Promise<void>;
   measureMemory(): Promise<number>;
+  measureProcessorMs(): Promise<number>;
   kill(): Promise<void>;
 }
 
 export async function prepareWorkers({ folder, settings }: BenchEnvironment, servicesUrl: string): Promise<Workers> {
   const config = path.join(folder, 'workflow-agents.json');
-  await writeFile(config, JSON.stringify({ workflows: [{ name: 'oncall', taskQueue: TASK_QUEUE }] }));
+  const workflows = ['oncall', 'notifyAll'].map((name) => ({ name, taskQueue: TASK_QUEUE }));
+  await writeFile(config, JSON.stringify({ workflows, approvals: { rules: { irreversible: { allowNone: true } } } }));
   const env = {
     ...settings,
     PATH: process.env['PATH'] ?? '',
@@ -59,6 +64,7 @@ export async function prepareWorkers({ folder, settings }: BenchEnvironment, ser
       const [mandate = NaN, user = NaN] = await Promise.all(running.map((worker) => worker.measureMemory()));
       return { mandate, user };
     },
+    measureProcessorMs: async () => (await running[0]?.measureProcessorMs()) ?? NaN,
     async kill() {
       await Promise.all(running.splice(0).map((worker) => worker.kill()));
     },
@@ -66,7 +72,8 @@ export async function prepareWorkers({ folder, settings }: BenchEnvironment, ser
 }
 
 function startProcess(name: string, args: readonly string[], env: Readonly<Record<string, string>>): WorkerProcess {
-  const child = execa(process.execPath, args, {
+  const child = execa(process.execPath, ['--import', REPORT_USAGE, ...args], {
+    ipc: true,
     env,
     extendEnv: false,
     all: true,
@@ -90,6 +97,11 @@ function startProcess(name: string, args: readonly string[], env: Readonly<Recor
     async measureMemory() {
       const { stdout: kib } = await execa('ps', ['-o', 'rss=', '-p', String(child.pid)]);
       return (Number(kib) * 1_024) / 1e6;
+    },
+    async measureProcessorMs() {
+      const [usage] = await Promise.all([child.getOneMessage(), child.sendMessage('usage')]);
+      const { user, system } = usage as NodeJS.CpuUsage;
+      return (user + system) / 1_000;
     },
     async kill() {
       child.kill('SIGKILL');

@@ -88,8 +88,10 @@ export interface Proposed {
   readonly id: string;
   readonly spec: AgentRunInput;
   readonly proposal: ProposalEvent;
-  /** Returns further data that the agent has read, such as the results of a workflow's own tools. */
-  readonly readSeen?: (() => Promise<unknown>) | undefined;
+  /** What a workflow's own tools have returned. */
+  readonly seen?: readonly string[] | undefined;
+  /** Returns what Mandate has told the agent, such as its approvers' comments. */
+  readonly readTold?: (() => Promise<unknown>) | undefined;
 }
 
 type Detector = (proposed: Proposed, around: EvidenceDeps) => Promise<Detection>;
@@ -101,16 +103,16 @@ export const DETECTORS: Readonly<Record<string, Detector>> = {
   claims: detectUnsupportedClaims,
 };
 
-/** The stage nearly always names everything that the action uses. Other sources are loaded only if it does not. */
+/** The stage and `seen` nearly always have everything that the action uses, so other sources are loaded last. */
 async function detectUnknownIdentifiers(
-  { id, spec, proposal, readSeen }: Proposed,
+  { id, spec, proposal, seen, readTold }: Proposed,
   deps: EvidenceDeps,
 ): Promise<Detection> {
-  const given = { text: listScalars(spec).join('\n') };
+  const given = { text: listScalars([spec, seen]).join('\n') };
   const verdict = judgeIdentifierOrigin(proposal.action, [given]);
   if (verdict.confidence === 'NONE') return verdict;
-  const seen = { text: toSourceText(await readSeen?.()) };
-  return judgeIdentifierOrigin(proposal.action, [given, seen, ...(await readTextsAvailableToAgent(id, spec, deps))]);
+  const told = { text: toSourceText(await readTold?.()) };
+  return judgeIdentifierOrigin(proposal.action, [given, told, ...(await readTextsAvailableToAgent(id, spec, deps))]);
 }
 
 async function detectRepetition({ id, proposal }: Proposed, { store }: EvidenceDeps): Promise<Detection> {

@@ -34,6 +34,14 @@ export interface EventSender {
   /** The ID of the event's `mandateEvent`, which the sender may use again later. */
   readonly eventWorkflowId: string;
   readonly eventKey: string;
+  /** Equal for the proposals that a workflow has made at once. Missing in those of 0.6.0. */
+  readonly batch?: number;
+}
+
+/** Returns whether a proposal can't be a retry of another: its sender had that one's answer, or made both at once. */
+export function isSurelySameAttempt(sender: EventSender, other: EventSender, answeredKeys: readonly string[]): boolean {
+  if (sender.lineage[0]?.runId !== other.lineage[0]?.runId) return false;
+  return (sender.batch !== undefined && sender.batch === other.batch) || answeredKeys.includes(other.eventKey);
 }
 
 export function mayDuplicate(

@@ -123,7 +123,14 @@ export function createAgents(database: Database) {
         const trust = await readTrust(tx, current.agent.spec.stage.agent.id);
         const { answer: judged, request, changed } = judgeProposal(current.agent, Number(before), trust);
         if (changed === undefined) return judged;
-        const answer = await markPossibleDuplicate(tx, id, proposal.action, judged, attempt);
+        const answer = await markPossibleDuplicate(
+          tx,
+          id,
+          proposal.action,
+          judged,
+          attempt,
+          current.agent.workflowTurn?.handled,
+        );
         await tx
           .insertInto('proposals')
           .values({

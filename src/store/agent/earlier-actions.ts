@@ -3,13 +3,14 @@ import type { Action } from '../../contract/action.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
 import {
+  isSurelySameAttempt,
   explainTakenId,
   mayDuplicate,
   mayTakeEffect,
   takesPlaceOf,
   type AgentAttempt,
 } from '../../policy/agent/earlier-actions.ts';
-import type { ProposalAnswer } from '../../policy/agent/proposal.ts';
+import type { AcceptedAnswer, ProposalAnswer } from '../../policy/agent/proposal.ts';
 import { listSharedComments } from '../../policy/approval/comments.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
@@ -34,21 +35,25 @@ export async function markPossibleDuplicate(
   action: Action,
   answer: ProposalAnswer,
   attempt: AgentAttempt | undefined,
+  answeredKeys: readonly string[] = [],
 ): Promise<ProposalAnswer> {
   if (answer.outcome !== 'accepted' || attempt === undefined) return answer;
   const rows = await db
     .selectFrom('proposals')
-    .select(['agentId', 'name', 'digest', 'draftId'])
+    .select(['agentId', 'name', 'digest', 'draftId', 'answer'])
     .where('agentId', 'in', [id, ...attempt.predecessors])
     .execute();
-  // A program that repeats a proposal gets its outcome, so it knows about that action. In a new run, it doesn't.
-  const unrepeated = rows.filter(
-    ({ agentId, name, digest }) => agentId !== id || attempt.proposed?.get(name) !== digest,
-  );
-  const draftIds = unrepeated.flatMap(({ draftId }) => draftId ?? []);
+  const { sender, proposed } = attempt;
+  const isKnown = (row: (typeof rows)[number]): boolean => {
+    // A program that repeats a proposal gets its outcome, so it knows about that action. In a new run, it doesn't.
+    if (sender === undefined) return row.agentId === id && proposed?.get(row.name) === row.digest;
+    const other = (JSON.parse(row.answer) as Partial<AcceptedAnswer>).sender;
+    return other !== undefined && isSurelySameAttempt(sender, other, answeredKeys);
+  };
+  const draftIds = rows.filter((row) => !isKnown(row)).flatMap(({ draftId }) => draftId ?? []);
   const earlier = await readEarlierActions(db, draftIds);
   const duplicateOf = earlier.filter((each) => mayDuplicate(action, each, attempt)).map(({ actionId }) => actionId);
-  return { ...answer, ...omitUndefined({ sender: attempt.sender }), ...(duplicateOf.length > 0 && { duplicateOf }) };
+  return { ...answer, ...omitUndefined({ sender }), ...(duplicateOf.length > 0 && { duplicateOf }) };
 }
 
 /** Returns the actions that a draft may duplicate, in their current state. */
@@ -106,6 +111,7 @@ export async function readReplacementId(db: Kysely<Tables>, draftId: string): Pr
     .selectFrom('proposals')
     .select('answer')
     .where('agentId', '=', db.selectFrom('proposals').select('agentId').where('draftId', '=', draftId))
+    .where('answer', 'like', `%${draftId}%`)
     .execute();
   const duplicateIds = proposals
     .map(({ answer }) => JSON.parse(answer) as ProposalAnswer)

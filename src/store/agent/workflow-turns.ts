@@ -13,10 +13,13 @@ export interface AcceptedProposal extends AcceptedAnswer {
   readonly status: DraftStatus;
 }
 
+/** Selects these drafts, or the proposals that have either this name or this digest. */
+type ProposalFilter = { readonly draftIds: readonly string[] } | { readonly name: string; readonly digest: string };
+
 /** Queries for agents that are workflows. No process stays with such an agent, so each event reads what it needs. */
 export function createWorkflowTurnQueries(database: Database) {
   return {
-    async listAcceptedProposals(id: string): Promise<AcceptedProposal[]> {
+    async listAcceptedProposals(id: string, only?: ProposalFilter): Promise<AcceptedProposal[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('proposals')
@@ -24,6 +27,11 @@ export function createWorkflowTurnQueries(database: Database) {
           .select(['proposals.name', 'proposals.digest', 'proposals.answer', 'requests.status'])
           .where('proposals.agentId', '=', id)
           .where('proposals.draftId', 'is not', null)
+          .where((eb) => {
+            if (only === undefined) return eb.and([]);
+            if ('draftIds' in only) return eb('proposals.draftId', 'in', only.draftIds);
+            return eb.or({ 'proposals.name': only.name, 'proposals.digest': only.digest });
+          })
           .execute(),
       );
       return rows.map(({ name, digest, answer, status }) => ({

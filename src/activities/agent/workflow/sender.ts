@@ -13,6 +13,8 @@ export interface IdentifiedSender extends EventSender {
   readonly id: string;
   /** Identifies the execution that numbers the proposals. A reset keeps it, unlike a retry or a continue-as-new. */
   readonly numbering: string;
+  /** The event in that execution's history that started `mandateEvent`. */
+  readonly historyEventId: number;
 }
 
 /** The command with which a workflow has started `mandateEvent`. */
@@ -50,7 +52,7 @@ export async function requireSender({
     const turn = parseTurnWorkflowId(execution.workflowId);
     if (turn?.id === started.parent.workflowId) {
       const eventKey = toShortHash(`${numbering}/${historyEventId}/${eventWorkflowId}`);
-      return { ...turn, numbering, lineage, eventWorkflowId, eventKey };
+      return { ...turn, numbering, historyEventId, lineage, eventWorkflowId, eventKey };
     }
     execution = started.parent;
   }
