@@ -7,6 +7,7 @@ const ROOT = new URL('../../', import.meta.url);
 const PAGES = [
   { page: 'docs/start/governed-run.md', languages: ['ts'], examples: ['workflow/src', 'workflow/test'] },
   { page: 'docs/guides/temporal-clients.md', languages: ['js', 'json', 'ts'], examples: ['orders'] },
+  { page: 'docs/guides/rules-for-runs.md', languages: ['js', 'yaml'], examples: ['payables'] },
   { page: 'docs/guides/tools.md', languages: ['js'], examples: ['chat-ai-sdk'] },
   { page: 'docs/guides/python.md', section: 'Chats', languages: ['python'], examples: ['chat-langgraph', 'chat-adk'] },
   { page: 'docs/reference/enforcement.md', section: 'Detectors', languages: ['js'], examples: ['agents'] },

@@ -1,0 +1,3 @@
+kinds:
+  - { name: pay_invoice, module: ./pay-invoice.mjs }
+rules: { kinds: [pay_invoice] }

@@ -1,0 +1,6 @@
+name: payables
+stages:
+  - kind: agent
+    name: pay
+    agent: { id: clerk, command: [node, agent.mjs, invoices.json], objective: Pay the open invoices. }
+    actions: [{ kind: pay_invoice, approval: rules }]
