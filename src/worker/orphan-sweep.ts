@@ -21,6 +21,7 @@ import { SET_BACK_BY } from '../store/recovery.ts';
 import type { Store } from '../store/open.ts';
 import { runInBackground, type BackgroundTask } from './role-worker.ts';
 import { RESTART_HINT, restartStageCommand } from '../policy/run/stage-end.ts';
+import { readRunActions } from '../activities/run/read-actions.ts';
 
 export interface SweepOptions {
   readonly workflows: WorkflowClient;
@@ -214,10 +215,11 @@ async function endOrphanedRun(
   if (status === 'COMPLETED') return void (await tryRecordingWorkflowEnd(workflowId, { workflows, store, limits }));
   // Child workflows outlive a terminated run. They are cancelled first, because an ended run is not checked again.
   await Promise.all(listRunningStageWorkflows(run).map((each) => endOrphanedStage(each, workflows, store)));
+  const actions = await readRunActions(id, store);
   const nowMs = Date.now();
   await store.runs.upsert({ id, seen: run.version, call: 'sweep', nowMs }, (current = run) => {
     const changing = new RunLifecycle(current, nowMs, newId);
-    changing.endExternallyClosedRun();
+    changing.endExternallyClosedRun(actions);
     return { run: changing.run, facts: changing.facts, answer: null };
   });
 }

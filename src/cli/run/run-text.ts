@@ -5,16 +5,18 @@ import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { formatTable, formatFields } from '../output.ts';
 import { formatLocalTime, formatAge } from '../times.ts';
 import { activityText } from './activity-text.ts';
+import { statusWithWarnings } from '../../policy/run/status-text.ts';
 
 /** Formats a run with its stages, and last the links of its results. */
 export function runText(run: RunView): string {
   const { runId, pipeline, status, phase, pause, overdue, startedAt, endedAt, stages, effects } = run;
   const isWaiting = run.isWaiting === true && status === 'running';
   const isIdle = isWaiting && stages.filter((stage) => stage.status === 'running').length === 1;
+  const result = statusWithWarnings(status, run.warnings, run.hasFailedAction);
   const summary = formatFields([
     ['run', escapeControls(runId)],
     ['pipeline', escapeControls(pipeline)],
-    ['status', isWaiting ? 'waiting for a decision' : phase === undefined ? status : `${status} (${phase})`],
+    ['status', isWaiting ? 'waiting for a decision' : phase === undefined ? result : `${status} (${phase})`],
     ...(run.warnings ?? []).map(({ text }) => ['warning', escapeControls(text)] as const),
     [
       'paused',

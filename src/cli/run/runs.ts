@@ -36,14 +36,14 @@ export function addRunsCommand(program: Command): void {
         sessions: json ? [] : await mandate.agentSessions({ limit }),
       }));
       const tasks = json ? undefined : await readTaskNames(runs.map(({ runId }) => runId));
-      const rows = runs.map(({ runId, pipeline, status, warnings, isWaiting, phase = '', startedAt, endedAt }) => [
+      const rows = runs.map(({ runId, pipeline, status, warnings, isWaiting, phase = '', startedAt, ...run }) => [
         toIdCell(runId),
         tasks?.get(runId) ?? pipeline,
         ...(isWaiting === true && status === 'running'
           ? [statusWithWarnings('waiting', warnings), '']
-          : [statusWithWarnings(status, warnings), phase]),
+          : [statusWithWarnings(status, warnings, run.hasFailedAction), phase]),
         toTimeCell(startedAt),
-        formatDuration((endedAt === undefined ? Date.now() : Date.parse(endedAt)) - Date.parse(startedAt)),
+        formatDuration((run.endedAt === undefined ? Date.now() : Date.parse(run.endedAt)) - Date.parse(startedAt)),
       ]);
       printAnswer(json, runs, () => {
         const runsTable = formatTable(

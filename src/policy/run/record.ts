@@ -57,6 +57,8 @@ export interface StageRecord extends StageResult {
   /** How this stage's failure ends the run. Set on a running stage while the stages inside it are being stopped. */
   readonly endsRun?: RunFailure;
   readonly warnings?: readonly RunWarning[];
+  /** What a finished agent proposed, for later conditions. */
+  readonly actions?: readonly Readonly<Record<'actionId' | 'kind' | 'outcome', string>>[];
 }
 
 /** The final status of a run that did not complete. */
@@ -109,8 +111,10 @@ export function createStageRecord({ path, stage }: PlacedStage): StageRecord {
   };
 }
 
+/** Failures come first, because long lists are cut. */
 export function listRunWarnings({ stages }: Pick<RunRecord, 'stages'>): RunWarning[] {
-  return stages.flatMap(({ warnings = [] }) => warnings);
+  const rank = ({ code }: RunWarning): number => (code === 'action_failed' ? 0 : 1);
+  return stages.flatMap(({ warnings = [] }) => warnings).sort((a, b) => rank(a) - rank(b));
 }
 
 /** Returns whether a stage runs in its own workflow. Other stages only contain stages. */

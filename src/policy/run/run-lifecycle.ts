@@ -22,6 +22,7 @@ import {
 } from './record.ts';
 import { restartStageCommand } from './stage-end.ts';
 import { quoteIdForShell } from '../../values/plain-text.ts';
+import { applyRunActions, type RunActions } from './stage-actions.ts';
 
 type OrderResult = Pick<RunOrderAnswer, 'outcome' | 'message'>;
 
@@ -83,6 +84,11 @@ export class RunLifecycle {
     if (end.status === 'failed' && end.run === 'cancelled') {
       this.beginStoppingRun({ as: 'cancelled', by: null, reason: `${stage.name}: ${end.error}` });
     }
+  }
+
+  /** Call this before `advance`, so that conditions and the run's end see the warnings. */
+  applyActions(actions: RunActions | undefined): void {
+    if (actions !== undefined && this.run.endedAt === undefined) this.run = applyRunActions(this.run, actions);
   }
 
   /** Pauses the run, or adds a reason to its pause. */
@@ -180,12 +186,13 @@ export class RunLifecycle {
   }
 
   /** Ends a run whose workflow was closed from outside. */
-  endExternallyClosedRun(): void {
+  endExternallyClosedRun(actions?: RunActions): void {
     if (this.run.endedAt !== undefined) return;
     const error = `The Temporal workflow of this run was ended outside Mandate. Continue with: ${restartStageCommand(this.run.runId)}`;
     this.beginStoppingRun({ as: 'cancelled', by: null, reason: error });
     const atWork = this.run.stages.filter((stage) => stage.status === 'running' && hasOwnWorkflow(stage));
     for (const { path } of atWork) this.applyStageEnd(path, { status: 'failed', run: 'cancelled', error });
+    this.applyActions(actions);
     this.advance();
   }
 
@@ -195,7 +202,7 @@ export class RunLifecycle {
     const ends = new Map(stages.map((stage) => [stage.path, stage]));
     const restoreStage = (stage: StageRecord): StageRecord => {
       const own = warnings.filter((warning) => warning.stage === stage.name);
-      return { ...stage, ...ends.get(stage.path), ...(own.length > 0 && { warnings: own }) };
+      return { ...stage, ...ends.get(stage.path), warnings: own };
     };
     this.run = { ...this.run, stages: this.run.stages.map(restoreStage) };
     this.endRun(status, warnings);

@@ -6,11 +6,12 @@ import {
   listSurroundingForEachEntries,
   entryIndexSuffix,
   endsBeforeStart,
+  isInsideStage,
   listStagesInside,
   findStageByPath,
   type PlacedStage,
 } from './stage-paths.ts';
-import type { RunRecord, StageRecord } from './record.ts';
+import { hasOwnWorkflow, listRunWarnings, type RunRecord, type StageRecord } from './record.ts';
 
 /** Names for templates and conditions: `inputs.NAME`, `variables.NAME`, `run.id`, `stages.NAME.status` and so on. */
 export type TemplateContext = JsonObject;
@@ -56,8 +57,8 @@ function groupResultsByStageName(
       for (const inside of listStagesInside(placed as PlacedStage, 1, 1))
         lists.set(inside.stage.name, lists.get(inside.stage.name) ?? []);
     const numbers = entryIndexSuffix(stage.path, relativeTo);
-    if (numbers === '') single[placed.stage?.name ?? stage.name] = toStageResult(stage);
-    else lists.get(placed.stage?.name ?? '')?.push(toStageResult(stage));
+    if (numbers === '') single[placed.stage?.name ?? stage.name] = toStageResult(stage, stages);
+    else lists.get(placed.stage?.name ?? '')?.push(toStageResult(stage, stages));
   }
   return { ...single, ...Object.fromEntries(lists) };
 }
@@ -75,10 +76,14 @@ function readForEachVariables({ request, stages }: RunRecord, path: string): Jso
 }
 
 /** Returns the result of a stage. All members are always present, so that conditions can use them. */
-function toStageResult(stage: StageRecord): JsonObject {
+function toStageResult(stage: StageRecord, stages: readonly StageRecord[]): JsonObject {
   const { status, startedAt = '', endedAt = '', agentId = '', error = '', outputs } = stage;
   const artifacts = Object.fromEntries(stage.artifacts.map(({ name, path }) => [name, path]));
-  return { status, startedAt, endedAt, agentId, error, artifacts, outputs };
+  // A check on a `parallel` or a `forEach` must not pass just because the actions belong to the stages inside it.
+  const covered = hasOwnWorkflow(stage) ? [stage] : stages.filter(({ path }) => isInsideStage(path, stage.path));
+  const actions = covered.flatMap((each) => each.actions ?? []);
+  const warnings = listRunWarnings({ stages: covered }).map((warning) => ({ kind: '', actionId: '', ...warning }));
+  return { status, startedAt, endedAt, agentId, error, artifacts, outputs, warnings, actions };
 }
 
 /** A placeholder for unknown data that may have any member. */

@@ -28,17 +28,18 @@ import { RunWarnings } from './warnings.tsx';
 interface ReportProps {
   readonly viewer: Viewer;
   readonly report: RunReport;
+  readonly hasFailedAction: boolean;
   readonly name: RunName;
   /** The titles of its requests and actions, by ID. */
   readonly titles: ReadonlyMap<string, string>;
 }
 
 /** Shows the report of a run, to read and to print. */
-export function ReportPage({ viewer, report, name, titles }: ReportProps): Html {
+export function ReportPage({ viewer, report, hasFailedAction, name, titles }: ReportProps): Html {
   const { runId, requester, startedAt, endedAt, inputs, ledgerHead } = report;
   const { clock } = viewer;
   const result = getRunResult(
-    report,
+    { ...report, ...(hasFailedAction && { hasFailedAction }) },
     report.effects.map((effect) => effect.status),
   );
   const took = formatRoughDuration(Date.parse(endedAt) - Date.parse(startedAt));

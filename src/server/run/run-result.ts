@@ -11,7 +11,7 @@ export interface RunResult {
   readonly label: string;
 }
 
-type ShownRun = Pick<RunState, 'status' | 'stages' | 'warnings'>;
+type ShownRun = Pick<RunState, 'status' | 'stages' | 'warnings' | 'hasFailedAction'>;
 
 const NOT_EXECUTED = ['rejected', 'expired', 'idle'] as const;
 
@@ -40,11 +40,11 @@ export function getRunResult(run: ShownRun, actions: readonly DraftStatus[], isW
   if (status === 'running' && isWaiting) return { kind: 'open', label: 'Needs a decision' };
   const groups = new Set(status === 'completed' ? actions.map((each) => getDraftOutcome({ status: each }).group) : []);
   if (groups.has('unknown')) return { kind: 'unknown', label: 'Unknown outcome' };
-  if (groups.has('failed')) return { kind: 'failed', label: 'Action failed' };
-  if (status === 'completed' && warnings.length > 0) return { kind: 'unknown', label: 'Completed with warnings' };
+  if (run.hasFailedAction) return { kind: 'failed', label: 'Action failed' };
   const kind = NOT_EXECUTED.find((group) => groups.has(group));
   if (kind !== undefined && !groups.has('done') && !groups.has('open'))
     return { kind, label: actions.includes('rejected') ? 'Action rejected' : 'Nothing executed' };
+  if (status === 'completed' && warnings.length > 0) return { kind: 'unknown', label: 'Completed with warnings' };
   return { kind: RUN_KINDS[status], label: runStatusText(status) };
 }
 

@@ -10,19 +10,30 @@ import type { Tables } from '../database/tables.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import { readRunNames, sqlObjectiveOfTask } from './run-names.ts';
 import { findBlockingRequests, WITH_FINDING } from './stops.ts';
+import { FAILED_ACTION_STATUSES } from '../../policy/run/stage-actions.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
 
 // Literal conditions, because databases do not use a partial index for parameters.
 const AT_WORK = sql<boolean>`runs.ended_at is null`;
-const FAILED = sql<boolean>`runs.status = 'failed'`;
 const WAITS = sql<boolean>`exists (select 1 from requests where requests.run = runs.id and requests.ended = 0
   and requests.status in ('pending', 'suspended', 'needs_reconciliation'))`;
+
+// A run's state has to fit into one of Temporal's payloads.
+const MAX_WARNINGS = 200;
+
+// `saveRun` puts this field first, because parsing the state of every run would be slow. Runs of 0.6.0 and earlier
+// don't have it, so any failed request counts for them.
+const HAS_FAILED_ACTION = sql<boolean>`(runs.status = 'completed' and case substr(runs.state, 1, 20)
+  when '{"hasFailedAction":1' then true
+  when '{"hasFailedAction":0' then false
+  else exists (select 1 from requests where requests.run = runs.id and requests.ended = 1
+    and requests.status in (${sql.join(FAILED_ACTION_STATUSES)})) end)`;
 
 const FILTERS: Readonly<Record<RunFilter, RawBuilder<boolean>>> = {
   running: sql`${AT_WORK} and not ${WAITS}`,
   waiting: sql`${AT_WORK} and ${WAITS}`,
-  failed: FAILED,
+  failed: sql`(runs.status = 'failed' or ${HAS_FAILED_ACTION})`,
 };
 
 export function createRunStateQueries(database: Database) {
@@ -110,6 +121,7 @@ function selectRuns(db: Kysely<Tables>) {
     .select(['runs.id', 'runs.pipeline', 'runs.status', 'runs.startedAt', 'runs.endedAt', 'runs.state'])
     .select(['pauses.by', 'pauses.reason', 'pauses.since'])
     .select(sql<number>`case when ${FILTERS.waiting} then 1 else 0 end`.as('waits'))
+    .select(sql<number>`case when ${HAS_FAILED_ACTION} then 1 else 0 end`.as('hasFailedAction'))
     .select((db) =>
       db
         .selectFrom('agents')
@@ -148,12 +160,13 @@ function toRunState(row: Row, phases: ReadonlyMap<string, string>, overdue: stri
   const isResumable = by !== null && reason !== null && since !== null && kept.stopping === undefined;
   const pause = isResumable ? { by, reason, since } : undefined;
   const isPaused = endedAt === null && (pause !== undefined || overdue !== undefined || Number(findings) > 0);
-  const warnings = listRunWarnings(kept);
+  const warnings = listRunWarnings(kept).slice(0, MAX_WARNINGS);
   return {
     runId: id,
     pipeline,
     status: isPaused ? 'paused' : status,
     ...(warnings.length > 0 && { warnings }),
+    ...(row.hasFailedAction === 1 && { hasFailedAction: true }),
     startedAt,
     stages,
     ...(waits === 1 && { isWaiting: true }),

@@ -12,7 +12,7 @@ it.each([
   ['completed', ['expired'], 'expired'],
   ['completed', ['expired', 'rejected'], 'rejected'],
   ['completed', ['cancelled'], 'idle'],
-  ['completed', ['completed', 'completed_with_error'], 'failed'],
+  ['completed', ['completed_with_error', 'completed'], 'done'],
   ['completed', ['completed_with_error', 'needs_reconciliation'], 'unknown'],
   ['running', ['rejected'], 'running'],
   ['failed', ['completed'], 'failed'],

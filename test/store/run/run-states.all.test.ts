@@ -13,12 +13,13 @@ describeOnEachDatabase('the list of runs', (fresh) => {
 
     expect(await names({ limit: 10, only: 'waiting' })).toEqual(['release']);
     expect(await names({ limit: 10, only: 'running' })).toEqual([]);
-    expect(await names({ limit: 1, only: 'failed' })).toEqual(['refund-orders']);
+    // The first one completed with a failed action, and has no warning, like a run of 0.6.0.
+    expect(await names({ limit: 2, only: 'failed' })).toEqual(['triage', 'refund-orders']);
     expect(await names({ limit: 10, search: 'REFUND' })).toEqual(['refund-orders']);
     expect(await names({ limit: 10, search: '88500177' })).toEqual(['release']);
     // Wildcards of SQL are matched literally.
     expect(await names({ limit: 10, search: '%' })).toEqual([]);
-    expect(await store.runs.countRunsByFilter({})).toEqual({ all: 5, running: 0, waiting: 1, failed: 2 });
+    expect(await store.runs.countRunsByFilter({})).toEqual({ all: 5, running: 0, waiting: 1, failed: 3 });
     expect(await store.runs.countRunsByFilter({ search: 'refund' })).toEqual({
       all: 1,
       running: 0,

@@ -78,7 +78,7 @@ it('refuses identifiers that an agent was never given, until it has looked them 
   ]);
   expect(report).toMatchObject({
     status: 'completed',
-    warnings: [],
+    warnings: [{ code: 'action_not_run' }],
     interventions: [
       { kind: 'ledger_done', intervention: 'BLOCK', outcome: 'withheld', handler: 'keep-turn' },
       { outcome: 'withheld' },
@@ -100,7 +100,7 @@ it('warns of an uncorrected action wherever the status of its run is shown', asy
   const script = ['invent:1', 'answer', 'invent:2', 'answer', 'found:1', 'invent:1', 'answer', DONE];
   const report = await finish(inventing(script, { handler: 'keep-turn' }));
   const { runId, stages, warnings } = report;
-  expect(warnings).toMatchObject([{ code: 'action_withheld', stage: stages[0]?.name }]);
+  expect(warnings).toMatchObject([{ code: 'action_withheld', stage: stages[0]?.name }, { code: 'action_not_run' }]);
 
   const world = new PageWorld(mandate.store);
   await world.people('lea');
@@ -113,7 +113,7 @@ it('warns of an uncorrected action wherever the status of its run is shown', asy
     ...ends.map((end) => createNotificationForFact(end)?.message),
     ...(await Promise.all(pages.map(async (page) => (await world.get(page, lea)).text()))),
   ];
-  for (const view of views) expect(view).toContain(warnings?.[0]?.text);
+  for (const view of views) expect(view?.replaceAll('&#39;', "'")).toContain(warnings?.[0]?.text);
 });
 
 it("accepts an identifier that the example's read tool has reported", async () => {

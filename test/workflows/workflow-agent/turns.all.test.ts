@@ -134,7 +134,10 @@ describe.concurrent('a workflow agent', () => {
     // An invalid action corrects nothing.
     (await withheld.step(tool('scale', { target: {}, payload: {} }))).finish();
 
-    expect(await run.result()).toMatchObject({ status: 'completed', warnings: [{ code: 'action_withheld' }] });
+    expect(await run.result()).toMatchObject({
+      status: 'completed',
+      warnings: [{ code: 'action_withheld' }, { code: 'action_not_run' }],
+    });
   });
 });
 

@@ -52,6 +52,6 @@ async function findContinuedRun(run: string, { ledger }: Pick<Store, 'ledger'>):
   return started && readContinuedRun(started);
 }
 
-function readContinuedRun({ body }: LedgerEntry): string | undefined {
+export function readContinuedRun({ body }: LedgerEntry): string | undefined {
   return Continues.safeParse(body['continues']).data?.of;
 }

@@ -54,6 +54,8 @@ describeOnSqlite('a proposal is refused', (fresh) => {
     }
 
     expect(await submit()).toMatchObject(refusal(/at most 200 proposals/));
+    await submit(closesItem({ id: 'another' }));
+    expect(await store.ledger.listEntries({ type: 'proposal.refused' })).toHaveLength(1);
   });
 
   it('if its agent was revoked in all runs, although its record does not say so yet', async () => {

@@ -1,0 +1,101 @@
+import { Action } from '../../contract/action.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import type { LedgerEntry } from '../../contract/ledger.ts';
+import { asText } from '../../values/own-value.ts';
+import { REDACTED } from '../../values/secrets.ts';
+import { hasRequestedChanges } from '../review/requested-changes.ts';
+import { buildReport } from './report.ts';
+
+/** An action that an agent proposed, and what became of it. */
+export interface ProposedAction {
+  readonly run: string;
+  readonly stage: string;
+  readonly kind: string;
+  /** Missing if the proposal was refused. */
+  readonly actionId?: string;
+  readonly status: DraftStatus | 'refused';
+  /** Set if the agent was expected to propose a corrected version. */
+  readonly flaw?: 'withheld' | 'invalid' | 'unreadable' | 'sent_back' | undefined;
+  /** Includes any edits. */
+  readonly digest?: string | undefined;
+  /** These describe the action as it was proposed, and are missing if that part can't be compared. */
+  readonly targetDigest?: string | undefined;
+  readonly payloadDigest?: string | undefined;
+  /** Positions in the ledger. `started` is that of the claim, if there was one. */
+  readonly positions: Readonly<Record<'proposed' | 'started' | 'ended', number>>;
+}
+
+/** Lists the proposals in the ledger entries of one run. `isValid` checks an action against its kind. */
+export function listProposedActions(
+  entries: readonly LedgerEntry[],
+  isValid: (action: Action) => boolean,
+): ProposedAction[] {
+  const report = buildReport(entries);
+  const effects = new Map(report.effects.map((effect) => [effect.draftId, effect]));
+  const votes = new Map(report.approvals.map(({ requestId, decisions }) => [requestId, decisions]));
+  const steps = new Map(entries.map((entry) => [`${entry.type} ${asText(entry.body['draftId'])}`, entry]));
+
+  const findFlaw = (actionId: string, action: Action | undefined): ProposedAction['flaw'] => {
+    const decisions = votes.get(actionId);
+    if (decisions !== undefined) return hasRequestedChanges(decisions) ? 'sent_back' : undefined;
+    return action === undefined || isValid(action) ? undefined : 'invalid';
+  };
+
+  const readAccepted = ({ run, body, position }: LedgerEntry): ProposedAction => {
+    const actionId = asText(body['draftId']) ?? '';
+    const findStep = (type: LedgerEntry['type']): LedgerEntry | undefined => steps.get(`${type} ${actionId}`);
+    const created = findStep('draft.created')?.body;
+    const action = Action.safeParse(created?.['action']).data;
+    const { status = 'pending', digests } = effects.get(actionId) ?? {};
+    const end = findStep('effect.reconciled') ?? findStep('effect.settled') ?? findStep('draft.ended');
+    const ended = end?.position ?? Infinity;
+    return {
+      run,
+      stage: asText(body['stage']) ?? '',
+      kind: asText(body['kind']) ?? '',
+      actionId,
+      status,
+      flaw: status === 'rejected' ? findFlaw(actionId, action) : undefined,
+      digest: digests?.at(-1) ?? asText(created?.['digest']),
+      positions: { proposed: position, started: findStep('effect.claimed')?.position ?? ended, ended },
+      ...(action && digestParts(action)),
+    };
+  };
+
+  return entries.flatMap((entry) => {
+    if (entry.type === 'proposal.accepted') return readAccepted(entry);
+    const isUnreadable = entry.type === 'message.refused' && entry.body['actionKind'] !== undefined;
+    return entry.type === 'proposal.refused' || isUnreadable ? readRefused(entry) : [];
+  });
+}
+
+function readRefused({ run, type, body, position }: LedgerEntry): ProposedAction {
+  const positions = { proposed: position, started: position, ended: position };
+  const refused = { run, stage: asText(body['stage']) ?? '', status: 'refused', positions } as const;
+  if (type === 'message.refused') return { ...refused, kind: asText(body['actionKind']) ?? '', flaw: 'unreadable' };
+
+  const action = Action.safeParse(body['action']).data;
+  if (action === undefined) {
+    // A proposal that exceeds a limit isn't recorded in full.
+    const targetDigest = asText(body['targetDigest']);
+    return {
+      ...refused,
+      kind: asText(body['kind']) ?? '',
+      flaw: body['outcome'] === 'TooLarge' ? 'invalid' : undefined,
+      targetDigest,
+    };
+  }
+  const flaw = body['outcome'] === 'Intervention' ? 'withheld' : undefined;
+  return { ...refused, kind: action.kind, flaw, digest: digestOf(action), ...digestParts(action) };
+}
+
+function digestParts({ target, payload }: Action): Pick<ProposedAction, 'targetDigest' | 'payloadDigest'> {
+  return { targetDigest: digestUnlessRedacted(target), payloadDigest: digestUnlessRedacted(payload) };
+}
+
+/** Two different credentials look the same in the ledger. */
+function digestUnlessRedacted(part: JsonObject): string | undefined {
+  return JSON.stringify(part).includes(REDACTED) ? undefined : digestOf(part);
+}

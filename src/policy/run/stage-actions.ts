@@ -1,0 +1,41 @@
+import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import { findDeclaredKind, listActionWarnings } from './action-warnings.ts';
+import type { ProposedAction } from './proposed-actions.ts';
+import type { RunRecord, StageRecord } from './record.ts';
+import { findStageByPath } from './stage-paths.ts';
+import { warnsOfFailedAction } from './status-text.ts';
+
+export const FAILED_ACTION_STATUSES: readonly DraftStatus[] = ['completed_with_error', 'terminal_unrecoverable'];
+
+export interface RunActions {
+  /** Oldest first. Includes the actions of the stages that were copied from earlier runs. */
+  readonly current: readonly ProposedAction[];
+  /** The other actions of those runs. Their stages start again, on purpose. */
+  readonly restarted: readonly ProposedAction[];
+}
+
+/** Updates the actions and warnings of every finished stage, since a later one can do what an earlier one didn't. */
+export function applyRunActions(run: RunRecord, { current, restarted }: RunActions): RunRecord {
+  const updateStage = (record: StageRecord): StageRecord => {
+    const stage = findStageByPath(run.request.pipeline, record.path);
+    if (stage?.kind !== 'agent' || record.endedAt === undefined) return record;
+    const own = current.filter((action) => action.stage === record.name);
+    const isCopied = own.some((action) => action.run !== run.runId);
+    const interruptions = record.warnings?.filter(({ code }) => code === 'agent_interrupted') ?? [];
+    const warnings = listActionWarnings(stage, own, isCopied ? [...current, ...restarted] : current);
+    const actions = own.map((action) => ({
+      actionId: action.actionId ?? '',
+      kind: findDeclaredKind(stage, action) ?? '',
+      outcome: action.status,
+    }));
+    return { ...record, actions, warnings: [...interruptions, ...warnings] };
+  };
+  return { ...run, stages: run.stages.map(updateStage) };
+}
+
+/** Returns false if other actions have made up for every failure, and undefined if the stages know of no failure. */
+export function hasUnresolvedFailure({ stages }: RunRecord): boolean | undefined {
+  if (stages.some(({ warnings }) => warnsOfFailedAction(warnings))) return true;
+  const outcomes = new Set(stages.flatMap(({ actions = [] }) => actions.map(({ outcome }) => outcome)));
+  return FAILED_ACTION_STATUSES.some((status) => outcomes.has(status)) ? false : undefined;
+}

@@ -1,0 +1,53 @@
+import { expect, it } from 'vitest';
+import { digestOf } from '../../../src/contract/canonical.ts';
+import type { AgentStage } from '../../../src/contract/run/pipeline.ts';
+import { listActionWarnings } from '../../../src/policy/run/action-warnings.ts';
+import type { ProposedAction } from '../../../src/policy/run/proposed-actions.ts';
+
+type Step = [status: ProposedAction['status'], to: string, text: string, flaw?: ProposedAction['flaw']];
+
+function warn(steps: Step[], { adapter = 'command', kind = 'email' } = {}) {
+  const actions = steps.map(([status, to, text, flaw], index) => ({
+    run: 'run-1',
+    stage: 'work',
+    kind,
+    status,
+    flaw,
+    digest: to + text,
+    targetDigest: to || digestOf({}),
+    payloadDigest: text,
+    positions: { proposed: index, started: index, ended: index },
+  }));
+  return listActionWarnings({ agent: { adapter }, actions: [{ kind: 'email' }] } as AgentStage, actions, actions);
+}
+
+const sent = (to: string, text: string): Step => ['completed', to, text];
+const withheld = (to: string, text: string): Step => ['refused', to, text, 'withheld'];
+
+it.each<[string, Step[], string[]]>([
+  ['a rejected copy of an action that ran', [sent('ben', 'Hi'), ['rejected', 'ben', 'Hi']], []],
+  ['the same payload for another target', [['rejected', 'ben', 'Hi'], sent('fay', 'Hi')], ['action_not_run']],
+  ['another payload without a target', [['rejected', '', 'Hi'], sent('', 'Bye')], ['action_not_run']],
+  ['requested changes without a target', [['rejected', '', 'Hi', 'sent_back'], sent('', 'Hello')], []],
+  ['an action that was withheld twice', [withheld('ben', 'Hi'), withheld('ben', 'Hi')], ['action_withheld']],
+  ['a withheld target that was confirmed', [withheld('ben', 'Hi'), sent('ben', 'Hello')], []],
+  ['one of two withheld targets', [withheld('ben', ''), withheld('fay', ''), sent('ben', '')], ['action_withheld']],
+  ['a retry of an unknown outcome', [['needs_reconciliation', 'ben', 'Hi'], sent('ben', 'Hi')], ['action_unfinished']],
+  ['identical actions', [sent('ben', 'Hi'), sent('ben', 'Hi')], ['action_repeated']],
+])('the warnings after %s', (_, steps, codes) => {
+  expect(warn(steps).map(({ code }) => code)).toEqual(codes);
+});
+
+it("only warns of a coding agent's last delivery", () => {
+  const rounds: Step[] = [['rejected', 'a', '1', 'sent_back'], sent('b', '2'), sent('b', '2')];
+
+  expect(warn(rounds, { adapter: 'claude' })).toEqual([]);
+  expect(warn([...rounds, ['expired', 'c', '3']], { adapter: 'claude' })).toHaveLength(1);
+});
+
+it("doesn't quote a kind that the agent made up", () => {
+  const warnings = warn([['refused', '', '']], { kind: 'fire_ben' });
+
+  expect(warnings).toHaveLength(1);
+  expect(JSON.stringify(warnings)).not.toContain('ben');
+});
