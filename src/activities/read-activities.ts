@@ -9,7 +9,7 @@ import { toInboxItem } from '../policy/approval/inbox-item.ts';
 import type { RequestState } from '../policy/approval/request-state.ts';
 import { isEnded } from '../policy/approval/state.ts';
 import { toDispatchOutcome } from '../policy/dispatch/draft-state.ts';
-import { buildReport, shortenReport } from '../policy/run/report.ts';
+import { readAgentResult, readRunReport } from './run/read-report.ts';
 import type { Store } from '../store/open.ts';
 import { viewCodingAgentSession } from '../agent-runtime/view-agent-session.ts';
 import { maySendBack } from './approval/sent-back-calls.ts';
@@ -162,9 +162,11 @@ export function createReadActivities({
     readLog: async ({ runId, stage }) => (await store.agentLogs.get(agentWorkflowId(runId, stage))) ?? '',
 
     async readReport({ runId }) {
-      const entries = await store.ledger.listEntries({ run: runId });
-      return entries.length === 0 ? null : shortenReport(buildReport(entries));
+      const report = await readRunReport(runId, store);
+      return report.runId === '' ? null : report;
     },
+
+    readStageResult: ({ runId, stage }) => readAgentResult(runId, stage, store),
   };
 }
 

@@ -15,7 +15,7 @@ import { Priority } from '../contract/notification.ts';
 import type { PauseView } from '../contract/pause.ts';
 import type { LimitsQuery, Read, RequestView } from '../contract/read-activities.ts';
 import type { PullRequestTasks } from '../contract/run/pull-request-tasks.ts';
-import type { RunReport, RunState, RunView } from '../contract/run/run.ts';
+import type { AgentResult, RunReport, RunState, RunView } from '../contract/run/run.ts';
 import { createInvalidInputError, MandateError } from './error.ts';
 import { quoteIdForShell } from '../values/plain-text.ts';
 
@@ -46,6 +46,8 @@ export interface Reader {
   runs(options?: { readonly limit?: number }): Promise<RunState[]>;
   /** Returns the report of an ended run. Throws `NotEnded` if it is still running. */
   report(runId: string): Promise<RunReport>;
+  /** Returns the result of a stage's agent, even if it's too large for the report. */
+  stageResult(runId: string, stage: string): Promise<AgentResult>;
   /**
    * Returns the last 64 KiB of an agent's log, even while it is working. Throws the same errors as `show`, and
    * `InvalidInput` if no agent has this stage.
@@ -109,6 +111,11 @@ export function createReader(read: Read, find = createFinder(read)): Reader {
         'NotEnded',
         `Run ${runId} has no report yet, because the run has not ended. Check its status with: mandate show ${quoteIdForShell(runId)}`,
       );
+    },
+
+    async stageResult(runId, stage) {
+      requireAgentStage(await find.run(runId), stage);
+      return read('readStageResult', { runId, stage });
     },
 
     async log(runId, stage) {

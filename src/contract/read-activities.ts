@@ -14,7 +14,7 @@ import type { LedgerEntry } from './ledger.ts';
 import type { PauseView } from './pause.ts';
 import type { RunEvents } from './run/event.ts';
 import type { PullRequestTasks } from './run/pull-request-tasks.ts';
-import type { RunReport, RunState, RunView } from './run/run.ts';
+import type { AgentResult, RunReport, RunState, RunView } from './run/run.ts';
 
 export interface InboxQuery {
   /** Must not be empty. */
@@ -111,6 +111,7 @@ export interface ReadActivities {
   readLog(input: { readonly runId: string; readonly stage: string }): Promise<string>;
   /** Returns null if the run does not exist. */
   readReport(input: { readonly runId: string }): Promise<RunReport | null>;
+  readStageResult(input: { readonly runId: string; readonly stage: string }): Promise<AgentResult>;
 }
 
 /** Calls a read activity by its name. */

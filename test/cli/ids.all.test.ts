@@ -7,7 +7,7 @@ import { aRequest, ask } from '../support/ask.ts';
 import { executeAction } from '../support/executed-action.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aMandate, grantIn } from '../support/mandates.ts';
-import { aGate, aRunRequest } from '../support/pipelines.ts';
+import { aGate, anAgentStage, aRunRequest, DONE } from '../support/pipelines.ts';
 import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
 import { openCli, type Cli } from './support/mandate-cli.ts';
@@ -107,6 +107,15 @@ it('controls, follows and reports a run by a prefix', async () => {
     expect(await cli.json([...args, prefix])).toMatchObject({ runId, outcome: 'AlreadyEnded' });
   const late = await cli.run(['cancel', prefix]);
   expect(late.stdout).toMatch(new RegExp(`^Run ${runId} ended at \\w+ \\d+, \\d{4}, `));
+});
+
+it("prints a program's result by the prefix of its run", async () => {
+  const stage = anAgentStage([{ type: 'output', name: 'result', content: { seat: '12A' } }, DONE]);
+  const { runId } = await library.start(aRunRequest([stage]));
+  expect((await library.result(runId)).stages).toMatchObject([{ result: { seat: '12A' } }]);
+
+  for (const cli of Object.values(clis))
+    expect(await cli.json(['report', runId.slice(0, 10), '--result', 'work'])).toEqual({ seat: '12A' });
 });
 
 it('rejects, reconciles, withdraws and revokes by a prefix', async () => {

@@ -143,6 +143,7 @@ describe('the API for the owner of a token', () => {
     await call('run', { runId });
     expect(await call('findIds', {}, { prefix: runId.slice(0, 9) })).toMatchObject([{ kind: 'run', id: runId }]);
     expect(await call('log', { runId, stage: 'work' })).toEqual({ log: '' });
+    expect(await call('stageResult', { runId, stage: 'work' })).toEqual({});
     const noStage = call('log', { runId, stage: 'gone' });
     await expect(noStage).rejects.toMatchObject({ type: 'InvalidInput' });
     const order = proveOrder(gus.token, runId, { order: 'cancel' });

@@ -7,9 +7,10 @@ import { resolveId, toIdCell } from '../ids.ts';
 import { sessionsTable } from './sessions.ts';
 import { formatDuration, toTimeCell } from '../times.ts';
 import { reportMarkdown, reportText } from './report-text.ts';
-import { usageError } from '../errors.ts';
+import { CommandError, usageError } from '../errors.ts';
 import { hasAccessToWorkersStore, withStore } from '../access/store.ts';
 import { readConfig } from '../../config/config.ts';
+import { toEscapedJson } from '../../values/plain-text.ts';
 
 interface RunsOptions {
   readonly limit: number;
@@ -72,6 +73,7 @@ const FORMATS = {
 
 interface ReportOptions {
   readonly format: keyof typeof FORMATS | 'csv';
+  readonly result?: string;
   readonly since?: string;
   readonly until?: string;
   readonly requests?: boolean;
@@ -88,6 +90,7 @@ export function addReportCommand(program: Command): void {
     .command('report')
     .description('print a report for a run or a period')
     .argument('[run]', 'ID of the run, from: mandate runs')
+    .option('--result <stage>', "print only the result of this stage's agent, as JSON (default: the whole report)")
     .option(
       '--since <time>',
       'report the decisions since this time, such as 30d or 2026-01-01, and everything that is still open (required without a run)',
@@ -124,6 +127,8 @@ async function printReport(runId: string | undefined, options: ReportOptions): P
     throw usageError('--include-allowed adds allowed calls to the list of requests. Add --requests.');
   if (!requests && (person ?? agent ?? tool) !== undefined)
     throw usageError('--person, --agent and --tool filter the list of requests. Add --requests.');
+  if (runId === undefined && options.result !== undefined)
+    throw usageError('--result needs a run, as in: mandate report RUN --result STAGE');
   if (runId === undefined && since !== undefined && format !== 'markdown') {
     const period = { since, until, format, json };
     if (!requests) return (await import('../operations/period-report.ts')).printPeriodReport(period);
@@ -139,6 +144,14 @@ async function printReport(runId: string | undefined, options: ReportOptions): P
     );
   }
   const id = await resolveId(runId, 'run');
+  if (options.result !== undefined) return printStageResult(id, options.result, json);
   const report = await withReader((mandate) => mandate.report(id));
   printAnswer(json, report, () => FORMATS[format](report));
+}
+
+async function printStageResult(runId: string, stage: string, json: boolean): Promise<void> {
+  const { result, resultOmitted } = await withReader((mandate) => mandate.stageResult(runId, stage));
+  if (result === undefined)
+    throw new CommandError('NothingHere', resultOmitted?.text ?? `The agent in stage ${stage} has no result.`);
+  printAnswer(json, result, () => toEscapedJson(result));
 }

@@ -199,7 +199,8 @@ export class RunLifecycle {
   /** Restores the end of a run from its workflow's result, after the database was restored from an older backup. */
   restoreEnd({ status, stages, warnings = [] }: Pick<RunReport, 'status' | 'stages' | 'warnings'>): void {
     if (this.run.endedAt !== undefined || status === 'running' || status === 'paused') return;
-    const ends = new Map(stages.map((stage) => [stage.path, stage]));
+    // Results are only kept as outputs, which retention erases.
+    const ends = new Map(stages.map(({ result: _result, resultOmitted: _omitted, ...stage }) => [stage.path, stage]));
     const restoreStage = (stage: StageRecord): StageRecord => {
       const own = warnings.filter((warning) => warning.stage === stage.name);
       return { ...stage, ...ends.get(stage.path), warnings: own };

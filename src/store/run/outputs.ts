@@ -76,6 +76,14 @@ export function createOutputs(database: Database) {
       return rows.map(requireIntactOutput);
     },
 
+    /** Returns undefined if the output is missing, or no longer has this checksum. */
+    async findIntactContent(output: Parameters<typeof createOutputId>[0]): Promise<Json | undefined> {
+      const id = createOutputId(output);
+      const row = await database.read((db) => selectOutputs(db).where('id', '=', id).executeTakeFirst());
+      if (row === undefined || computeChecksum(row.content) !== output.checksum) return undefined;
+      return JSON.parse(row.content) as Json;
+    },
+
     /** Returns the outputs of a stage that no longer match their checksum. */
     async listCorrupt({
       run,

@@ -164,11 +164,12 @@ it('invalid messages are recorded up to a limit, then only counted', () => {
 it('a run that is restored from its result keeps its warnings, and retention removes its summaries', () => {
   const open = begun(named('one'));
   const warnings = [{ code: 'agent_interrupted', stage: 'one', text: 'Interrupted.' }] as const;
-  const stages = open.stages.map((stage) => ({ ...stage, summary: 'Refunded Ada.' }));
+  const stages = open.stages.map((stage) => ({ ...stage, summary: 'Refunded Ada.', result: { name: 'Ada' } }));
   const { run, facts } = change(open, (each) => each.restoreEnd({ status: 'completed', stages, warnings }));
   const [emptied] = run.stages.map(emptyStage);
 
   expect(facts).toMatchObject([{ type: 'run.ended', body: { warnings } }]);
   expect(emptied).toMatchObject({ warnings });
   expect(emptied).not.toHaveProperty('summary');
+  expect(emptied).not.toHaveProperty('result');
 });

@@ -2,12 +2,10 @@ import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import type { EarlierAction } from '../../../contract/agent/protocol.ts';
 import { agentWorkflowId } from '../../../contract/ids.ts';
 import type { LedgerEntry } from '../../../contract/ledger.ts';
-import { RunContinuation } from '../../../contract/run/run.ts';
+import { findContinuation } from '../../../policy/run/continuation.ts';
 import { isInsideStage, isTopLevelStage } from '../../../policy/run/stage-paths.ts';
 import type { Store } from '../../../store/open.ts';
 import { PAGE, readPages } from '../../../store/operations/pages.ts';
-
-const Continues = RunContinuation.pick({ from: true, of: true });
 
 /** Returns the actions of an agent and of its predecessors, oldest first. */
 export async function listStageActions(
@@ -43,15 +41,10 @@ async function listWithRestarts(first: string, { ledger }: Pick<Store, 'ledger'>
     ledger.listEntries({ type: 'run.started', afterPosition: last?.position, limit: PAGE });
   const runs = new Set([first]);
   for await (const page of readPages(readStarts))
-    for (const entry of page) if (runs.has(readContinuedRun(entry) ?? '')) runs.add(entry.run);
+    for (const entry of page) if (runs.has(findContinuation([entry])?.of ?? '')) runs.add(entry.run);
   return [...runs];
 }
 
 async function findContinuedRun(run: string, { ledger }: Pick<Store, 'ledger'>): Promise<string | undefined> {
-  const [started] = await ledger.listEntries({ run, type: 'run.started' });
-  return started && readContinuedRun(started);
-}
-
-export function readContinuedRun({ body }: LedgerEntry): string | undefined {
-  return Continues.safeParse(body['continues']).data?.of;
+  return findContinuation(await ledger.listEntries({ run, type: 'run.started' }))?.of;
 }

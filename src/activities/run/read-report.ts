@@ -1,0 +1,69 @@
+import { RESULT_OUTPUT } from '../../contract/agent/workflow-turn.ts';
+import type { Json } from '../../contract/json.ts';
+import type { LedgerEntry } from '../../contract/ledger.ts';
+import type { AgentResult, RunReport, StageResult } from '../../contract/run/run.ts';
+import { findContinuation, listCopiedStages } from '../../policy/run/continuation.ts';
+import { buildReport, shortenReport } from '../../policy/run/report.ts';
+import { DAMAGED_RESULT, ERASED_RESULT, mapResultChecksums, omitLargeResult } from '../../policy/run/stage-results.ts';
+import type { Store } from '../../store/open.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
+
+type ReportStore = Pick<Store, 'ledger' | 'outputs' | 'runs'>;
+
+// Results are only added while the report stays below the size at which Temporal warns of a payload.
+const MAX_REPORT_BYTES = 500_000;
+
+/** Returns a report that fits into one of Temporal's payloads. An unknown run has an empty `runId`. */
+export async function readRunReport(runId: string, store: ReportStore): Promise<RunReport> {
+  const entries = await store.ledger.listEntries({ run: runId });
+  const report = shortenReport(buildReport(entries));
+  const checksums = await readResultChecksums(runId, entries, store);
+  const stages: StageResult[] = [];
+  let freeBytes = MAX_REPORT_BYTES - countBytes(report);
+  for (const stage of report.stages) {
+    const stored = await readStoredResult(runId, stage.name, checksums.get(stage.name), store);
+    const isTooLarge = stored.result !== undefined && countBytes(stored) > freeBytes;
+    const shown = isTooLarge ? omitLargeResult(runId, stage.name) : stored;
+    freeBytes -= countBytes(shown);
+    stages.push({ ...stage, ...shown });
+  }
+  return { ...report, stages };
+}
+
+/** Returns one stage's result, whatever its size. */
+export async function readAgentResult(runId: string, stage: string, store: ReportStore): Promise<AgentResult> {
+  const checksums = await readResultChecksums(runId, await store.ledger.listEntries({ run: runId }), store);
+  return readStoredResult(runId, stage, checksums.get(stage), store);
+}
+
+/** A continued run has copies of its first stages' outputs, but their ledger entries stay with the earlier run. */
+async function readResultChecksums(
+  runId: string,
+  entries: readonly LedgerEntry[],
+  store: ReportStore,
+): Promise<Map<string, string>> {
+  const own = mapResultChecksums(entries);
+  const continuation = findContinuation(entries);
+  if (continuation === undefined) return own;
+  const { of: run, from } = continuation;
+  const copied = listCopiedStages(await store.runs.get(runId), from);
+  const earlier = await readResultChecksums(run, await store.ledger.listEntries({ run }), store);
+  return new Map([...[...earlier].filter(([stage]) => copied.has(stage)), ...own]);
+}
+
+async function readStoredResult(
+  run: string,
+  stage: string,
+  checksum: string | undefined,
+  { outputs, runs }: ReportStore,
+): Promise<AgentResult> {
+  if (checksum === undefined) return {};
+  const stored = await outputs.findIntactContent({ run, stage, phase: 'EXECUTE', name: RESULT_OUTPUT, checksum });
+  // The media type is stored next to the data.
+  if (stored !== undefined) return { result: redactSecretsIn((stored as { readonly content: Json }).content) };
+  return (await runs.get(run))?.prunedAt === undefined ? DAMAGED_RESULT : ERASED_RESULT;
+}
+
+function countBytes(value: object): number {
+  return Buffer.byteLength(JSON.stringify(value));
+}
