@@ -111,7 +111,7 @@ describeOnEachDatabase('the record of a run', (fresh) => {
     ]);
     expect(await store.items.getItem({ run: 'run-1', item: 'one' })).toMatchObject({ item: 'one' });
     await expect(run.open(TWO, 'another')).rejects.toMatchObject({
-      message: expect.stringMatching(/already used by another run/),
+      message: expect.stringMatching(/already exists/),
     });
   });
 

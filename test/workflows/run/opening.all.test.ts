@@ -132,7 +132,7 @@ describe('the id of a run', () => {
     await waitForRequest(id);
 
     await expect((await start(other)).result()).rejects.toMatchObject({
-      cause: { message: expect.stringContaining('already used') },
+      cause: { message: expect.stringContaining('already exists') },
     });
 
     expect(await cli.json(['cancel', id])).toMatchObject({ outcome: 'accepted' });
@@ -143,9 +143,14 @@ describe('the id of a run', () => {
     const client = createMandate(mandate.client);
     await start('twice');
     await castVote(client, await waitForRequest('twice'), { verdict: 'approve', by: 'ana' });
-    await client.result('twice');
+    const { stages, endedAt } = await client.result('twice');
 
-    await expect((await start('twice')).result()).rejects.toMatchObject({ cause: { type: 'InvalidInput' } });
+    await start('twice');
+    expect(await mandate.client.workflow.getHandle('twice').result()).toMatchObject({ stages, endedAt });
+    const other = { taskQueue: 'mandate', workflowId: 'twice', args: [{ ...INPUT, requester: 'eve' }] };
+    await expect(mandate.client.workflow.execute('governedRun', other)).rejects.toMatchObject({
+      cause: { type: 'InvalidInput' },
+    });
 
     await expect(client.start(INPUT, { runId: 'twice' })).rejects.toMatchObject({ type: 'InvalidInput' });
     expect(await client.result('twice')).toMatchObject({ status: 'completed' });
