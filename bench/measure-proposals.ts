@@ -1,4 +1,6 @@
 import { createMandate, type Mandate } from '../src/client.ts';
+import { getStoreLocation, readConfig } from '../src/config/config.ts';
+import { openStore } from '../src/store/open.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import type { Figure } from './figure.ts';
 import type { Size } from './sizes.ts';
@@ -10,6 +12,8 @@ export async function measureProposals(
   environment: BenchEnvironment,
   { few, many }: Size['workflowAgents'],
 ): Promise<Figure[]> {
+  const store = await openStore(getStoreLocation(readConfig(environment.settings)));
+  await store.migrate().finally(() => store.close());
   const mandate = createMandate(environment.client);
   const services = new Services();
   let workers: Workers | undefined;

@@ -1,11 +1,7 @@
-import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { findDeclaredKind, listActionWarnings } from './action-warnings.ts';
 import type { ProposedAction } from './proposed-actions.ts';
 import type { RunRecord, StageRecord } from './record.ts';
 import { findStageByPath } from './stage-paths.ts';
-import { warnsOfFailedAction } from './status-text.ts';
-
-export const FAILED_ACTION_STATUSES: readonly DraftStatus[] = ['completed_with_error', 'terminal_unrecoverable'];
 
 export interface RunActions {
   /** Oldest first. Includes the actions of the stages that were copied from earlier runs. */
@@ -31,11 +27,4 @@ export function applyRunActions(run: RunRecord, { current, restarted }: RunActio
     return { ...record, actions, warnings: [...interruptions, ...warnings] };
   };
   return { ...run, stages: run.stages.map(updateStage) };
-}
-
-/** Returns false if other actions have made up for every failure, and undefined if the stages know of no failure. */
-export function hasUnresolvedFailure({ stages }: RunRecord): boolean | undefined {
-  if (stages.some(({ warnings }) => warnsOfFailedAction(warnings))) return true;
-  const outcomes = new Set(stages.flatMap(({ actions = [] }) => actions.map(({ outcome }) => outcome)));
-  return FAILED_ACTION_STATUSES.some((status) => outcomes.has(status)) ? false : undefined;
 }

@@ -10,7 +10,6 @@ import type { Tables } from '../database/tables.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import { readRunNames, sqlObjectiveOfTask } from './run-names.ts';
 import { findBlockingRequests, WITH_FINDING } from './stops.ts';
-import { FAILED_ACTION_STATUSES } from '../../policy/run/stage-actions.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
 
@@ -22,18 +21,10 @@ const WAITS = sql<boolean>`exists (select 1 from requests where requests.run = r
 // A run's state has to fit into one of Temporal's payloads.
 const MAX_WARNINGS = 200;
 
-// `saveRun` puts this field first, because parsing the state of every run would be slow. Runs of 0.6.0 and earlier
-// don't have it, so any failed request counts for them.
-const HAS_FAILED_ACTION = sql<boolean>`(runs.status = 'completed' and case substr(runs.state, 1, 20)
-  when '{"hasFailedAction":1' then true
-  when '{"hasFailedAction":0' then false
-  else exists (select 1 from requests where requests.run = runs.id and requests.ended = 1
-    and requests.status in (${sql.join(FAILED_ACTION_STATUSES)})) end)`;
-
 const FILTERS: Readonly<Record<RunFilter, RawBuilder<boolean>>> = {
   running: sql`${AT_WORK} and not ${WAITS}`,
   waiting: sql`${AT_WORK} and ${WAITS}`,
-  failed: sql`(runs.status = 'failed' or ${HAS_FAILED_ACTION})`,
+  failed: sql`(runs.status = 'failed' or runs.has_failed_action = 1)`,
 };
 
 export function createRunStateQueries(database: Database) {
@@ -121,7 +112,7 @@ function selectRuns(db: Kysely<Tables>) {
     .select(['runs.id', 'runs.pipeline', 'runs.status', 'runs.startedAt', 'runs.endedAt', 'runs.state'])
     .select(['pauses.by', 'pauses.reason', 'pauses.since'])
     .select(sql<number>`case when ${FILTERS.waiting} then 1 else 0 end`.as('waits'))
-    .select(sql<number>`case when ${HAS_FAILED_ACTION} then 1 else 0 end`.as('hasFailedAction'))
+    .select('runs.hasFailedAction')
     .select((db) =>
       db
         .selectFrom('agents')
