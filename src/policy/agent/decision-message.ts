@@ -111,10 +111,11 @@ function describeIdentical({ outcome }: Decision, { identical = [] }: DecisionBa
   return `The same call was made another time in this run, and that one ${describeEarlierStatus(other.status)}.`;
 }
 
-function describeComments({ outcome, comments = [] }: Decision): string | undefined {
+function describeComments({ outcome, edited, comments = [] }: Decision): string | undefined {
   // A rejection's reason already quotes those who rejected it.
   const unquoted = comments.filter(({ verdict }) => outcome !== 'rejected' || verdict === 'approve');
   if (unquoted.length === 0) return undefined;
   const quotes = unquoted.map((comment) => `${quoteComment(comment, 'the request')}.`);
-  return joinSentences(...quotes, 'Comments did not change this call. Take them into account from now on.');
+  const unchanged = edited === undefined ? 'That did not change the arguments of this call.' : undefined;
+  return joinSentences(...quotes, unchanged, 'Follow it where it applies to your next steps.');
 }
