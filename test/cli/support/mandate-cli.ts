@@ -13,7 +13,7 @@ export interface Cli {
   readonly folder: string;
   readonly file: (name: string) => string;
   /** Starts a command in a new process. */
-  start(args: readonly string[], env?: Record<string, string>): Running;
+  start(args: readonly string[], env?: Record<string, string>, cwd?: string): Running;
   /** Starts a command in a reused process, which is cheaper. */
   host(args: readonly string[], env?: Record<string, string>): Running;
   /** Runs a command to its end in a reused process. */
@@ -31,7 +31,7 @@ export async function openCli(common: Record<string, string> = {}): Promise<Cli>
   return {
     folder,
     file: (name) => fileURLToPath(new URL(`../fixtures/${name}`, import.meta.url)),
-    start: (args, env) => startProcess(program, args, environment(env)),
+    start: (args, env, cwd) => startProcess(program, args, environment(env), cwd),
     host: (args, env) => startHosted(program, args, environment(env)),
     run,
     async json(args, env = {}) {
