@@ -8,6 +8,7 @@ import { errorMessage } from '../contract/text.ts';
 import { loadKind, type KindSource, type LoadedKind } from '../kinds/load-kind.ts';
 import type { Channel } from '../notifications/channel.ts';
 import { isPathOrUrl, toPath } from './paths.ts';
+import { prepareTestRules } from './rules.ts';
 import type { TestMandateOptions, TestNotification } from './types.ts';
 
 // Programs need these to start and to print text. None is a setting or a credential.
@@ -54,7 +55,7 @@ export async function createTestConfig(options: TestMandateOptions, around: Surr
   const kinds = (await Promise.all(loading)).map((kind) => endCallsOnClose(kind, around.closing, closed));
   const standIns = listChannels(config, channels).map((name) => createStandIn(name, around.onNotification));
   const notifications = { ...config.notifications, webhooks: [], standIns };
-  return { ...config, kinds, notifications };
+  return { ...config, kinds, notifications, ruled: prepareTestRules(options, config) };
 }
 
 function readConfigOption({ config = {}, kinds = {} }: TestMandateOptions, workingFolder: string): ConfigFile {
@@ -78,7 +79,7 @@ function readConfigOption({ config = {}, kinds = {} }: TestMandateOptions, worki
 /** Ends the calls of a kind when the test closes its Mandate, because an executor would wait for them. */
 function endCallsOnClose({ name, definition }: LoadedKind, closing: AbortSignal, closed: Promise<unknown>): KindSource {
   const wrapped: Record<string, unknown> = Object.create(definition);
-  for (const method of ['check', 'inspect', 'execute', 'lookUp'] as const) {
+  for (const method of ['check', 'inspect', 'context', 'execute', 'lookUp'] as const) {
     if (definition[method] === undefined) continue;
     wrapped[method] = async (context: Parameters<typeof definition.execute>[0]) => {
       closing.throwIfAborted();

@@ -15,6 +15,7 @@ import { spawnTemporalServer } from '../dev/temporal-server.ts';
 import { loadExtensions } from '../temporal/extensions.ts';
 import { describeHost } from '../worker/host.ts';
 import type { WorkflowBundle } from '../worker/workflow-bundle.ts';
+import { isPathOrUrl } from './paths.ts';
 import { TestPeople } from './people.ts';
 import { createTestRun } from './run.ts';
 import { installQuietRuntime } from './runtime.ts';
@@ -33,6 +34,13 @@ const Options = z.strictObject({
     )
     .optional(),
   config: z.unknown().optional(),
+  rules: z
+    .strictObject({
+      kinds: z.array(z.string()).optional(),
+      file: z.custom(isPathOrUrl, 'the file must be a path or a file URL').optional(),
+      text: z.string().optional(),
+    })
+    .optional(),
   people: z.array(z.string()).optional(),
   groups: z.record(z.string(), z.array(z.string())).optional(),
   env: z.record(z.string(), z.string().optional()).optional(),

@@ -18,6 +18,15 @@ export interface TestMandateOptions {
   readonly kinds?: Readonly<Record<string, TestKind>>;
   /** A configuration file or its content, with approval rules, limits and tiers. Default: none. */
   readonly config?: string | URL | WrittenConfig;
+  /** The rules for actions. Each field replaces that of the `rules` section in `config`. */
+  readonly rules?: {
+    /** The kinds that the rules govern. */
+    readonly kinds?: readonly string[];
+    /** Default: `mandate.rules.yaml` beside the configuration file, or else in the working folder. */
+    readonly file?: string | URL;
+    /** The rules as YAML, instead of a file. */
+    readonly text?: string;
+  };
   /** People who are in no group. */
   readonly people?: readonly string[];
   /** The members of each group. */

@@ -1,0 +1,29 @@
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { MandateError } from '../client/error.ts';
+import type { Config } from '../config/config.ts';
+import { loadRulesFile, RULES_FILE } from '../rules/file.ts';
+import { toPath } from './paths.ts';
+import type { TestMandateOptions } from './types.ts';
+
+/** Returns the configuration's `rules` section with the option `rules` applied. Throws if those rules are unusable. */
+export function prepareTestRules({ rules = {} }: TestMandateOptions, config: Config): Config['ruled'] {
+  const { kinds = config.ruled.kinds, file: given, text } = rules;
+  if ([given, text, config.rulesFile].filter((each) => each !== undefined).length > 1)
+    throw createError('choose one of "file", "text" and MANDATE_RULES.');
+  const unknown = kinds.find((kind) => !config.kinds.some(({ name }) => name === kind));
+  if (unknown !== undefined)
+    throw createError(`${unknown} is not one of your own kinds. Add it to the option "kinds".`);
+  if (kinds.length === 0 && (given ?? text) !== undefined)
+    throw createError('list the kinds that these rules govern, as in rules: { kinds: ["refund"] }.');
+
+  const file = text === undefined ? toPath(given ?? config.ruled.file) : path.join(config.dataFolder, RULES_FILE);
+  if (text !== undefined) writeFileSync(file, text);
+  const faults = kinds.length === 0 ? undefined : loadRulesFile(config.rulesFile ?? file).faults;
+  if (faults !== undefined) throw createError(faults);
+  return { kinds: [...kinds], file };
+}
+
+function createError(message: string): MandateError {
+  return new MandateError('InvalidInput', `rules: ${message}`);
+}

@@ -1,0 +1,80 @@
+import { randomUUID } from 'node:crypto';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import type { TestMandate, TestMandateOptions, TestRun } from '../../src/testing.ts';
+import { startWithWorkflows } from '../../src/testing/start.ts';
+import { createPayablesBank, PAYABLES_RULES } from '../support/payables.ts';
+import { anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
+
+const { kind } = createPayablesBank();
+
+function start(options: TestMandateOptions): Promise<TestMandate> {
+  const common = { timeoutSeconds: 120, kinds: { pay_invoice: kind, refund: kind } };
+  return startWithWorkflows({ ...common, ...options }, { codePath: inject('workflowBundle') });
+}
+
+function pay(mandate: TestMandate, amount: number, name = 'pay_invoice'): Promise<TestRun> {
+  const action = { kind: name, target: { vendor: 'acme' }, payload: { invoice: randomUUID(), amount } };
+  const stage = anAgentStage([aProposal({ action }), DONE], { actions: [{ kind: name, approval: 'rules' }] });
+  return mandate.start({ pipeline: aRunRequest([stage]).pipeline });
+}
+
+describe('the rules of a test Mandate', () => {
+  let folder: string;
+  let byOption: TestMandate;
+  let byConfig: TestMandate;
+
+  beforeAll(async () => {
+    folder = await mkdtemp(path.join(tmpdir(), 'mandate-own-tests-'));
+    const config = path.join(folder, 'mandate.yaml');
+    await writeFile(config, 'kinds: [{ name: pay_invoice, module: ./pay.js }]\nrules: { kinds: [pay_invoice] }');
+    const rules = 'version: 2\nask: [{ tool: pay_invoice, approvers: [fay], deadline: 2h }]';
+    await writeFile(path.join(folder, 'mandate.rules.yaml'), rules);
+    byOption = await start({ rules: { kinds: ['pay_invoice'], text: PAYABLES_RULES } });
+    byConfig = await start({ config, people: ['fay'], requireProofs: true });
+  });
+
+  afterAll(async () => {
+    await Promise.all([byOption?.close(), byConfig?.close()]);
+    await rm(folder, { recursive: true });
+  });
+
+  it('allows what its own rules allow, whatever those of another instance say', async () => {
+    const run = await pay(byOption, 90);
+
+    expect(await run.result()).toMatchObject({ status: 'completed', approvals: [] });
+    expect(await run.effects()).toMatchObject([{ status: 'completed' }]);
+  });
+
+  it.each([
+    ['without proofs', () => byOption, 'lea'],
+    ['with proofs', () => byConfig, 'fay'],
+  ])("lets the rules' approvers decide %s", async (_how, getMandate, approver) => {
+    const run = await pay(getMandate(), 900);
+    const request = await run.waitForRequest();
+    await request.approve(approver);
+    await run.result();
+
+    expect(request.approvers).toEqual([approver]);
+    expect(await run.effects()).toMatchObject([{ status: 'completed' }]);
+  });
+
+  it("skips to a rule's deadline", async () => {
+    const request = await (await pay(byConfig, 90)).waitForRequest();
+
+    expect(await request.skipTime('1h')).toMatchObject({ status: 'pending' });
+    expect(await request.skipTime('1h')).toMatchObject({ status: 'expired' });
+  });
+
+  it.each([
+    [{ text: PAYABLES_RULES }, 'list the kinds'],
+    [{ kinds: ['webhook'], text: PAYABLES_RULES }, 'webhook is not one of your own kinds'],
+    [{ kinds: ['refund'], text: PAYABLES_RULES, file: 'rules.yaml' }, 'choose one of'],
+    [{ kinds: ['refund'], text: 'alow: []' }, 'alow'],
+    [{ kinds: ['refund'], file: 'missing.yaml' }, 'missing.yaml'],
+  ])('refuses unusable rules (%#)', async (rules, cause) => {
+    await expect(start({ rules })).rejects.toThrow(cause);
+  });
+});
