@@ -74,6 +74,20 @@ it('passes its type check and its tests', async () => {
   expect(await npm('test')).toMatchObject({ all: expect.stringContaining('4 passed (4)'), exitCode: 0 });
 });
 
+it("still compiles the template of 0.6.0, and a program that reads a loaded pipeline's approvers", async () => {
+  const released = join(project, 'released');
+  mkdirSync(released);
+  onTestFinished(() => rmSync(released, { recursive: true }));
+  await extract({ file: join(ROOT, 'test', 'releases', 'template-0.6.0.tar.gz'), cwd: released });
+  const program = `import { loadPipeline } from 'mandate';
+    const { stages } = await loadPipeline('pipeline.yaml');
+    const actions = stages.flatMap((stage) => (stage.kind === 'agent' ? stage.actions : []));
+    console.log(actions.map(({ approval }) => approval !== 'none' && approval.approvers));`;
+  writeFileSync(join(released, 'src', 'approvers.ts'), program);
+
+  expect(await npm('exec', '--call', 'tsc -p released')).toMatchObject({ all: '', exitCode: 0 });
+});
+
 it('continues on a new worker after kill -9, on its own server, and leaves no process behind', async () => {
   const others = { TEMPORAL_ADDRESS: '?', MANDATE_URL: '?', MANDATE_TOKEN: '?', MANDATE_DATA: join(folder, 'other') };
   const { child, waitFor, type } = start({ ...others, DATABASE_URL: 'mysql:shop' });
