@@ -59,6 +59,12 @@ export interface ShownStatus extends Activity {
   };
   /** The agents with a key, and where their rules come from. */
   readonly agents: readonly { readonly agent: string; readonly rules: string; readonly problems?: readonly string[] }[];
+  /** The kinds in `rules.kinds`, and where their rules come from. */
+  readonly actions?: {
+    readonly kinds: readonly string[];
+    readonly rules: string;
+    readonly problems?: readonly string[];
+  };
   readonly clients: readonly { readonly client: string; readonly hasHook: boolean; readonly problem?: string }[];
   /** The clients that Mandate has no hook for, or that are too old for it. */
   readonly notCovered?: readonly CoverageGap[];
@@ -103,7 +109,9 @@ export function statusText(status: ShownStatus, callNames: CallNames = new Map()
       ]);
   const agents = status.agents.map(({ agent, rules }) => `${agent}: ${rules}`);
   const own = status.rules.problems ?? [];
-  const ofAgents = status.agents.flatMap(({ agent, problems = [] }) =>
+  const { actions } = status;
+  const owners = actions === undefined ? status.agents : [...status.agents, { agent: 'actions', ...actions }];
+  const ofAgents = owners.flatMap(({ agent, problems = [] }) =>
     problems.filter((text) => !own.includes(text)).map((text) => `rules of ${agent}, ${text}`),
   );
   const problems = [...own, ...ofAgents];
@@ -121,6 +129,7 @@ export function statusText(status: ShownStatus, callNames: CallNames = new Map()
     ['rules', hostsAgents ? describeRules(status.rules, status.team !== undefined) : undefined],
     ['', status.rules.off],
     ...(agents.length === 0 ? [] : listRows('agents', agents, 'mandate keys')),
+    ['actions', actions && `${actions.kinds.join(', ')}: ${actions.rules}`],
     ...(hostsAgents ? listHookRows(clients) : []),
     ...(status.notCovered ?? []).map(({ detail, todo }, index): Row => [
       index === 0 ? 'not covered' : '',

@@ -7,7 +7,7 @@ import { isNoServerConfigured, readConfig, type Config } from '../config/config.
 import { loadHookRules } from '../rules/hook-rules.ts';
 import type { Gap, GlobalStop } from '../contract/global-stop.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
-import type { SeenNames } from '../contract/rules.ts';
+import { NO_KINDS, type SeenNames } from '../contract/rules.ts';
 import { errorMessage } from '../contract/text.ts';
 import { findDevServer, isServiceStopped } from '../dev/environment.ts';
 import { readSharingState } from '../dev/sharing.ts';
@@ -60,21 +60,29 @@ export function addStatusCommand(program: Command): void {
       const running = await findRunningPageServer(config.dataFolder, { wakes: false });
       const team = await readTeamStatus(config.dataFolder);
       // If the rules cannot be read, `error` names the cause.
-      const { agents = [] } = (await readRulesInForce(config).catch(() => undefined)) ?? {};
+      const { agents = [], actions, kinds = NO_KINDS } = (await readRulesInForce(config).catch(() => undefined)) ?? {};
       const status = {
         ...(await readServer(config, activity, running)),
         outages: [
           ...(await listOutages(config, { page: running?.page, globalStop, gap })),
           ...listLostRules(agents, config),
+          ...listActionOutages(actions),
           ...listGone(process.cwd(), config.dataFolder),
         ],
         ...activity,
-        ...readRules(config, known),
+        ...readRules(config, known, kinds.ruled),
         agents: agents.map(({ agent, source }) => ({
           agent,
           rules: describeSource(source),
           ...omitUndefined({ problems: source && listRuleProblems(source.loaded.rules, known) }),
         })),
+        ...(actions && {
+          actions: {
+            kinds: kinds.ruled,
+            rules: describeSource(actions),
+            ...omitUndefined({ problems: listRuleProblems(actions.loaded.rules, known) }),
+          },
+        }),
         ...omitUndefined({ team }),
       };
       printAnswer(json, status, () => statusText(status, names, config.mode.hostsAgents));
@@ -167,6 +175,13 @@ function listLostRules(agents: RulesInForce['agents'], { isLocal }: Config): Out
     }));
 }
 
+function listActionOutages(source: RulesInForce['actions']): Outage[] {
+  if (!source?.faults) return [];
+  return [
+    { check: 'rules', detail: "the rules for actions in runs can't be used", todo: 'see why with: mandate rules' },
+  ];
+}
+
 /** Names the lines that never match, that an earlier line lets calls pass, or whose approvers cannot decide. */
 function listRuleProblems(rules: RuleSet, known: SeenNames, further: readonly Finding[] = []): string[] | undefined {
   const dead = rules.lines.map((each) => ({ line: each.line, message: explainDeadLine(each) }));
@@ -176,7 +191,11 @@ function listRuleProblems(rules: RuleSet, known: SeenNames, further: readonly Fi
   return all.length === 0 ? undefined : all;
 }
 
-function readRules({ dataFolder }: Config, known: SeenNames): Pick<ShownStatus, 'rules' | 'clients' | 'notCovered'> {
+function readRules(
+  { dataFolder }: Config,
+  known: SeenNames,
+  kinds: readonly string[],
+): Pick<ShownStatus, 'rules' | 'clients' | 'notCovered'> {
   const [folder, home] = [process.cwd(), getHomeFolder()];
   const project = findProjectFolder(folder);
   const file = findRulesFile(folder);
@@ -190,7 +209,7 @@ function readRules({ dataFolder }: Config, known: SeenNames): Pick<ShownStatus, 
   const hooked = hooks.filter(({ place }) => place !== undefined).map(({ client }) => client);
   // People who use no hooks expect no coding client to be under rules.
   const gaps = hooked.length === 0 ? [] : listCoverageGaps(home, hooked);
-  const problems = listRuleProblems(rules, known, warnAboutFetches({ rules, faults }, project, dataFolder));
+  const problems = listRuleProblems(rules, known, warnAboutFetches({ rules, faults }, project, dataFolder, kinds));
   const off = hooked.length > 0 ? describeRulesOff(rules) : undefined;
   return {
     rules: {

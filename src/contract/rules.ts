@@ -5,12 +5,15 @@ import { RowDecision } from './request-table.ts';
 /** The owner of a source that is for all agents. No agent can have this name. */
 export const ALL_AGENTS = '*';
 
+/** Owns the rules and budgets of all actions. Whoever starts a run chooses its agent's ID, so that selects neither. */
+export const ACTIONS_OWNER = '(actions)';
+
 /** The largest rules file, in bytes. */
 export const MAX_RULES_BYTES = 200_000;
 
 /** Where rules come from, and their current version. */
 export const RuleSource = z.object({
-  /** An agent, `*` for all agents, or the rules file of a project. */
+  /** An agent, `*` for all agents, `(actions)` for the actions of runs, or the rules file of a project. */
   owner: z.string(),
   /**
    * `applied`: by an operator. `setting`: MANDATE_RULES of a server. `file`: remembered with the agent's key; for `*`,
@@ -32,7 +35,25 @@ export const RuleSource = z.object({
 });
 export type RuleSource = z.infer<typeof RuleSource>;
 
-/** The rules of all agents with a key. */
+/** The kinds that aren't built in, by whether `rules.kinds` lists them. */
+export const ConfiguredKinds = z.object({
+  ruled: z.array(z.string()).readonly(),
+  unlisted: z.array(z.string()).readonly(),
+});
+export type ConfiguredKinds = z.infer<typeof ConfiguredKinds>;
+
+export const NO_KINDS: ConfiguredKinds = { ruled: [], unlisted: [] };
+
+/** What the rules read of an input that somebody has written in a test, a command or a form. */
+export interface TrialInput {
+  readonly input: JsonObject;
+  /** Set if a real action might be judged differently. */
+  readonly caveat?: string;
+}
+
+export type TrialReader = (tool: string, input: JsonObject) => TrialInput;
+
+/** The rules of all agents with a key, and those for actions. */
 export const RulesView = z.object({
   agents: z.array(z.string()).readonly(),
   /** As the next call will find them. `isGone`: this machine does not have the file. */
@@ -41,6 +62,8 @@ export const RulesView = z.object({
   texts: z.record(z.string(), z.string()),
   /** Set if the hooks of a laptop use one of the keys. */
   hasLaptops: z.literal(true).exactOptional(),
+  /** Missing if the workers only have the built-in kinds. */
+  kinds: ConfiguredKinds.exactOptional(),
 });
 export type RulesView = z.infer<typeof RulesView>;
 
@@ -75,6 +98,8 @@ export const PastAnswer = RowDecision.pick({ reason: true, edits: true }).extend
   isTakenBack: z.boolean().exactOptional(),
   /** Set if people were asked because the budget of a line was spent. */
   isOverBudget: z.boolean().exactOptional(),
+  /** Set if only a pipeline's own approvers were asked about an action. */
+  isFromPipeline: z.boolean().exactOptional(),
 });
 export type PastAnswer = z.infer<typeof PastAnswer>;
 
@@ -108,6 +133,8 @@ export const PastToolCall = z.object({
   line: z.number().optional(),
   rulesVersion: z.string().optional(),
   isWatched: z.boolean(),
+  /** Set for an action of a run. Its `tool` is the kind, and its `agent` selects neither rules nor budgets. */
+  isAction: z.boolean().optional(),
   /** Set for a watched call that would not have run, because an equal one had. */
   isRepeat: z.boolean().optional(),
   /** Missing if people were not asked or have not answered yet, and from a server of 0.3.0. */

@@ -16,10 +16,12 @@ export interface AgentRules {
   readonly load: (agent: string) => Promise<LoadedRules>;
   /** Returns the rules that an operator has applied for an agent or for all. */
   readonly loadApplied: (agent: string) => Promise<LoadedRules | undefined>;
+  /** Points a source at a file of this machine, and returns its rules. No stored version stands in for a missing file. */
+  readonly loadFile: (key: Pick<RuleSource, 'owner' | 'kind'>, file: string) => Promise<LoadedRules>;
 }
 
 const BY_SERVER = { by: null };
-const NO_RULES: LoadedRules = { rules: DEFAULT_RULES, isMissing: true };
+export const MISSING_RULES: LoadedRules = { rules: DEFAULT_RULES, isMissing: true };
 
 /**
  * All servers judge by the stored version, and a server that has the file stores each change that it sees. `setting` is
@@ -72,7 +74,7 @@ export function createAgentRules(
   async function parse(source: SourceChange): Promise<LoadedRules> {
     const { version, faults, text } = source;
     if (faults !== null) return { rules: DEFAULT_RULES, faults };
-    if (version === null) return NO_RULES;
+    if (version === null) return MISSING_RULES;
     const known = parsed.get(toKey(source));
     const loaded =
       known?.version === version ? known : loadRulesText(RULES_FILE, text ?? (await rules.getText(version)));
@@ -92,7 +94,15 @@ export function createAgentRules(
     async load(agent) {
       for (;;) {
         const source = await follow(agent);
-        if (source !== false) return source === undefined ? NO_RULES : parse(source);
+        if (source !== false) return source === undefined ? MISSING_RULES : parse(source);
+      }
+    },
+
+    async loadFile(key, file) {
+      for (;;) {
+        const stored = findSource(await rules.listSources(key.owner), key);
+        const read = readInto(stored?.file === file ? stored : createSource(key.owner, key.kind, file), file);
+        if (await store(read, stored)) return parse(read);
       }
     },
 

@@ -1,6 +1,7 @@
 import { digestOf } from '../contract/canonical.ts';
 import type { ActionError } from '../contract/dispatch/error-cause.ts';
 import type { JsonObject } from '../contract/json.ts';
+import { ACTIONS_OWNER } from '../contract/rules.ts';
 import { toCodedReason } from '../judge/grounds.ts';
 import type { LoadedRules } from '../judge/loaded-rules.ts';
 import {
@@ -17,7 +18,6 @@ import type { Charge } from '../store/call/budgets.ts';
 import type { Store } from '../store/open.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { ensureEndPunctuation } from '../values/plain-text.ts';
-import { ACTIONS_OWNER } from './action-rules.ts';
 
 export interface ActionJudgement extends ToolJudgement {
   readonly verdict: ActionRuling['verdict'];

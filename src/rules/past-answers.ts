@@ -22,15 +22,19 @@ const RESULTS: Readonly<Partial<Record<RequestAnswer, PastAnswer['result']>>> = 
 export function toPastAnswer({ row, state }: ListedRequest): PastAnswer | undefined {
   const result = RESULTS[row.answer];
   if (result === undefined) return undefined;
-  const isOverBudget = (isCall(state) && readGrounds(state.draft.call).code === 'over_budget') || undefined;
-  if (result === 'expired') return { result, ...omitUndefined({ isOverBudget }) };
+  const { draft, question } = state;
+  const grounds = isCall(state) ? readGrounds(state.draft.call) : question?.grounds;
+  const isOverBudget = grounds?.code === 'over_budget' || undefined;
+  const isFromPipeline =
+    (typeof draft?.request.approval === 'object' && draft.ruling?.verdict === 'allow' && !isOverBudget) || undefined;
+  if (result === 'expired') return { result, ...omitUndefined({ isOverBudget, isFromPipeline }) };
   const decision = row.decisions.findLast(({ verdict, edits }) => {
     if (result === 'edited') return edits !== undefined;
     return result === 'approved' ? verdict === 'approve' : verdict !== 'approve';
   });
   const isTakenBack = row.answer === 'taken_back' || undefined;
   const { by, reason, edits } = decision ?? {};
-  return { result, ...omitUndefined({ by, reason, edits, isTakenBack, isOverBudget }) };
+  return { result, ...omitUndefined({ by, reason, edits, isTakenBack, isOverBudget, isFromPipeline }) };
 }
 
 /** Returns the call of a coding agent's hook as its agent made it, if people have answered. */

@@ -1,3 +1,4 @@
+import type { TrialReader } from '../contract/rules.ts';
 import { listBudgetExpressions, OVER_BUDGET } from '../judge/budget.ts';
 import { evaluateCondition } from '../judge/conditions.ts';
 import type { LineNote } from '../coding-judge/explain.ts';
@@ -17,17 +18,29 @@ export interface TestReport {
   readonly passed: number;
   /** One message for each failed test, which begins with `FILE:LINE`. */
   readonly failures: readonly string[];
+  /** One message for each kind with a test that passed without the kind's schemas. */
+  readonly caveats?: readonly string[];
 }
 
-/** Runs the tests of a rules file, with the same result on every machine. Throws if the file has a mistake. */
-export function runRuleTests(file: string, text: string): TestReport {
+/** Runs the tests of a rules file. Only `readInput` depends on the machine. Throws if the file has a mistake. */
+export function runRuleTests(file: string, text: string, readInput?: TrialReader): TestReport {
   const { rules, tests } = parseRulesFile(file, text);
+  const caveats = new Map<string, string>();
   const failures = tests.flatMap((test) => {
+    const read = test.kind === 'tool' ? readInput?.(test.text, test.input) : undefined;
+    const { input = test.input, caveat } = read ?? {};
     // In shadow mode, a hook allows every call, so no test could tell whether the lines are right.
-    const failure = findFailure(test, { ...rules, isShadow: false, now: test.at ?? 0 });
-    return failure === undefined ? [] : `${file}:${test.line}: ${failure}`;
+    const failure = findFailure({ ...test, input }, { ...rules, isShadow: false, now: test.at ?? 0 });
+    const place = `${file}:${test.line}`;
+    if (failure !== undefined) return `${place}: ${failure}${caveat === undefined ? '' : `; ${caveat}`}`;
+    if (caveat !== undefined && !caveats.has(test.text)) caveats.set(test.text, `${place}: ${caveat}`);
+    return [];
   });
-  return { passed: tests.length - failures.length, failures };
+  return {
+    passed: tests.length - failures.length,
+    failures,
+    ...(caveats.size > 0 && { caveats: [...caveats.values()] }),
+  };
 }
 
 /** Returns a sentence such as `3 of 4 tests passed.` */

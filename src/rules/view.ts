@@ -1,7 +1,14 @@
 import type { Principal } from '../contract/approval/principal.ts';
 import type { Json } from '../contract/json.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
-import type { KnownAccount, PastCallsPage, PastCallsQuery, SeenNames, RulesView } from '../contract/rules.ts';
+import type {
+  ConfiguredKinds,
+  KnownAccount,
+  PastCallsPage,
+  PastCallsQuery,
+  SeenNames,
+  RulesView,
+} from '../contract/rules.ts';
 import type { Operators } from '../contract/run/order.ts';
 import { isAmong } from '../policy/roles.ts';
 import type { CallLogQuery } from '../store/call/call-log.ts';
@@ -20,7 +27,19 @@ export async function readRulesView(store: Store): Promise<RulesView> {
     if (source.version !== null) texts[source.version] ??= text ?? (await store.rules.getText(source.version));
   }
   const hasLaptops = await store.laptops.hasAny();
-  return { agents: await listAgentsWithKeys(store), sources, texts, ...(hasLaptops && { hasLaptops }) };
+  const kinds = await readKinds(store);
+  return {
+    agents: await listAgentsWithKeys(store),
+    sources,
+    texts,
+    ...(hasLaptops && { hasLaptops }),
+    ...(kinds && { kinds }),
+  };
+}
+
+/** Returns the kinds of the worker that started last. */
+export async function readKinds({ accessSettings }: Store): Promise<ConfiguredKinds | undefined> {
+  return (await accessSettings.getLimits())?.configuredKinds;
 }
 
 /** Returns the agents that have a key which is not revoked. */

@@ -84,7 +84,8 @@ function endCallsOnClose({ name, definition }: LoadedKind, closing: AbortSignal,
     wrapped[method] = async (context: Parameters<typeof definition.execute>[0]) => {
       closing.throwIfAborted();
       const signal = AbortSignal.any([context.signal, closing]);
-      return Promise.race([definition[method]?.({ ...context, signal }), closed.then(() => closing.throwIfAborted())]);
+      const result = Promise.resolve(definition[method]?.({ ...context, signal }));
+      return Promise.race([result, closed.then(() => closing.throwIfAborted())]);
     };
   }
   return { name, module: KINDS_OPTION, definition: wrapped };

@@ -5,7 +5,7 @@ import { newId } from '../lib/new-id.ts';
 import type { Ledger } from '../store/ledger.ts';
 import type { Store } from '../store/open.ts';
 
-type Rules = Partial<Pick<Config, 'approvalRules' | 'standingApprovers' | 'operators' | 'auditors'>>;
+type Rules = Partial<Pick<Config, 'approvalRules' | 'standingApprovers' | 'operators' | 'auditors' | 'ruled'>>;
 
 /** Records the rules of a starting worker if they differ from the last recorded ones, or at first from the defaults. */
 export async function recordRules(ledger: Ledger, given: Rules): Promise<void> {
@@ -35,12 +35,14 @@ export async function recordProofChange(
 }
 
 /** Null stands for the default. */
-function toJson({ approvalRules = {}, standingApprovers, operators, auditors }: Rules): JsonObject {
+function toJson({ approvalRules = {}, standingApprovers, operators, auditors, ruled }: Rules): JsonObject {
   const rules = {
     approvalRules,
     standingApprovers: standingApprovers ?? null,
     operators: operators ?? null,
     auditors: auditors ?? null,
+    // Left out if empty, so that an upgrade doesn't look like a change.
+    ruledKinds: ruled?.kinds.length ? ruled.kinds.toSorted() : undefined,
   };
   return JSON.parse(JSON.stringify(rules)) as JsonObject;
 }

@@ -1,12 +1,15 @@
 import { randomUUID } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { appendFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { readKinds } from '../../src/rules/view.ts';
+import { openStore } from '../../src/store/open.ts';
 import type { TestMandate, TestMandateOptions, TestRun } from '../../src/testing.ts';
 import { startWithWorkflows } from '../../src/testing/start.ts';
 import { createPayablesBank, PAYABLES_RULES } from '../support/payables.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
+import { until } from '../support/until.ts';
 
 const { kind } = createPayablesBank();
 
@@ -66,6 +69,19 @@ describe('the rules of a test Mandate', () => {
 
     expect(await request.skipTime('1h')).toMatchObject({ status: 'pending' });
     expect(await request.skipTime('1h')).toMatchObject({ status: 'expired' });
+  });
+
+  it('refuses to start a run with "approval: rules" for an unlisted kind', async () => {
+    await expect(pay(byOption, 90, 'refund')).rejects.toThrow('needs refund in rules.kinds');
+  });
+
+  it('stores its kinds, and a changed file without waiting for an action', async () => {
+    const store = await openStore({ file: path.join(byConfig.dataFolder, 'mandate.db') });
+    onTestFinished(() => store.close());
+    await appendFile(path.join(folder, 'mandate.rules.yaml'), '\n# edited');
+
+    await until('the second version', async () => (await store.rules.listSources())[0]?.revision === 2);
+    expect(await readKinds(store)).toEqual({ ruled: ['pay_invoice'], unlisted: ['refund'] });
   });
 
   it.each([

@@ -28,7 +28,7 @@ export async function judgeNewAction(
   const judged = await judgeAction({ requestId, kind, ...read.value, ...facts }, loaded, deps.store);
   const { verdict, rule, line, rulesVersion, converted } = judged.ruling;
   const made = { agent, session, folder: '', tool: kind, input: { ...read.value.input, ...converted }, ...facts };
-  const logged = { id: requestId, requestId, time: new Date().toISOString(), isWatched: false };
+  const logged = { id: requestId, requestId, time: new Date().toISOString(), isWatched: false, isAction: true };
   const records = [{ call: { ...logged, ...made, verdict, rule, line, rulesVersion } }, ...judged.records];
 
   const exceeded = await deps.store.budgets.findExceeded(agent, judged.charges);

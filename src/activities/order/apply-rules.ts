@@ -1,10 +1,11 @@
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { findClosestName } from '../../values/closest-name.ts';
 import type { OrderAnswer } from '../../contract/orders.ts';
-import { ALL_AGENTS } from '../../contract/rules.ts';
+import { ACTIONS_OWNER, ALL_AGENTS } from '../../contract/rules.ts';
 import { shortenVersion } from '../../policy/rule-source.ts';
 import { describeFailures, runRuleTests } from '../../rules/run-tests.ts';
-import { listAgentsWithKeys } from '../../rules/view.ts';
+import { createTrialReader } from '../../kinds/trial-input.ts';
+import { readKinds, listAgentsWithKeys } from '../../rules/view.ts';
 import type { Store } from '../../store/open.ts';
 import type { Verified } from './handler.ts';
 
@@ -14,7 +15,7 @@ export async function applyRules(order: Verified<'orderRules'>, store: Store): P
   const key = { owner: agent ?? ALL_AGENTS, kind: 'applied' } as const;
   const whom = agent ?? 'all agents';
   // Rules for a mistyped name would restrict nothing.
-  if (agent !== undefined && (await store.principals.get(agent))?.kind !== 'agent') {
+  if (agent !== undefined && (agent === ACTIONS_OWNER || (await store.principals.get(agent))?.kind !== 'agent')) {
     const meant = findClosestName(agent, await listAgentsWithKeys(store));
     const fix = meant === undefined ? 'List agents with: mandate keys' : `Did you mean ${meant}?`;
     return { outcome: 'Invalid', message: `No agent with a key is named ${agent}. ${fix}` };
@@ -26,7 +27,8 @@ export async function applyRules(order: Verified<'orderRules'>, store: Store): P
   }
   if (text === undefined) return { outcome: 'Invalid', message: 'text: is missing; send the contents of a rules file' };
   const { faults, version = '' } = loadRulesText(file, text);
-  const refusal = faults ?? describeFailures(runRuleTests(file, text));
+  const readInput = createTrialReader((await readKinds(store))?.ruled ?? []);
+  const refusal = faults ?? describeFailures(runRuleTests(file, text, readInput));
   if (refusal !== undefined) return { outcome: 'Invalid', message: `${refusal}\nNothing was applied.` };
   const isNew = await store.rules.save({ ...key, file, folder: null, version, faults: null, text }, order);
   const short = shortenVersion(version);

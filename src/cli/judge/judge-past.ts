@@ -12,13 +12,14 @@ import { findProjectFolder, toPosixPath } from '../../coding-judge/local-context
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { DEFAULT_RULES, describeRulesOff } from '../../coding-judge/rule-set.ts';
 import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
-import { chooseSource, describeSource, findAppliedSource } from '../../policy/rule-source.ts';
+import { chooseSource, describeSource, findAppliedSource, getRulesOwner, nameOwner } from '../../policy/rule-source.ts';
 import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import { addComparedCall, comparisonText, NOT_COMPARED, toVersion2 } from '../rules/compare-versions.ts';
 import { judgeRecordedCall, type Candidate, type ReplayReport } from '../rules/replay.ts';
 import { invalidInput, usageError } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr } from '../output.ts';
+import { findKindsToCheck, warnAboutKinds } from '../rules/action-kinds.ts';
 import { readRulesInForce } from '../rules/agent-rules.ts';
 import { overruledText } from '../rules/overruled.ts';
 import { explainNoReplay, MS_PER_DAY, replayPastCalls, replayText } from '../rules/past.ts';
@@ -69,7 +70,7 @@ export async function printPastJudgements(past: string, given: PastOptions): Pro
     const after = await judgeRecordedCall(call, { ...candidate, loaded: { ...candidate.loaded, rules } });
     compared = addComparedCall(compared, await judgeRecordedCall(call, candidate), after);
   };
-  const recorded = await replay(days, options, judged, compare).catch((error: unknown) => {
+  const recorded = await replay(days, options, { judged, warnings }, compare).catch((error: unknown) => {
     // The sessions of coding agents need no server.
     if (agent !== undefined) throw error;
     warnings.push(explainNoReplay(error));
@@ -154,12 +155,15 @@ function listUnsupportedClients(home: string): string[] {
 async function replay(
   days: number,
   options: ProjectOptions,
-  judged: Judged,
+  { judged, warnings }: { readonly judged: Judged; readonly warnings: string[] },
   inspect: (call: PastToolCall, candidate: Candidate) => Promise<void>,
 ): Promise<ReplayReport> {
   const { project, loaded, agent } = options;
   const config = readConfig(process.env);
-  const { sources } = await readRulesInForce(config);
+  const inForce = await readRulesInForce(config);
+  const { sources } = inForce;
+  const kinds = findKindsToCheck(inForce);
+  warnings.push(...warnAboutKinds(options.file ?? RULES_FILE, loaded, kinds.unlisted, kinds));
   const file = options.file ?? findRulesFile(project);
   const choose = (call: PastToolCall): (Candidate & { readonly source: string }) | undefined => {
     const here = { loaded, source: file ?? 'the built-in rules' };
@@ -167,7 +171,7 @@ async function replay(
       const applied = call.followsApplied ? findAppliedSource(sources, call.agent)?.loaded : undefined;
       return isInsideProject(toPosixPath(call.folder), toPosixPath(project)) ? { ...here, applied } : undefined;
     }
-    const source = chooseSource(sources, call.agent);
+    const source = chooseSource(sources, getRulesOwner(call));
     // A team edits the file here, and applies it later.
     const isCopy = file !== undefined && source?.kind === 'applied' && basename(source.file ?? '') === RULES_FILE;
     if (options.file !== undefined || isCopy) return here;
@@ -178,8 +182,11 @@ async function replay(
     agent,
     inspect,
     choose(call) {
+      // No rules would judge it today.
+      if (call.isAction && options.file === undefined && inForce.actions === undefined) return undefined;
       const chosen = choose(call);
-      if (chosen !== undefined) judged.set(chosen.source, (judged.get(chosen.source) ?? new Set()).add(call.agent));
+      const owner = nameOwner(getRulesOwner(call));
+      if (chosen !== undefined) judged.set(chosen.source, (judged.get(chosen.source) ?? new Set()).add(owner));
       return chosen;
     },
   });

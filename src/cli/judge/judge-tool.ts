@@ -1,3 +1,5 @@
+import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { RULES_FILE } from '../../rules/file.ts';
 import { readConfig } from '../../config/config.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
@@ -24,8 +26,15 @@ import { rewordForAuthor } from '../../judge/display/author-reason.ts';
 import { BUILT_IN_COVERAGE, OWN_TOOL_COVERAGE } from '../../judge/display/coverage.ts';
 import { explainSkippedRules } from '../../judge/skipped-rules.ts';
 import { EXIT, invalidInput } from '../errors.ts';
-import { abbreviateNameList, printAnswer, formatFields } from '../output.ts';
-import { findSourceOfNewKey, readRulesInForce, requireAgent, type LoadedSource } from '../rules/agent-rules.ts';
+import { abbreviateNameList, printAnswer, printToStderr, formatFields } from '../output.ts';
+import { findKindsToCheck, prepareTrialReader, warnAboutKinds } from '../rules/action-kinds.ts';
+import {
+  findSourceOfNewKey,
+  readRulesIfPossible,
+  readRulesInForce,
+  requireAgent,
+  type LoadedSource,
+} from '../rules/agent-rules.ts';
 import { formatDuration } from '../times.ts';
 import { fitText } from '../wrap-text.ts';
 import { formatConditionError, printHookJudgement, VERDICT_LABELS } from './judge-hook.ts';
@@ -43,22 +52,25 @@ interface ToolOptions {
   readonly json: boolean;
 }
 
+const ACTION_COVERAGE = "Judged as an action in a run. The pipeline's own approvers and the approval rules apply too.";
+
 /** Prints what would happen to a call of a tool: at the server, or at the hook if a coding agent makes it. */
 export async function printToolJudgement(inputText: string, options: ToolOptions): Promise<void> {
   const { tool, agent, context, tried, now, json } = options;
   const input = parseObject(inputText, 'input');
-  const call = { tool, input, context: parseObject(context ?? '{}', 'context') };
+  const facts = parseObject(context ?? '{}', 'context');
   const config = readConfig(process.env);
   const machine = { dataFolder: config.dataFolder, env: process.env };
   const findWrapped = (): ServerTool | undefined => findWrappedTool(tool, findProjectFolder(process.cwd()), machine);
   // The calls of hooks have no facts.
-  const mayBeHooked = context === undefined && findWrapped() === undefined;
+  const mayBeHooked = context === undefined && findWrapped() === undefined && !config.ruled.kinds.includes(tool);
   if (agent === undefined && mayBeHooked && isClientTool(tool)) {
     await printHookJudgement({ tool, input }, { tried: tried?.loaded, now, json, mayMeanKey: true });
     return;
   }
 
-  const inForce = tried === undefined ? await readRulesInForce(config) : { sources: [], agents: [] };
+  const inForce =
+    tried === undefined ? await readRulesInForce(config) : { ...(await readRulesIfPossible(config)), agents: [] };
   const hasKey = inForce.agents.some((each) => each.agent === agent);
   const client = CLIENT_IDS.find((each) => each === agent && !hasKey);
   if (client !== undefined && mayBeHooked) {
@@ -67,8 +79,13 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   }
 
   const isLocal = agent === undefined || client !== undefined;
-  const source = tried ?? (isLocal ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
-  const wrapped = isLocal ? findWrapped() : undefined;
+  const kinds = findKindsToCheck(inForce);
+  const isAction = !hasKey && kinds.ruled.includes(tool);
+  const trial = isAction ? (await prepareTrialReader(config, inForce))(tool, input) : { input };
+  const call = { tool, input: trial.input, context: facts };
+  const ofActions = isAction ? inForce.actions : undefined;
+  const source = tried ?? ofActions ?? (isLocal ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
+  const wrapped = isLocal && !isAction ? findWrapped() : undefined;
   const kept = wrapped !== undefined && tried === undefined ? findKeptRules(config.dataFolder) : undefined;
   const loaded = atTime(kept?.loaded ?? source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, now);
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
@@ -84,6 +101,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   );
   const origin = kept?.origin ?? describeSource(source);
   const rows: [string, string | undefined][] = [
+    ['input', isDeepStrictEqual(call.input, input) ? undefined : JSON.stringify(call.input)],
     ['rule', rule === '' ? undefined : citeWithNumber(judgement)],
     ...formatLineNotes(matching).map((note, index): [string, string] => [index === 0 ? 'matches' : '', note]),
     [
@@ -102,7 +120,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
     ['deadline', asked.timeoutSeconds === undefined ? undefined : formatDuration(asked.timeoutSeconds * 1_000)],
     ['editable', asked.editable?.join(', ')],
     ['file', origin],
-    ['note', names === '' ? undefined : `Different rules apply to ${names}. Test them with: --agent NAME`],
+    ['note', names === '' || isAction ? undefined : `Different rules apply to ${names}. Test them with: --agent NAME`],
   ];
   printAnswer(json, { ...judgement, ...toBudgetFields(budget), matching, source: origin }, () => {
     const headline = `${VERDICT_LABELS[verdict]}: ${ensureEndPunctuation(rewordForAuthor(judgement))}`;
@@ -111,10 +129,13 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
     return [
       fitText('', escapeControls(headline)),
       formatFields(rows.map(([name, text]) => [name, text && escapeControls(text)])),
-      fitText('', describeCoverage(tool, wrapped)),
+      fitText('', isAction ? ACTION_COVERAGE : describeCoverage(tool, wrapped)),
       ...errors.map(formatConditionError),
     ].join('\n\n');
   });
+  const warnings = wrapped ? [] : warnAboutKinds(basename(source?.file ?? RULES_FILE), loaded, [tool], kinds);
+  if (trial.caveat !== undefined) warnings.push(trial.caveat);
+  for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;
 }
 

@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { findRulesFile, loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { type Config } from '../../config/config.ts';
+import { sortKinds } from '../../config/kind-names.ts';
 import { findClosestName } from '../../values/closest-name.ts';
-import { ALL_AGENTS, type RulesView } from '../../contract/rules.ts';
+import { ACTIONS_OWNER, ALL_AGENTS, type ConfiguredKinds, type RulesView } from '../../contract/rules.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
 import { chooseSource, findSource, FALLBACK_SOURCE } from '../../policy/rule-source.ts';
@@ -22,11 +23,14 @@ export interface LoadedSource extends SourceChange {
   readonly loaded: LoadedRules;
 }
 
-/** The rules by which the server judges the agents with a key. */
+/** The rules by which the server judges the agents with a key, and the actions of runs. */
 export interface RulesInForce {
   readonly sources: readonly LoadedSource[];
   readonly agents: readonly { readonly agent: string; readonly source: LoadedSource | undefined }[];
   readonly hasLaptops?: true | undefined;
+  readonly kinds?: ConfiguredKinds | undefined;
+  /** The rules for the kinds in `rules.kinds`, if it lists any. */
+  readonly actions?: LoadedSource | undefined;
 }
 
 const NO_AGENTS: RulesView = { agents: [], sources: [], texts: {} };
@@ -41,8 +45,36 @@ export async function readRulesInForce(config: Config): Promise<RulesInForce> {
       ? ((await withOptionalStore(config, readRulesView)) ?? NO_AGENTS)
       : await (await import('../../client/api-client.ts')).createApiCaller(api)('rules', {});
   const stored = view.sources.map((source) => loadSource({ ...source, text: texts[source.version ?? ''] }));
-  const sources = (await isServerStopped(config)) ? withOwnSettings(stored, config) : stored;
-  return { sources, hasLaptops, agents: agents.map((agent) => ({ agent, source: chooseSource(sources, agent) })) };
+  const isStopped = await isServerStopped(config);
+  const sources = isStopped ? withOwnSettings(stored, config) : stored;
+  const hasOwnKinds = config.kinds.length > 0 && (isStopped || view.kinds === undefined);
+  return {
+    ...(hasOwnKinds ? withOwnKinds(sources, config) : withActions(sources, view.kinds)),
+    hasLaptops,
+    agents: agents.map((agent) => ({ agent, source: chooseSource(sources, agent) })),
+  };
+}
+
+/** For commands that also work without the server. They then only know this shell's configuration. */
+export function readRulesIfPossible(config: Config): Promise<RulesInForce> {
+  return readRulesInForce(config).catch(() => ({ agents: [], ...withOwnKinds([], config) }));
+}
+
+function withOwnKinds(stored: readonly LoadedSource[], config: Config): Omit<RulesInForce, 'agents'> {
+  const others = stored.filter(({ owner }) => owner !== ACTIONS_OWNER);
+  return withActions([...others, loadActionsFile(config)], sortKinds(config));
+}
+
+function withActions(
+  sources: readonly LoadedSource[],
+  kinds: ConfiguredKinds | undefined,
+): Omit<RulesInForce, 'agents'> {
+  return { sources, kinds, actions: kinds?.ruled.length ? chooseSource(sources, ACTIONS_OWNER) : undefined };
+}
+
+/** Returns the file that a worker with these settings would use for actions. */
+export function loadActionsFile({ rulesFile, ruled }: Config): LoadedSource {
+  return loadFile(ACTIONS_OWNER, 'file', rulesFile ?? ruled.file);
 }
 
 /** Returns the source of an agent, and throws if it has no key. */

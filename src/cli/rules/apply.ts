@@ -9,19 +9,21 @@ import { readConfig } from '../../config/config.ts';
 import { decodeTextFile } from '../../files/decode-text.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isTaken, type OrderFields } from '../../contract/orders.ts';
-import { ALL_AGENTS, MAX_RULES_BYTES, type PastToolCall } from '../../contract/rules.ts';
+import { ACTIONS_OWNER, ALL_AGENTS, MAX_RULES_BYTES, type PastToolCall } from '../../contract/rules.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { readUserFile, RefusedFile } from '../../files/read-file.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
 import { DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
 import { escapeControls } from '../../values/plain-text.ts';
-import { chooseSource, describeSource, findSource } from '../../policy/rule-source.ts';
+import { chooseSource, describeSource, findSource, nameOwner } from '../../policy/rule-source.ts';
 import { describeFailures, runRuleTests } from '../../rules/run-tests.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
 import { invalidInput, usageError } from '../errors.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { abbreviateNameList, colors, printAnswer, printToStderr } from '../output.ts';
+import { namesTool } from '../../judge/rule-line.ts';
+import { findKindsToCheck, prepareTrialReader } from './action-kinds.ts';
 import { readRulesInForce, requireAgent, type RulesInForce } from './agent-rules.ts';
 import { prepareFindings } from './findings.ts';
 
@@ -67,15 +69,18 @@ async function applyFile(given: string, options: ApplyOptions): Promise<void> {
   const file = given === '-' ? RULES_FILE : basename(given);
   const text = await readText(given);
   const loaded = loadRulesText(file, text);
-  const refusal = loaded.faults ?? describeFailures(runRuleTests(file, text));
-  if (refusal !== undefined) throw invalidInput(refusal, { field: 'file', hint: 'Nothing was applied.' });
+  refuseFaults(loaded.faults);
   const config = readConfig(process.env);
   const inForce = await readRulesInForce(config);
+  const tests = runRuleTests(file, text, await prepareTrialReader(config, inForce));
+  refuseFaults(describeFailures(tests));
   // Otherwise the server refuses an unknown agent.
   if (options.dryRun && agent !== undefined) requireAgent(inForce, agent);
-  const listFindings = await prepareFindings(config);
+  const listFindings = await prepareFindings(config, inForce);
   const warnings = [
     ...listFindings(file, loaded),
+    ...(tests.caveats ?? []),
+    ...warnAboutRuns(inForce, agent, loaded.rules),
     ...(inForce.agents.length === 0 ? listUnreachedLines(file, loaded.rules) : []),
     ...(agent === undefined ? listExemptAgents(inForce) : []),
     ...(agent === undefined && inForce.hasLaptops ? warnAboutLaptops(file, loaded.rules) : []),
@@ -107,6 +112,23 @@ async function applyFile(given: string, options: ApplyOptions): Promise<void> {
   if (!json) for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
 }
 
+function refuseFaults(faults: string | undefined): void {
+  if (faults !== undefined) throw invalidInput(faults, { field: 'file', hint: 'Nothing was applied.' });
+}
+
+function warnAboutRuns(inForce: RulesInForce, agent: string | undefined, { lines }: RuleSet): string[] {
+  const isNamed = (kind: string): boolean => lines.some((line) => namesTool(line, kind));
+  if (agent === undefined) {
+    const unnamed = inForce.kinds?.ruled.filter((kind) => !isNamed(kind)) ?? [];
+    return unnamed.map((kind) => `this file also replaces the rules for actions in runs, but has no rule for ${kind}`);
+  }
+  const named = findKindsToCheck(inForce).ruled.filter(isNamed);
+  if (named.length === 0) return [];
+  return [
+    `rules for one agent don't govern runs, even if a stage's agent has that ID; to govern ${named.join(', ')}, apply the file without --agent`,
+  ];
+}
+
 function describeLaptops(agent: string | undefined, { isShadow }: RuleSet): string {
   if (isShadow) return `Laptops don't receive these rules, because the file has "mode: shadow".`;
   const which = agent === undefined ? 'an agent key' : `the key for ${escapeControls(agent)}`;
@@ -120,7 +142,8 @@ function createChoice(
   loaded: LoadedRules,
 ): (call: PastToolCall) => Candidate | undefined {
   const projects = new Map<string, LoadedRules>();
-  return ({ agent, serverTool, followsApplied, folder }) => {
+  return ({ agent, serverTool, followsApplied, folder, isAction }) => {
+    if (isAction) return only === undefined ? { loaded } : undefined;
     if (only === undefined && findSource(sources, { owner: agent, kind: 'applied' }) !== undefined) return undefined;
     if (serverTool === undefined) return { loaded };
     if (!followsApplied || !existsSync(folder)) return undefined;
@@ -183,12 +206,17 @@ function listExemptAgents({ agents }: RulesInForce): string[] {
   );
 }
 
+function listOwners({ agents, actions }: RulesInForce): RulesInForce['agents'] {
+  return actions === undefined ? agents : [...agents, { agent: nameOwner(ACTIONS_OWNER), source: actions }];
+}
+
 /** Compares the text with each set of rules that it replaces. */
-function describeDifference({ agents, sources }: RulesInForce, only: string | undefined, text: string): string {
-  const affected = agents.filter(({ agent, source }) =>
+function describeDifference(inForce: RulesInForce, only: string | undefined, text: string): string {
+  const affected = listOwners(inForce).filter(({ agent, source }) =>
     only === undefined ? source?.kind !== 'applied' || source.owner !== agent : agent === only,
   );
-  const before = affected.length > 0 ? affected.map(({ source }) => source) : [chooseSource(sources, ALL_AGENTS)];
+  const before =
+    affected.length > 0 ? affected.map(({ source }) => source) : [chooseSource(inForce.sources, ALL_AGENTS)];
   return [...new Set(before)]
     .filter((source) => source?.text !== text)
     .map((source) => {
@@ -215,8 +243,8 @@ function colorDifference(difference: string): string {
 }
 
 async function printSources(only: string | undefined): Promise<void> {
-  const { agents } = await readRulesInForce(readConfig(process.env));
-  for (const { agent, source } of agents) {
+  const inForce = await readRulesInForce(readConfig(process.env));
+  for (const { agent, source } of listOwners(inForce)) {
     if ((only ?? agent) === agent) printToStderr(escapeControls(`Rules for ${agent}: ${describeSource(source)}`));
   }
 }

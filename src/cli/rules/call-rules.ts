@@ -18,14 +18,16 @@ import { runRuleTests, summarizeTests, type TestReport } from '../../rules/run-t
 import { abbreviateNameList, colors } from '../output.ts';
 import { formatDuration } from '../times.ts';
 import { wrapList, wrapText, fitText } from '../wrap-text.ts';
+import type { TrialReader } from '../../contract/rules.ts';
+import { findKindsToCheck, prepareTrialReader } from './action-kinds.ts';
 import { findSourceOfNewKey, readRulesInForce, type LoadedSource } from './agent-rules.ts';
 import { warnAboutFetches } from './fetch-warnings.ts';
 import { findMisnamedFile, prepareFindings } from './findings.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { OWN_TOOL_COVERAGE } from '../../judge/display/coverage.ts';
 
-/** `project` stands for coding agents and wrapped MCP servers, `tools` for agents with a key. */
-type Scope = 'project' | 'tools';
+/** `project` stands for coding agents and wrapped MCP servers, `tools` for agents with a key, `actions` for runs. */
+type Scope = 'project' | 'tools' | 'actions';
 
 /** A symbol, so that it stays out of the JSON, which has `meaning` instead. */
 const IS_ORDERED: unique symbol = Symbol('is ordered');
@@ -54,6 +56,8 @@ export interface CallRules extends FileRules {
   readonly source: string | undefined;
   /** The agents with a key that have these rules. */
   readonly agents: readonly string[];
+  /** The kinds whose actions have these rules. */
+  readonly kinds: readonly string[] | undefined;
   readonly warnings: readonly string[];
 }
 
@@ -61,7 +65,11 @@ export interface CallRules extends FileRules {
 export async function listCallRules(config: Config): Promise<CallRules[]> {
   const project = findProjectFolder(process.cwd());
   const file = findRulesFile(project);
-  const [inForce, listFindings] = await Promise.all([readRulesInForce(config), prepareFindings(config)]);
+  const inForce = await readRulesInForce(config);
+  const listFindings = await prepareFindings(config, inForce);
+  const readInput = await prepareTrialReader(config, inForce);
+  const { ruled } = findKindsToCheck(inForce);
+  const { actions } = inForce;
   const misnamed = findMisnamedFile();
   const isProjects = (source: LoadedSource | undefined): boolean =>
     source?.kind !== 'applied' && (source?.file ?? undefined) === file;
@@ -73,11 +81,12 @@ export async function listCallRules(config: Config): Promise<CallRules[]> {
     const gone = loaded.goneFile === undefined ? undefined : explainGoneFile(loaded.goneFile);
     const name = isProject ? file : (source?.file ?? undefined);
     const agents = inForce.agents.filter((each) => (isProject ? isProjects(each.source) : isSame(each.source, source)));
-    const unfetchable = isProject ? warnAboutFetches(loaded, project, config.dataFolder) : [];
+    const unfetchable = isProject ? warnAboutFetches(loaded, project, config.dataFolder, ruled) : [];
     return {
-      ...toCallRules(appliesTo, name, loaded),
+      ...toCallRules(appliesTo, name, loaded, readInput),
       source: isProject ? undefined : describeSource(source),
       agents: agents.map(({ agent }) => agent),
+      kinds: appliesTo.includes('actions') ? ruled : undefined,
       warnings: [
         ...(gone ? [`${gone.detail}; ${gone.todo}`] : []),
         ...(isProject && misnamed ? [misnamed] : []),
@@ -90,10 +99,14 @@ export async function listCallRules(config: Config): Promise<CallRules[]> {
   const others = sources.filter(
     (source, index) => !isProjects(source) && sources.findIndex((each) => isSame(each, source)) === index,
   );
-  return [
-    describe(sources.some(isProjects) ? ['project', 'tools'] : ['project'], undefined),
-    ...others.map((source) => describe(['tools'], source)),
+  const ownScopes: Scope[] = sources.some(isProjects) ? ['project', 'tools'] : ['project'];
+  if (actions !== undefined && isProjects(actions)) ownScopes.push('actions');
+  const files = [
+    describe(ownScopes, undefined),
+    ...others.map((source) => describe(actions && isSame(source, actions) ? ['tools', 'actions'] : ['tools'], source)),
   ];
+  const lacksActions = actions !== undefined && files.every(({ kinds }) => kinds === undefined);
+  return lacksActions ? [...files, describe(['actions'], actions)] : files;
 }
 
 /** Returns whether two agents follow the same file, or the same applied rules. */
@@ -106,6 +119,7 @@ function toCallRules(
   appliesTo: readonly Scope[],
   file: string | undefined,
   { rules, faults, version, isKept, text, goneFile }: HookRules,
+  readInput: TrialReader,
 ): FileRules {
   const isProject = appliesTo.includes('project');
   // The text of a faulty or vanished file is that of an earlier version.
@@ -126,7 +140,7 @@ function toCallRules(
       .filter((line) => (isProject ? !isOverridden(line, rules.lines) : line.kind === 'tool'))
       .map((line) => ({ ...line, builtIn: DEFAULT_RULES.lines.includes(line) })),
     facts: Object.entries(rules.factSources ?? {}).map(([name, source]) => ({ name, ...source })),
-    tests: isCurrent ? runRuleTests(basename(file), text) : { passed: 0, failures: [] },
+    tests: isCurrent ? runRuleTests(basename(file), text, readInput) : { passed: 0, failures: [] },
   };
 }
 
@@ -160,19 +174,25 @@ export function summarizeOtherRules(files: readonly CallRules[]): string[] {
   ].flatMap((text) => (text === false ? [] : [wrapText('', escapeControls(text))]));
 }
 
-const TITLES = { project: 'coding agents and MCP servers', tools: "your own agent's tools" } as const;
+const TITLES = {
+  project: 'coding agents and MCP servers',
+  tools: "your own agent's tools",
+  actions: 'actions in runs',
+} as const;
 const UNMATCHED = {
   project: [
     ['allow', "coding agents' calls, and wrapped MCP tools that are read-only"],
     ['ask', 'other wrapped MCP tools'],
   ],
   tools: [['ask', "your own agent's tools"]],
+  actions: [['ask', 'actions in runs']],
 } as const;
 
 function describeMistakes({ appliesTo, isKept }: CallRules): string {
   const consequences = {
     project: `coding agents use ${isKept ? 'its last valid version' : 'only the built-in rules'}, and calls to wrapped MCP servers are denied`,
     tools: "calls to your own agent's tools are denied",
+    actions: 'new actions in runs are refused',
   };
   return `The rules file is invalid. Until you fix it, ${appliesTo.map((scope) => consequences[scope]).join('; ')}.`;
 }
@@ -190,6 +210,7 @@ function formatFile(rules: CallRules, isDetailed: boolean): string {
     mistakes.length === 0 && precedence,
     OWN_TOOL_COVERAGE,
     agents.length > 0 && `Agents with these rules: ${abbreviateNameList(agents)}.`,
+    rules.kinds && `Action kinds with these rules: ${rules.kinds.join(', ')}.`,
     mode === 'shadow' && "Shadow mode is on: these rules record coding agents' calls, but don't stop them.",
     approvers.length > 0 && `Default approvers: ${approversText(toApprovers(approvers))}.`,
     note,
@@ -221,7 +242,9 @@ export function formatChecks(files: readonly CallRules[]): string {
 function listChecks(rules: CallRules): string[] {
   const { warnings, tests, mistakes } = rules;
   return [
-    ...warnings.map((text) => fitText(`${colors.yellow('Warning:')} `, escapeControls(text))),
+    ...[...warnings, ...(tests.caveats ?? [])].map((text) =>
+      fitText(`${colors.yellow('Warning:')} `, escapeControls(text)),
+    ),
     ...formatTests(tests),
     ...(mistakes.length === 0 ? [] : [wrapText('', describeMistakes(rules))]),
     ...mistakes.map((text) => fitText(`${colors.red('Error:')} `, escapeControls(text))),

@@ -5,36 +5,43 @@ import { isAboutOwnAgent } from '../../judge/rule-line.ts';
 import { describeSource, findSource } from '../../policy/rule-source.ts';
 import { abbreviateNameList } from '../output.ts';
 import { failureWithFix, passedCheck, warningWithFix, type CheckOutcome, type Diagnosis } from '../setup/diagnosis.ts';
-import { readRulesInForce, type LoadedSource, type RulesInForce } from './agent-rules.ts';
+import { readRulesIfPossible, type LoadedSource, type RulesInForce } from './agent-rules.ts';
 import { findMisnamedFile, prepareFindings } from './findings.ts';
 import { warnAboutLaptops } from './laptop-warning.ts';
-
-const NO_RULES: RulesInForce = { agents: [], sources: [] };
 
 /** Checks the rules of each agent with a key, and the lines of these files and of this project's. */
 export async function checkRules(config: Config): Promise<Diagnosis[]> {
   // The check of the database reports why it cannot be read.
-  const { agents, sources, hasLaptops } = await readRulesInForce(config).catch(() => NO_RULES);
+  const inForce = await readRulesIfPossible(config);
+  const { agents, sources, hasLaptops, actions } = inForce;
   const forLaptops = hasLaptops ? findSource(sources, { owner: ALL_AGENTS, kind: 'applied' }) : undefined;
   const here = findRulesFile(process.cwd());
-  const listFindings = await prepareFindings(config);
+  const listFindings = await prepareFindings(config, inForce);
   const findings = new Set([
     ...[findMisnamedFile() ?? []].flat(),
     ...(here === undefined ? [] : listFindings(here, loadRulesFile(here))),
     ...agents.flatMap(({ source }) => (source?.file ? listFindings(source.file, source.loaded) : [])),
+    ...(actions?.file ? listFindings(actions.file, actions.loaded) : []),
     ...(forLaptops?.file ? warnAboutLaptops(forLaptops.file, forLaptops.loaded.rules) : []),
   ]);
   return [
     ...agents.map(({ agent, source }) => ({ check: `rules of ${agent}`, ...checkSource(agent, source) })),
-    ...(here === undefined ? [] : checkFileIsUsed(here, agents)),
+    ...(actions === undefined ? [] : [{ check: 'rules for actions', ...checkFaults(actions) }]),
+    ...(here === undefined || here === actions?.file ? [] : checkFileIsUsed(here, agents)),
     ...[...findings].map((detail): Diagnosis => ({ check: 'rule', status: 'warn', detail })),
   ];
+}
+
+function checkFaults(source: LoadedSource): CheckOutcome {
+  const detail = describeSource(source);
+  if (source.faults === null) return passedCheck(detail);
+  return failureWithFix(`${detail}: ${source.faults.replaceAll('\n', '; ')}`, `fix ${source.file}`);
 }
 
 function checkSource(agent: string, source: LoadedSource | undefined): CheckOutcome {
   const detail = describeSource(source);
   const give = `mandate apply FILE --agent ${agent}`;
-  if (source?.faults) return failureWithFix(`${detail}: ${source.faults.replaceAll('\n', '; ')}`, `fix ${source.file}`);
+  if (source?.faults) return checkFaults(source);
   if (source?.isGone && source.file !== null)
     return warningWithFix(detail, `if the file has moved, run: mandate keys create ${agent} --rules FILE, or: ${give}`);
   // The key of a laptop's hooks needs no rules on the server.

@@ -2,6 +2,7 @@ import { readKnownServer } from '../../config/mcp/files.ts';
 import { followWrappedFiles } from '../../config/mcp/moved.ts';
 import { identifyServer } from '../../config/mcp/wrapped.ts';
 import { isReadingName } from '../../contract/reading-name.ts';
+import { listToolGlobs } from '../../contract/tool-name.ts';
 import { planFacts } from '../../judge/facts/plan.ts';
 import type { Arguments, FactSource, NamedSource } from '../../judge/facts/source.ts';
 import { adviseOnUnmarked } from '../../judge/facts/unmarked.ts';
@@ -19,18 +20,26 @@ interface PinnedServer {
 }
 
 /** Returns a warning for each fact of a project that cannot be fetched on this machine. */
-export function warnAboutFetches(loaded: LoadedRules, project: string, dataFolder: string): Finding[] {
+export function warnAboutFetches(
+  loaded: LoadedRules,
+  project: string,
+  dataFolder: string,
+  kinds: readonly string[] = [],
+): Finding[] {
   const sources = loaded.rules.factSources;
   // Beside a mistake, the facts are those of an earlier version.
   if (sources === undefined || loaded.faults !== undefined) return [];
   const servers = listPinnedServers(project, dataFolder);
+  // A kind looks up its own facts, so its rules need no wrapped server.
+  const lines = loaded.rules.lines.filter(({ text }) => !listToolGlobs(text).every((glob) => kinds.includes(glob)));
+  const rules = { ...loaded.rules, lines };
   return Object.entries(sources).flatMap(([name, source]) => {
     const causes = servers
       .filter((server) => server.name === (source.server ?? server.name))
       .map((server) => explainRefusal(source, server, loaded) ?? findUnknownInput({ ...source, name }, server, loaded));
     // A fetch that names no server needs only one that has its tool.
     const refusals = causes.includes(undefined) ? [] : causes;
-    const all = new Set([...refusals, ...listUnwrapped({ ...source, name }, loaded.rules, project, dataFolder)]);
+    const all = new Set([...refusals, ...listUnwrapped({ ...source, name }, rules, project, dataFolder)]);
     if (all.size === 0) return [];
     return { line: source.line, message: `the fact "${name}" cannot be fetched: ${[...all].join('; ')}` };
   });

@@ -11,6 +11,8 @@ import { getApiAccessRequiringToken } from '../access/api.ts';
 import { findLoginName } from '../access/current-user.ts';
 import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
 import { findTeamServer } from '../../hook/team/server.ts';
+import { findKindsToCheck } from './action-kinds.ts';
+import { readRulesIfPossible, type RulesInForce } from './agent-rules.ts';
 
 /** Returns a warning for each line of a file that is dead, overlaps, or probably has a typing error. */
 export type ListFindings = (file: string, loaded: LoadedRules) => string[];
@@ -35,10 +37,11 @@ export async function readKnownNames(config: Config): Promise<SeenNames> {
 }
 
 /** If the names cannot be read, rules are checked without them. */
-export async function prepareFindings(config: Config): Promise<ListFindings> {
+export async function prepareFindings(config: Config, inForce?: RulesInForce): Promise<ListFindings> {
   const { tools, facts = {}, ...names } = await readKnownNames(config);
   const known = {
     ...names,
+    kinds: findKindsToCheck(inForce ?? (await readRulesIfPossible(config))),
     facts: new Map(Object.entries(facts)),
     tools: new Map(tools.map((each) => [each.tool, new Set(each.arguments)])),
   };

@@ -32,10 +32,10 @@ const MAX_QUOTED = 200;
 export class OverruledCalls {
   private readonly groups = new Map<string, OverruledGroup>();
 
-  /** Takes a call whose verdict has changed. An edited call counts with the arguments that its agent sent. */
+  /** Takes a call with its new verdict. An edited call counts with the arguments that its agent sent. */
   add({ id, tool, input, answer }: PastToolCall, verdict: Permission, rule: string): void {
     if (answer === undefined) return;
-    const { result, isOverBudget: _isOverBudget, ...decision } = answer;
+    const { result, isOverBudget: _isOverBudget, isFromPipeline: _isFromPipeline, ...decision } = answer;
     const contrary = result === 'approved' ? 'deny' : 'allow';
     if (verdict !== contrary) return;
     const key = JSON.stringify([result, rule]);

@@ -93,11 +93,11 @@ export function explainNoReplay(error: unknown): string {
 }
 
 export function replayText(report: RecordedReport, days: number): string {
-  const { calls, changes, watched, lacking, pruned, repeats = 0, failedLookUps = 0 } = report;
+  const { changes, watched, lacking, pruned, repeats = 0, failedLookUps = 0 } = report;
   const changed = sumCounts(changes);
   const result = changed === 0 ? 'no verdict would change' : `${countText(changed, 'verdict')} would change`;
   const lines = [
-    `Of ${countText(calls, 'tool call')} in the last ${days === 1 ? 'day' : `${days} days`}, ${result}.`,
+    `Of ${countReplayed(report)} in the last ${days === 1 ? 'day' : `${days} days`}, ${result}.`,
     ...changes.flatMap(({ count, before, verdict, rule, ruleBefore, example }) => {
       const cause = rule === ruleBefore ? nameRule(rule) : `now ${nameRule(rule)}, previously ${nameRule(ruleBefore)}`;
       return formatGroup(count, `${before} → ${verdict}: ${cause}`, example);
@@ -127,6 +127,12 @@ export function replayText(report: RecordedReport, days: number): string {
       ...(failedLookUps > 0 ? formatGroup(failedLookUps, "failed: the facts couldn't be looked up") : []),
     );
   return lines.join('\n');
+}
+
+function countReplayed({ calls, actions = 0 }: ReplayReport): string {
+  const ofTools = countText(calls - actions, 'tool call');
+  if (actions === 0) return ofTools;
+  return calls === actions ? countText(actions, 'action') : `${ofTools} and ${countText(actions, 'action')}`;
 }
 
 function formatGroup(count: number, text: string, example?: string): string[] {

@@ -12,6 +12,7 @@ import { atTime } from '../../coding-judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
 import { PRINTED_REASON, rewordForAuthor } from '../../judge/display/author-reason.ts';
+import { getRulesOwner } from '../../policy/rule-source.ts';
 import { isBudgetRaised, OverruledCalls, type OverruledGroup } from './overruled.ts';
 
 /** The rules by which a recorded call is judged again. */
@@ -33,7 +34,9 @@ interface Group {
 /** What other rules would have done with the recorded calls of governed tools and MCP servers. */
 export interface ReplayReport {
   readonly calls: number;
-  /** The changes that contradict an answer of people. `changes` counts them too. */
+  /** How many of those are actions of runs, if any. */
+  readonly actions?: number;
+  /** The verdicts that contradict an answer of people. `changes` also counts those that have changed. */
   readonly overruled: readonly OverruledGroup[];
   readonly changes: readonly (Group & { readonly before: Permission; readonly ruleBefore: string })[];
   /** The verdicts of watched calls, changed or not. */
@@ -61,9 +64,11 @@ export function createReplay(): Replay {
   const lacking = new Counter<{ readonly fact: string }>();
   const overruled = new OverruledCalls();
   let calls = 0;
+  let actions = 0;
   return {
     async add(call, recorded, candidate) {
       calls += 1;
+      if (call.isAction) actions += 1;
       const [was, is] = await judgeBoth(call, recorded, candidate);
       const fact = findNewFact(call, is, recorded, candidate.loaded);
       if (fact !== undefined) return lacking.add([fact], () => ({ fact }));
@@ -74,8 +79,10 @@ export function createReplay(): Replay {
         rule,
         example: summarizeCall(call.tool, call.input),
       });
-      if (before.verdict !== after.verdict) {
-        overruled.add(call, after.verdict, rule);
+      const isChanged = before.verdict !== after.verdict;
+      // A pipeline's approvers also decide on allowed actions, which shows what the rules would let through without them.
+      if (isChanged || call.answer?.isFromPipeline) overruled.add(call, after.verdict, rule);
+      if (isChanged) {
         changes.add([before.verdict, ruleBefore, after.verdict, rule], () => ({
           before: before.verdict,
           ruleBefore,
@@ -91,6 +98,7 @@ export function createReplay(): Replay {
     },
     report: (pruned) => ({
       calls,
+      ...(actions > 0 && { actions }),
       overruled: overruled.list(),
       changes: changes.list(),
       watched: watched.list(),
@@ -164,12 +172,12 @@ function findNewFact(
 /** Returns a function that makes an allowed call ask once the calls before it have spent one of its budgets. */
 function createBudgets(): (call: PastToolCall, verdict: Verdict) => Verdict {
   const budgets = new Map<string, { readonly timeMs: number; readonly amount: number }[]>();
-  return ({ agent, time }, judged) => {
+  return (call, judged) => {
     const { verdict, budget } = judged;
     if (verdict !== 'allow' || budget === undefined) return judged;
-    const timeMs = Date.parse(time);
+    const timeMs = Date.parse(call.time);
     const totals = budget.map((use) => {
-      const key = JSON.stringify([use.project ?? agent, toBudgetKey(use.name), use.by]);
+      const key = JSON.stringify([use.project ?? getRulesOwner(call), toBudgetKey(use.name), use.by]);
       const earlier = (budgets.get(key) ?? []).filter((each) => each.timeMs > timeMs - use.seconds * 1_000);
       return { ...use, key, uses: [...earlier, { timeMs, amount: use.amount }] };
     });

@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 import { RULES_FILE } from '../../rules/file.ts';
-import { readConfig } from '../../config/config.ts';
+import { readConfig, type Config } from '../../config/config.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { listTeamRules } from '../agent/setup/team.ts';
 import { EXIT } from '../errors.ts';
@@ -58,11 +58,11 @@ const CALLS_HINT = 'Explain the built-in rules with: mandate rules --calls';
 async function printRules({ all = false, calls = false, json = false }: RulesOptions): Promise<void> {
   const config = readConfig(process.env);
   const callRules = await listCallRules(config);
-  const problems = listOwnProblems(callRules);
+  const problems = listOwnProblems(callRules, config);
   if (problems.length > 0) process.exitCode = EXIT.failed;
   const isBrief = !all && process.stdout.isTTY;
-  const shown = isBrief ? callRules.slice(0, 1) : callRules;
-  const others = summarizeOtherRules(callRules.slice(shown.length));
+  const shown = isBrief ? callRules.filter(({ kinds }, index) => index === 0 || kinds !== undefined) : callRules;
+  const others = summarizeOtherRules(callRules.filter((each) => !shown.includes(each)));
   const ofTeam = listTeamRules(config.dataFolder);
   const checks = [formatChecks(shown)];
   if (calls) {
@@ -90,9 +90,11 @@ async function printRules({ all = false, calls = false, json = false }: RulesOpt
 }
 
 /** Leaves out the files of other agents, because another project must not fail the CI of this one. */
-function listOwnProblems(callRules: readonly CallRules[]): string[] {
+function listOwnProblems(callRules: readonly CallRules[], { ruled }: Config): string[] {
   return callRules
-    .filter(({ appliesTo }) => appliesTo.includes('project'))
+    .filter(
+      ({ appliesTo, file }) => appliesTo.includes('project') || (appliesTo.includes('actions') && file === ruled.file),
+    )
     .flatMap(({ mistakes, tests }) => [...mistakes, ...tests.failures]);
 }
 

@@ -23,6 +23,8 @@ export interface LoggedCall {
   readonly line?: number | undefined;
   readonly rulesVersion?: string | undefined;
   readonly isWatched: boolean;
+  /** Set for an action of a run, whose `tool` is its kind. */
+  readonly isAction?: boolean;
   /** The key that the calls of its tool share for one customer, or else in one session. Lists omit it. */
   readonly series?: string;
 }

@@ -1,4 +1,5 @@
 import type { Action } from '../../contract/action.ts';
+import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { CallState } from '../call/call-state.ts';
@@ -31,5 +32,7 @@ export function citeActionRuling({
 }
 
 export function explainUnlistedKind(kind: string): string {
+  if (findBuiltIn(kind) !== undefined)
+    return `"approval: rules" only works for your own kinds, and ${kind} is built in. Name the approvers instead.`;
   return `"approval: rules" needs ${kind} in rules.kinds of the configuration file. Add it there, or name the approvers.`;
 }

@@ -1,3 +1,4 @@
+import { NO_KINDS, type ConfiguredKinds } from '../../contract/rules.ts';
 import { listSpellings, listToolGlobs, matchesTool, splitNames, toServerName } from '../../contract/tool-name.ts';
 import { listPaths } from '../../policy/run/condition.ts';
 import { listPlaceholders } from '../../policy/run/template.ts';
@@ -7,6 +8,7 @@ import { explainDeadLine } from '../../judge/dead-line.ts';
 import { compareLines, quoteLine } from './line-conflicts.ts';
 import { checkApprovers, type KnownPeople } from './lint-approvers.ts';
 import { checkOpenEnds } from './lint-exceptions.ts';
+import { checkKind, listUngovernedKinds } from './lint-kinds.ts';
 import { findMeant } from '../../judge/meant-name.ts';
 import { namesTool, type RuleLine } from '../../judge/rule-line.ts';
 import { listFactsInFields, listShownPaths } from '../../judge/show.ts';
@@ -19,6 +21,7 @@ export interface KnownNames extends KnownPeople {
   readonly tools: ReadonlyMap<string, ReadonlySet<string>>;
   /** The tools that were called with facts, with the paths of those facts, such as `order.status`. */
   readonly facts?: ReadonlyMap<string, readonly string[]>;
+  readonly kinds?: ConfiguredKinds;
 }
 
 export interface Finding {
@@ -36,6 +39,8 @@ export function lintRules(rules: RuleSet, known: KnownNames): readonly Finding[]
     message,
   }));
   const inherited = rules.lines.find((each) => each.line === undefined && each.text === 'delete-project');
+  const { kinds = NO_KINDS } = known;
+  const ungoverned = listUngovernedKinds(kinds, [...known.tools.keys()]);
   const ofLines = lines.flatMap((each) =>
     [
       explainDeadLine(each),
@@ -43,6 +48,7 @@ export function lintRules(rules: RuleSet, known: KnownNames): readonly Finding[]
       checkUnknownServer(each, known),
       checkOwnServer(each, known),
       checkBudgetKey(each),
+      ...ungoverned.map((kind) => checkKind(each, kind, kinds)),
       ...checkOpenEnds(each, rules),
       ...checkTools(each, known),
       ...checkArguments(each, known),
@@ -88,18 +94,18 @@ function checkUnknownServer(line: RuleLine, { tools }: KnownNames): string | und
 }
 
 /** Claude's Agent SDK shows a program's own tools as those of a server, but they reach Mandate without its name. */
-function checkOwnServer({ verdict, text }: RuleLine, { tools }: KnownNames): string | undefined {
+function checkOwnServer({ verdict, text }: RuleLine, { tools, kinds }: KnownNames): string | undefined {
   const server = splitNames(text).find((name) => /^mcp__(?:(?!__)[\w-])+(?:__\*)?$/.test(name));
   if (verdict === 'allow' || server === undefined) return undefined;
   const seen = [...tools.keys()];
-  const governed = seen.find((tool) => !tool.includes('/') && !isKnownTool(tool));
+  const governed = seen.find((tool) => !tool.includes('/') && !isKnownTool(tool) && !kinds?.ruled.includes(tool));
   return governed === undefined || seen.some((tool) => matchesTool(server, tool))
     ? undefined
     : `no calls to "${server}" have been seen, and your own tools such as ${governed} have no server prefix; if the rule is meant for those, list them by name`;
 }
 
-function checkTools(line: RuleLine, { tools }: KnownNames): string[] {
-  const seen = [...tools.keys()];
+function checkTools(line: RuleLine, { tools, kinds = NO_KINDS }: KnownNames): string[] {
+  const seen = [...tools.keys(), ...kinds.ruled, ...kinds.unlisted];
   if (line.kind === 'run' && line.verdict === 'allow' && /^[\w/]+$/.test(line.text) && /[A-Z_/]/.test(line.text)) {
     const isTool = seen.some((tool) => matchesTool(line.text, tool));
     return isTool

@@ -3,6 +3,7 @@ import type { Store } from '../../store/open.ts';
 import type { ServerOptions } from '../routes.ts';
 import type { CommandHint } from './empty.tsx';
 import type { Viewer } from './frame.tsx';
+import { ACTIONS_OWNER } from '../../contract/rules.ts';
 
 export const START_TASK: CommandHint = ['mandate do "Fix the failing test"', 'Give a coding agent a task'];
 
@@ -53,5 +54,5 @@ async function hasValidKey(principals: readonly Principal[], { tokens }: Store):
 }
 
 async function hasRules({ rules }: Store): Promise<boolean> {
-  return (await rules.listSources()).some(({ file }) => file !== null);
+  return (await rules.listSources()).some(({ owner, file }) => owner !== ACTIONS_OWNER && file !== null);
 }

@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import type { ShownCall } from '../../contract/call/shown-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { ACTIONS_OWNER } from '../../contract/rules.ts';
 import { findBudgetProject } from '../../judge/budget-project.ts';
 import { removeIdSuffix, type ValueFormats } from '../../judge/budget-words.ts';
 import { listBudgets, toLimit } from '../../judge/budget.ts';
@@ -39,8 +40,7 @@ export async function readBudgetBalances(
   const balances: BudgetBalance[] = [];
   for (const budget of listBudgets(rule)) {
     const limit = toLimit(rule, budget, rules.lines);
-    const placed = sort === 'project' ? { ...limit, project: findBudgetProject(dirname(id)) } : limit;
-    const totals = await store.budgets.listSpending(id, placed);
+    const totals = await store.budgets.listSpending(id, { ...limit, ...findProject(sort, id) });
     const shown = await showStoredCalls(
       totals.flatMap(({ lastCall = [] }) => lastCall),
       store,
@@ -61,6 +61,11 @@ export async function readBudgetBalances(
     }
   }
   return balances;
+}
+
+function findProject(sort: ShownRules['sort'], id: string): { readonly project?: string } {
+  if (sort === 'actions') return { project: ACTIONS_OWNER };
+  return sort === 'project' ? { project: findBudgetProject(dirname(id)) } : {};
 }
 
 async function readCallWithFacts(

@@ -14,7 +14,7 @@ import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import type { BudgetBalance } from './rule-budgets.ts';
 import type { LineRecord, RulesRecord } from './rule-record.ts';
-import type { ShownRules } from './rule-sets.ts';
+import { isForCodingAgents, type ShownRules } from './rule-sets.ts';
 
 const BADGES = { allow: ['is-done', 'Allow'], ask: ['is-open', 'Ask'], deny: ['is-rejected', 'Deny'] } as const;
 
@@ -57,11 +57,11 @@ export function RuleLines({ sort, record, viewer }: RuleLinesProps): Html {
       )}
       <li class="rule-line">
         <VerdictBadge verdict="ask" />
-        <p>{sort === 'agent' ? 'All other calls' : 'Other connected tools that can make changes'}</p>
+        <p>{nameUnmatched(sort)}</p>
         <CallCount count={record.unmatched.count} />
         <Answers answers={record.unmatched.answers} />
       </li>
-      {sort !== 'agent' && (
+      {isForCodingAgents(sort) && (
         <li class="rule-line">
           <VerdictBadge verdict="allow" />
           <p>All other calls</p>
@@ -69,6 +69,11 @@ export function RuleLines({ sort, record, viewer }: RuleLinesProps): Html {
       )}
     </ul>
   );
+}
+
+function nameUnmatched(sort: ShownRules['sort']): string {
+  if (isForCodingAgents(sort)) return 'Other connected tools that can make changes';
+  return sort === 'actions' ? 'All other actions of these kinds' : 'All other calls';
 }
 
 function LineRow({ line, count, escalated, answers, budgets, viewer }: LineRecord & { viewer: Viewer }): Html {

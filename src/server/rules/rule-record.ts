@@ -1,16 +1,16 @@
 import { dirname, sep } from 'node:path';
 import { ALL_AGENTS } from '../../contract/rules.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import type { RequestRow } from '../../contract/request-table.ts';
 import type { Audience } from '../../judge/display/show-call.ts';
-import { describeLine, type RuleLine } from '../../judge/rule-line.ts';
+import { describeLine, namesTool, type RuleLine } from '../../judge/rule-line.ts';
 import { DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
 import { findRulesFile } from '../../rules/file.ts';
 import type { Store } from '../../store/open.ts';
-import type { LineCount } from '../../store/overview/rule-figures.ts';
-import { LineAnswers } from './line-answers.ts';
+import type { Citation } from '../../store/overview/rule-figures.ts';
+import type { LineAnswers } from './line-answers.ts';
+import { tallyActions, tallyCalls, type FindLine } from './line-tallies.ts';
 import { readBudgetBalances, type BudgetBalance } from './rule-budgets.ts';
-import { loadVersion, type ShownRules } from './rule-sets.ts';
+import { isForCodingAgents, loadVersion, type ShownRules } from './rule-sets.ts';
 
 /** A line with what it has done. */
 export interface LineRecord {
@@ -38,12 +38,6 @@ export interface RulesRecord {
   readonly changes: readonly RulesChange[];
 }
 
-/** What the ledger and the table of requests say about the line that decided a call. */
-type Citation = Omit<LineCount, 'count' | 'asked'>;
-
-/** Returns the key of the cited line, or undefined if other rules than those shown have decided. */
-type FindLine = (citation: Citation) => Promise<string | undefined>;
-
 const MAX_CHANGES = 10;
 const SEARCHED_CHANGES = 1_000;
 // The rule of a call that no line matches, in governed tools and in MCP servers.
@@ -59,18 +53,12 @@ export async function readRulesRecord(
   const { sort, id, loaded } = shown;
   const entries = await listChanges(shown, store);
   const versions = new Set([loaded.version, ...entries.map(({ body }) => body['version'])]);
-  const agent = sort === 'agent' ? id : undefined;
   const findLine = createLineFinder(shown, versions, store);
-  const counts = new Map<string | undefined, number>();
-  const asked = new Map<string | undefined, number>();
-  for (const counted of await store.overview.countByLine(from, agent)) {
-    const key = await findLine(counted);
-    counts.set(key, (counts.get(key) ?? 0) + counted.count);
-    asked.set(key, (asked.get(key) ?? 0) + counted.asked);
-  }
-  const answers = await collectAnswers(store.requestTable.stream({ since: from, agent }), findLine);
+  const { counts, asked, answers } = await (sort === 'actions'
+    ? tallyActions(from, findLine, store)
+    : tallyCalls(from, sort === 'agent' ? id : undefined, findLine, store));
   const lines: LineRecord[] = [];
-  for (const line of loaded.rules.lines.filter(({ kind }) => sort !== 'agent' || kind === 'tool')) {
+  for (const line of loaded.rules.lines.filter((each) => isShown(each, shown))) {
     const key = identifyLine(line);
     const budgets = await readBudgetBalances(line, shown, store, audience);
     const escalated = line.verdict === 'allow' ? (asked.get(key) ?? 0) : 0;
@@ -91,7 +79,7 @@ export async function readRulesRecord(
 /** Remembers its results, because thousands of requests cite the same line. */
 function createLineFinder(shown: ShownRules, versions: Set<unknown>, store: Store): FindLine {
   const find: FindLine = async (citation) => {
-    if (shown.sort !== 'agent' && !isOfProject(citation, shown, versions)) return undefined;
+    if (isForCodingAgents(shown.sort) && !isOfProject(citation, shown, versions)) return undefined;
     const key = await identifyCounted(citation, shown, store);
     return key === '' && NO_LINE.includes(citation.rule) && citation.folder !== undefined ? UNMATCHED : key;
   };
@@ -104,18 +92,9 @@ function createLineFinder(shown: ShownRules, versions: Set<unknown>, store: Stor
   };
 }
 
-async function collectAnswers(rows: AsyncIterable<RequestRow>, findLine: FindLine): Promise<Map<string, LineAnswers>> {
-  const byLine = new Map<string, LineAnswers>();
-  for await (const row of rows) {
-    const { rule, line, rulesVersion, folder = '' } = row;
-    // Only the requests about calls have a rule.
-    const key = rule === undefined ? undefined : await findLine({ rule, line, rulesVersion, folder });
-    if (key === undefined) continue;
-    const answers = byLine.get(key) ?? new LineAnswers();
-    answers.add(row);
-    byLine.set(key, answers);
-  }
-  return byLine;
+function isShown(line: RuleLine, { sort, kinds }: ShownRules): boolean {
+  if (kinds !== undefined) return kinds.some((kind) => namesTool(line, kind));
+  return sort !== 'agent' || line.kind === 'tool';
 }
 
 async function listChanges({ sort, id, source }: ShownRules, store: Store): Promise<LedgerEntry[]> {
@@ -127,6 +106,7 @@ async function listChanges({ sort, id, source }: ShownRules, store: Store): Prom
   });
   return entries.filter(({ agent, body }) => {
     if (sort === 'project' || body['source'] === 'project') return body['source'] === sort && body['file'] === id;
+    if (body['source'] === 'actions') return sort === 'actions' && source?.kind !== 'applied';
     return agent === id || (agent === null && source?.owner === ALL_AGENTS && body['source'] === source.kind);
   });
 }

@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path';
+import { ACTIONS_OWNER, NO_KINDS } from '../../contract/rules.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
 import { chooseSource, describeSource, shortenVersion } from '../../policy/rule-source.ts';
@@ -9,9 +10,9 @@ import type { SourceChange } from '../../store/agent/rules.ts';
 import type { Store } from '../../store/open.ts';
 import type { ServerOptions } from '../routes.ts';
 
-/** The rules in force for one agent with a key, for one project, or for coding agents without a rules file. */
+/** The rules in force for one agent with a key, for actions, for one project, or for coding agents without a file. */
 export interface ShownRules {
-  readonly sort: 'agent' | 'project' | 'built-in';
+  readonly sort: 'agent' | 'actions' | 'project' | 'built-in';
   /** The agent, or the rules file of the project. */
   readonly id: string;
   readonly name: string;
@@ -19,6 +20,8 @@ export interface ShownRules {
   readonly source: SourceChange | undefined;
   /** While the file has mistakes, its last good version. */
   readonly loaded: LoadedRules;
+  /** The kinds that the rules for actions govern. */
+  readonly kinds?: readonly string[];
 }
 
 const RECENT_SESSIONS = 200;
@@ -34,14 +37,20 @@ const BUILT_IN: ShownRules = {
 
 export async function listShownRules(options: Pick<ServerOptions, 'store' | 'agentCalls'>): Promise<ShownRules[]> {
   const { store } = options;
-  const { agents, sources, texts } = await readRulesView(store);
-  const ofAgents = agents.map((agent): ShownRules => {
-    const source = chooseSource(sources, agent);
-    const loaded = load(texts[source?.version ?? '']);
-    return { sort: 'agent', id: agent, name: agent, origin: describeSource(source), source, loaded };
-  });
+  const { agents, sources, texts, kinds = NO_KINDS } = await readRulesView(store);
+  const findRules = (owner: string): Pick<ShownRules, 'origin' | 'source' | 'loaded'> => {
+    const source = chooseSource(sources, owner);
+    return { origin: describeSource(source), source, loaded: load(texts[source?.version ?? '']) };
+  };
+  const shown = agents.map((agent): ShownRules => ({ sort: 'agent', id: agent, name: agent, ...findRules(agent) }));
+  if (kinds.ruled.length > 0)
+    shown.push({ sort: 'actions', id: '', name: 'Actions in runs', kinds: kinds.ruled, ...findRules(ACTIONS_OWNER) });
   const projects = await listProjects(options);
-  return [...ofAgents, ...(await Promise.all(projects.map((each) => showProject(each, store)))), BUILT_IN];
+  return [...shown, ...(await Promise.all(projects.map((each) => showProject(each, store)))), BUILT_IN];
+}
+
+export function isForCodingAgents(sort: ShownRules['sort']): boolean {
+  return sort === 'project' || sort === 'built-in';
 }
 
 export function rulesPath({ sort, id }: Pick<ShownRules, 'sort' | 'id'>): string {

@@ -11,11 +11,12 @@ import { PeriodTabs, type ShownPeriod } from '../record/period.tsx';
 import { RulesHistory } from './rule-history.tsx';
 import { RuleLines } from './rule-lines.tsx';
 import type { RulesRecord } from './rule-record.ts';
-import { rulesPath, type ShownRules } from './rule-sets.ts';
+import { isForCodingAgents, rulesPath, type ShownRules } from './rule-sets.ts';
 import { TrialForm, type Tried } from './trial-form.tsx';
 
 const GROUPS: readonly (readonly [title: string, icon: IconName, sorts: readonly ShownRules['sort'][]])[] = [
   ['Agents', 'agent', ['agent']],
+  ['Runs', 'rules', ['actions']],
   ['Coding agents and connected tools', 'rules', ['project', 'built-in']],
 ];
 
@@ -62,6 +63,8 @@ export function RulesPage({ viewer, all }: { viewer: Viewer; all: readonly Shown
 function describeOrigin({ sort, id, origin, source, loaded }: ShownRules, viewer: Viewer): string {
   if (sort === 'built-in' || !isOnlyApprover(viewer)) return origin;
   if (sort === 'project') return `For the project in ${dirname(id)}`;
+  if (sort === 'actions')
+    return source?.faults ? 'New actions are refused' : 'What runs may do, and what needs approval';
   if (source?.faults) return 'Every call is denied';
   if (!source?.file) return 'No rules yet, so every call needs approval';
   if (loaded.isMissing) return "Mandate can't find this agent's rules";
@@ -88,10 +91,7 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
       {source?.faults && (
         <Notice isBad>
           <>
-            <b>These rules are invalid.</b>{' '}
-            {sort === 'agent'
-              ? "Every call is denied until they're fixed."
-              : "Until they're fixed, coding agents follow the last valid version below, and connected tools don't run."}{' '}
+            <b>These rules are invalid.</b> {describeOutage(sort)}{' '}
             {viewer.isOperator && escapeMisleadingCharacters(source.faults)}
           </>
         </Notice>
@@ -101,7 +101,7 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
           <p>{escapeMisleadingCharacters(source.faults)}</p>
         </Fold>
       )}
-      {isShadow && sort !== 'agent' && (
+      {isShadow && isForCodingAgents(sort) && (
         <Notice>These rules are being tested in shadow mode, so they don't stop coding agents.</Notice>
       )}
       {!isOnlyApprover(viewer) &&
@@ -113,7 +113,7 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
       <p class="small hint">
         {describePrecedence(loaded.rules, viewer)} Each call is counted under one rule only.{' '}
         {approvers && <>Default approvers: {escapeMisleadingCharacters(approvers.join(', '))}. </>}
-        {sort !== 'agent' && "Most calls that coding agents are allowed to make aren't counted."}
+        {isForCodingAgents(sort) && "Most calls that coding agents are allowed to make aren't counted."}
       </p>
       <p class="small hint">{describeCoverage(shown, viewer)}</p>
       <TrialForm viewer={viewer} shown={shown} tried={tried} />
@@ -122,7 +122,14 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
   );
 }
 
-function describeCoverage({ sort }: ShownRules, viewer: Viewer): string {
+function describeOutage(sort: ShownRules['sort']): string {
+  if (sort === 'agent') return "Every call is denied until they're fixed.";
+  if (sort === 'actions') return "Until they're fixed, new actions are refused, and approved ones wait.";
+  return "Until they're fixed, coding agents follow the last valid version below, and connected tools don't run.";
+}
+
+function describeCoverage({ sort, kinds }: ShownRules, viewer: Viewer): string {
+  if (kinds !== undefined) return `These rules only govern ${kinds.join(', ')}. A run can require further approvals.`;
   if (!isOnlyApprover(viewer)) return BUILT_IN_COVERAGE;
   return sort === 'agent'
     ? "Built-in rules only cover coding agents and connected tools, not this agent's own tools."

@@ -8,7 +8,7 @@ import { FoldIf } from '../frame/fold.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { VerdictBadge } from './rule-lines.tsx';
-import { rulesPath, type ShownRules } from './rule-sets.ts';
+import { isForCodingAgents, rulesPath, type ShownRules } from './rule-sets.ts';
 import type { TrialCall, TrialResult, TrialVerdict } from './try-call.ts';
 
 export interface Tried {
@@ -25,7 +25,7 @@ interface TrialProps {
 const LITERAL = { autocomplete: 'off', autocapitalize: 'off', spellcheck: false } as const;
 
 export function TrialForm({ viewer, shown, tried }: TrialProps): Html {
-  const isAgent = shown.sort === 'agent';
+  const isAgent = !isForCodingAgents(shown.sort);
   const { tool = '', input = '', facts = '' } = tried?.trial ?? {};
   const result = tried?.result;
   const errors: Partial<TrialCall> = result && 'problem' in result ? { [result.field]: result.problem } : {};
@@ -42,7 +42,7 @@ export function TrialForm({ viewer, shown, tried }: TrialProps): Html {
               name="tool"
               value={tool}
               required
-              placeholder={isAgent ? 'refund' : 'git push --force'}
+              placeholder={isAgent ? (shown.kinds?.[0] ?? 'refund') : 'git push --force'}
               {...LITERAL}
               {...(errors.tool && INVALID_FIELD)}
             />

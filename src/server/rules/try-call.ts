@@ -15,7 +15,8 @@ import { judgeTool, weighTool, type ToolJudgement } from '../../judge/tool-rules
 import { findWrappedTool, type Machine } from '../../mcp/wrapped-tool.ts';
 import { explainSkippedRules } from '../../judge/skipped-rules.ts';
 import type { ClientToolCall } from '../../judge/tool-names.ts';
-import type { ShownRules } from './rule-sets.ts';
+import { createTrialReader } from '../../kinds/trial-input.ts';
+import { isForCodingAgents, type ShownRules } from './rule-sets.ts';
 
 /** The fields of the form, as typed. */
 export type TrialCall = Readonly<Record<'tool' | 'input' | 'facts', string>>;
@@ -50,13 +51,17 @@ export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, mac
   if (tool === '') return { field: 'tool', problem: 'Enter the call that you want to try.' };
   if (typeof input === 'string') return { field: 'input', problem: input };
   if (typeof context === 'string') return { field: 'facts', problem: context };
-  const { sort, id, source, loaded } = shown;
-  if (sort === 'agent') {
-    const [call, faults] = [{ tool, input: input ?? {}, context }, source?.faults ?? undefined];
+  const { sort, id, source, loaded, kinds } = shown;
+  if (kinds?.includes(tool) === false)
+    return { field: 'tool', problem: `These rules only govern ${kinds.join(', ')}.` };
+  if (!isForCodingAgents(sort)) {
+    const read = createTrialReader(kinds ?? [])(tool, input ?? {});
+    const [call, faults] = [{ tool, input: read.input, context }, source?.faults ?? undefined];
     const verdict = toVerdict(judgeTool(call, { ...loaded, faults }));
     if (faults !== undefined) return verdict;
     const errors = explainSkippedRules(loaded.rules, (each, evaluate) => weighTool(call, each, evaluate));
-    return { ...verdict, notes: formatLineNotes(explainTool(call, loaded.rules)), errors };
+    const notes = formatLineNotes(explainTool(call, loaded.rules));
+    return { ...verdict, notes: read.caveat === undefined ? notes : [...notes, read.caveat], errors };
   }
   const folder = sort === 'project' ? dirname(id) : '/project';
   const local = createLocalContext(folder, true);

@@ -1,7 +1,7 @@
 import type { Kysely, Transaction } from 'kysely';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { ALL_AGENTS, type SeenNames, type RuleSource } from '../../contract/rules.ts';
+import { ACTIONS_OWNER, ALL_AGENTS, type SeenNames, type RuleSource } from '../../contract/rules.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { RecordedRestriction } from '../../policy/restriction.ts';
 import type { Database } from '../database/database.ts';
@@ -142,9 +142,10 @@ function createFact(
   before: RuleSource | undefined,
   { by, reason }: RulesAuthor,
 ): LedgerFact {
-  const agent = owner === ALL_AGENTS || kind === 'project' ? null : owner;
+  const source = owner === ACTIONS_OWNER ? 'actions' : kind;
+  const agent = owner === ALL_AGENTS || source === 'project' || source === 'actions' ? null : owner;
   const previous = before?.version ?? null;
-  const body = { source: kind, file, version, previous, by, ...omitUndefined({ error: faults ?? undefined, reason }) };
+  const body = { source, file, version, previous, by, ...omitUndefined({ error: faults ?? undefined, reason }) };
   return { entryId: `rules/${crypto.randomUUID()}`, run: 'rules', agent, type, time: now(), body };
 }
 

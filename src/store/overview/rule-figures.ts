@@ -17,6 +17,9 @@ export interface LineCount {
   asked: number;
 }
 
+/** What the ledger and the table of requests say about the line that decided a call. */
+export type Citation = Omit<LineCount, 'count' | 'asked'>;
+
 /** Reads what the rules have done. */
 export function createRuleFigures(database: Database) {
   return {
@@ -43,6 +46,25 @@ export function createRuleFigures(database: Database) {
         }
       }
       return [...counts.values()];
+    },
+
+    /** Returns the rule that has judged each action of a run since a time, by the action's ID. */
+    async mapJudgedActions(from: string): Promise<Map<string, Citation>> {
+      const actions = new Map<string, Citation>();
+      for await (const window of splitLedger(database, { from })) {
+        const query = sql<{ body: string }>`select body from ledger
+          where ${window} and type || '' = 'draft.judged' and time || '' >= ${from}`;
+        for (const { body } of (await database.read((db) => query.execute(db))).rows) {
+          const {
+            draftId,
+            rule = '',
+            line,
+            rulesVersion,
+          } = JSON.parse(body) as Partial<Citation> & { draftId: string };
+          actions.set(draftId, { rule, line, rulesVersion, folder: '' });
+        }
+      }
+      return actions;
     },
 
     /** Returns the agents and sessions that were revoked since a time and still are, the latest first. */

@@ -1,0 +1,42 @@
+import type { JsonObject } from '../contract/json.ts';
+import type { TrialInput, TrialReader } from '../contract/rules.ts';
+import { isRecord, ownValue } from '../values/own-value.ts';
+import { findAdjustments } from './adjustments/find.ts';
+import type { ReadResult } from './read-with.ts';
+import { readRuleInput } from './rule-input.ts';
+import { describeKindForModel, findConfiguredValuesParser } from './table.ts';
+
+/** Returns a function that applies the schemas of these kinds, as a run does. It leaves the input of a tool alone. */
+export function createTrialReader(kinds: readonly string[]): TrialReader {
+  return (tool, input) => {
+    if (!kinds.includes(tool)) return { input };
+    const read = applySchemas(tool, input);
+    if (read.ok) return { input: read.value.input };
+    const caveat = `the input was judged as written, without the defaults and transforms of ${tool} (${read.reason})`;
+    return { input, caveat };
+  };
+}
+
+function applySchemas(kind: string, input: JsonObject): ReadResult<TrialInput> {
+  const parse = findConfiguredValuesParser(kind);
+  if (parse === undefined) return { ok: false, reason: "its module isn't loaded here" };
+  const targetFields = listTargetFields(kind);
+  if (targetFields === undefined) return { ok: false, reason: "its schema doesn't list the target's fields" };
+  const fields = Object.entries(input);
+  const action = {
+    kind,
+    target: Object.fromEntries(fields.filter(([name]) => targetFields.includes(name))),
+    payload: Object.fromEntries(fields.filter(([name]) => !targetFields.includes(name))),
+  };
+  const parsed = parse(action);
+  if (!parsed.ok) return parsed;
+  const values = parsed.value as Record<'target' | 'payload', unknown>;
+  return readRuleInput(action, values, findAdjustments(action, values));
+}
+
+function listTargetFields(kind: string): string[] | undefined {
+  let schema: unknown = describeKindForModel(kind).schema;
+  for (const name of ['properties', 'target', 'properties'])
+    schema = isRecord(schema) ? ownValue(schema, name) : undefined;
+  return isRecord(schema) ? Object.keys(schema) : undefined;
+}

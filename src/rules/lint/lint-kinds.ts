@@ -1,0 +1,24 @@
+import { BuiltInKind } from '../../contract/dispatch/kinds.ts';
+import type { ConfiguredKinds } from '../../contract/rules.ts';
+import { listToolGlobs } from '../../contract/tool-name.ts';
+import { namesTool, type RuleLine } from '../../judge/rule-line.ts';
+
+/** Returns the kinds that the rules don't govern. A tool can have a built-in kind's name, such as `git_push`. */
+export function listUngovernedKinds({ ruled, unlisted }: ConfiguredKinds, seenTools: readonly string[]): string[] {
+  const taken = [...ruled, ...unlisted, ...seenTools.map((tool) => tool.replace(/.*(?:\/|__|:)/s, ''))];
+  return [...unlisted, ...BuiltInKind.options.filter((kind) => !taken.includes(kind))];
+}
+
+/** Returns a warning if a rule names a kind whose actions it doesn't govern. `*` names no kind in particular. */
+export function checkKind(line: RuleLine, kind: string, { ruled, unlisted }: ConfiguredKinds): string | undefined {
+  if (ruled.includes(kind) || !namesTool(line, kind)) return undefined;
+  const globs = listToolGlobs(line.text).filter((glob) => /[^*]/.test(glob));
+  const problem = `this rule doesn't apply to ${kind} actions in runs`;
+  if (unlisted.includes(kind)) {
+    const isNamed = globs.some((text) => namesTool({ ...line, text }, kind));
+    return isNamed ? `${problem}; add ${kind} to rules.kinds in the configuration file` : undefined;
+  }
+  return BuiltInKind.safeParse(kind).success && globs.includes(kind)
+    ? `${problem}, and built-in kinds can't be listed in rules.kinds; restrict them in the pipeline or with approval rules`
+    : undefined;
+}
