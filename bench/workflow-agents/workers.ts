@@ -17,7 +17,7 @@ export type WorkerMemory = Readonly<Record<'mandate' | 'user', number>>;
 
 /** Mandate's built worker and the user's worker, each in its own process. */
 export interface Workers {
-  readonly start: () => Promise<void>;
+  start(): Promise<void>;
   /** The processor time that Mandate's worker has used so far. */
   readonly measureProcessorMs: () => Promise<number>;
   measureMemory(): Promise<WorkerMemory>;
@@ -35,7 +35,7 @@ interface WorkerProcess {
 export async function prepareWorkers({ folder, settings }: BenchEnvironment, servicesUrl: string): Promise<Workers> {
   const config = path.join(folder, 'workflow-agents.json');
   const workflows = ['oncall', 'notifyAll'].map((name) => ({ name, taskQueue: TASK_QUEUE }));
-  await writeFile(config, JSON.stringify({ workflows, approvals: { rules: { irreversible: { allowNone: true } } } }));
+  await writeFile(config, JSON.stringify({ workflows }));
   const env = {
     ...settings,
     PATH: process.env['PATH'] ?? '',

@@ -17,7 +17,7 @@ ask:
   - { tool: pay_invoice, when: input.amount > 10000, approvers: [fay] }
 tests:
   - tool: pay_invoice
-    input: { vendor: acme, amount: 50000 }
+    input: { vendor: acme, invoice: R-1, amount: 50000 }
     context: { vendor: { daysSinceBankChange: 400 } }
     expect: ask
     approvers: [lea, fay]

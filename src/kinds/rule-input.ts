@@ -5,7 +5,7 @@ import { findChanges } from '../policy/call/call-request.ts';
 import { toRuleInput } from '../policy/dispatch/ruling.ts';
 import { isRecord } from '../values/own-value.ts';
 import { redactSecretsIn } from '../values/secrets.ts';
-import { listSecrets } from './adjustments/find.ts';
+import { listRedactedValues } from './adjustments/find.ts';
 import { toStoredValue } from './adjustments/stored-value.ts';
 import type { ReadResult } from './read-with.ts';
 
@@ -34,7 +34,8 @@ export function readRuleInput(
   const input = { ...target, ...payload };
   const given = toRuleInput(action);
   const changed = findChanges(given, input);
-  const converted = changed === undefined ? {} : toStoredValue(changed, listSecrets(given, redactSecretsIn(given)));
+  const converted =
+    changed === undefined ? {} : toStoredValue(changed, listRedactedValues(given, redactSecretsIn(given)));
   return { ok: true, value: { input, converted: converted as JsonObject } };
 }
 

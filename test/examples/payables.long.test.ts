@@ -10,7 +10,7 @@ it('pays the invoices as the guide says, and nothing in a second run', async () 
   cpSync('examples/payables', project, { recursive: true, filter: (file) => !file.endsWith('.log') });
   symlinkSync(resolve('node_modules'), join(project, 'node_modules'));
   const mandate = (...args: string[]) => {
-    const running = cli.start(args, {}, project);
+    const running = cli.start(args, { MANDATE_CONFIG: 'mandate.yaml' }, project);
     onTestFinished(() => running.kill());
     return running;
   };

@@ -19,7 +19,7 @@ import type { ActionJudgement } from '../../rules/judge-action.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { AdmittedAction } from '../dispatch/admission.ts';
 import { askOperators } from './ask-operators.ts';
-import { askApprovers } from './prepare-question.ts';
+import { toAskingPath } from './prepare-question.ts';
 import type { ActionCheck, ApprovalPath, RequestDeps } from './request-deps.ts';
 import { findRuleTerms, type RequestTerms } from './rule-terms.ts';
 
@@ -58,7 +58,7 @@ export async function askAboutAction(proposed: NewAction, nowMs: number, deps: R
     grounds: asking && toCodedReason(asking).grounds,
     converted: asking?.ruling.converted,
   } as const);
-  return askApprovers(asking === undefined ? request : citeRules(request, asking), marks, nowMs, deps);
+  return toAskingPath(asking === undefined ? request : citeRules(request, asking), marks, nowMs, deps);
 }
 
 /** An allowed action can need approval too, as a possible duplicate does. */

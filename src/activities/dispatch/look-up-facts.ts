@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { CallContext } from '../../contract/call/call.ts';
+import { GivenFacts } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
@@ -33,7 +33,7 @@ export async function lookUpFacts(
     if (signal.aborted) return fail(tooSlow);
     const facts = toStoredValue(found);
     if (!isRecord(facts)) return fail('"context" must return an object');
-    const { error } = CallContext.safeParse(facts);
+    const { error } = GivenFacts.safeParse(facts);
     return error === undefined ? { ok: true, value: facts } : fail(summarizeIssues(error, undefined));
   } catch (error) {
     return fail(signal.aborted ? tooSlow : sanitizeError(errorMessage(error)));

@@ -20,7 +20,7 @@ const MAX_HINTS_BYTES = 2_000;
 
 const Attempt = Line.min(16).max(100);
 
-export const CallContext = JsonObject.refine(
+export const GivenFacts = JsonObject.refine(
   (context) => new TextEncoder().encode(JSON.stringify(context)).length <= MAX_CONTEXT_BYTES,
   `must have at most ${MAX_CONTEXT_BYTES} bytes of JSON; pass only the facts that rules and approvers need`,
 );
@@ -45,7 +45,7 @@ export const ToolCall = z.strictObject({
   /** How an earlier version of the program described this call. If an action exists for that, it answers the call. */
   formerly: z.strictObject({ tool: Line.min(1).max(200), input: JsonObject.optional() }).optional(),
   /** Facts from the program, for rules and approvers. They are no part of the identity, and no model reads them. */
-  context: CallContext.optional(),
+  context: GivenFacts.optional(),
   /** The approvers' changes that were applied to `input` for the look-up of `context`. */
   edits: JsonObject.optional(),
   /**
@@ -209,7 +209,7 @@ export const WatchedCall = z.strictObject({
   /** Random for each invocation. A report that is sent twice is recorded once. */
   attempt: Attempt,
   /** The facts from before the tool ran. */
-  context: CallContext.optional(),
+  context: GivenFacts.optional(),
   contextFailed: z.boolean().optional(),
   /** What a governed call would have reported. `unknown`: the tool threw an error that proves nothing. */
   outcome: CallOutcome.shape.outcome,

@@ -30,7 +30,7 @@ export function findAdjustments({ target, payload }: ActionValues, output: unkno
         compare(ownValue(given, name), readField(parsed, name), [...path, name]);
     } else if (given === undefined || typeof given === 'object' || Array.isArray(parsed) || hasFields(parsed)) {
       // A value with a new shape may have defaults anywhere, so all of it counts as added.
-      secrets ??= listSecrets(values, redactSecretsIn(values));
+      secrets ??= listRedactedValues(values, redactSecretsIn(values));
       added.push({ path, value: toStoredValue(parsed, secrets) });
     }
   }
@@ -51,9 +51,9 @@ function readField(record: Readonly<Record<string, unknown>>, name: string): unk
 }
 
 /** A transform can copy a `password` to a field whose name doesn't give it away. */
-export function listSecrets(given: unknown, redacted: unknown): string[] {
+export function listRedactedValues(given: unknown, redacted: unknown): string[] {
   if (typeof given === 'string') return given !== '' && redacted === REDACTED ? [given] : [];
   if (typeof given !== 'object' || given === null) return [];
   const redactedMembers = Object.values(redacted ?? {});
-  return Object.values(given).flatMap((member, index) => listSecrets(member, redactedMembers[index]));
+  return Object.values(given).flatMap((member, index) => listRedactedValues(member, redactedMembers[index]));
 }
