@@ -13,6 +13,7 @@ import { listFactRows, toValueText } from '../judge/display/shown-values.ts';
 import { toInboxItem } from '../policy/approval/inbox-item.ts';
 import type { RequestState } from '../policy/approval/request-state.ts';
 import { formatCallLine, readCallToShow, readLoggedCall, type CallToShow } from '../policy/call/call-to-show.ts';
+import { toRuleInput } from '../policy/dispatch/ruling.ts';
 import { showCalls, showStoredCalls } from '../rules/display/show-calls.ts';
 import { showCallRequest } from '../rules/display/show-request.ts';
 import { readJudgingRules } from '../rules/judging-rules.ts';
@@ -72,7 +73,8 @@ async function displayFacts(
 ): Promise<DisplayedCall['facts']> {
   if (!audience.seesFacts || item.facts === undefined) return [];
   const { show = [] } = (await readJudgingRules(item, state, store, audience)) ?? {};
-  return listFactRows({ input: item.action.payload, context: item.facts.context }, [], show, audience.zone)
+  const input = item.isRuled ? toRuleInput(item.action, item.converted) : item.action.payload;
+  return listFactRows({ input, context: item.facts.context }, [], show, audience.zone)
     .filter(({ field }) => field !== undefined)
     .map((row) => ({ path: row.path ?? '', label: row.label, text: toValueText(row) }));
 }

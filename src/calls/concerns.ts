@@ -1,6 +1,7 @@
 import type { FactChange } from '../contract/approval/request.ts';
 import type { CodedReason } from '../contract/call/grounds.ts';
 import type { Warning } from '../contract/warning.ts';
+import { MAY_BE_DUPLICATE } from '../judge/grounds.ts';
 import { isEarlierRun } from '../policy/approval/warnings.ts';
 import { isOvertaken } from '../policy/call/overtaken.ts';
 import { hasOnlyRemarks } from '../policy/call/remarks.ts';
@@ -29,10 +30,6 @@ import { describeWatchedRun } from './watched-key.ts';
 
 // A concern makes people decide about a call, whatever line or standing approval would allow it.
 
-const MAY_BE_DUPLICATE: CodedReason = {
-  because: 'the rules allow this call, but it may be a repeat',
-  grounds: { code: 'possible_duplicate' },
-};
 const FACTS_CHANGED: CodedReason = {
   because: 'the rules allow this call, but its facts have changed',
   grounds: { code: 'facts_changed' },

@@ -2,7 +2,7 @@ import type { Action } from '../contract/action.ts';
 import type { FactChange } from '../contract/approval/request.ts';
 import type { CodedReason } from '../contract/call/grounds.ts';
 import type { ServerTool } from '../contract/mcp.ts';
-import { toCodedReason } from '../judge/grounds.ts';
+import { toCodedReason, citeApprovalRules } from '../judge/grounds.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { findBudgetProject } from '../judge/budget-project.ts';
 import type { BudgetUse, BudgetUses } from '../judge/budget.ts';
@@ -147,8 +147,7 @@ export function hasConcerns({ concerns = [] }: Ruling): boolean {
 export function raiseRuling(ruling: Ruling, action: Action, approvalRules: MinimumApprovalRules): Ruling {
   const { allowNone, where } = minimumRuleForCall(approvalRules, action);
   if (ruling.verdict !== 'allow' || (allowNone && !hasConcerns(ruling))) return ruling;
-  const because = `an approval is required by ${where.join(' and ')}`;
-  const reason = toCodedReason(allowNone ? ruling : { because, grounds: { code: 'approval_rule' } });
+  const reason = allowNone ? toCodedReason(ruling) : citeApprovalRules(where);
   return { ...overrule(ruling, 'ask', reason), isRaised: true };
 }
 

@@ -22,12 +22,17 @@ export function fetchDisplay(source: Source, query: CallDisplayQuery): Promise<C
   return source.displayCalls({ ...query, zone: isZone(zone) ? zone : undefined }).catch(() => ({ names: [] }));
 }
 
+/** Returns whether the rules say how a request is displayed. */
+export function hasDisplay({ kind, isRuled }: Pick<InboxItem, 'kind' | 'isRuled'>): boolean {
+  return kind === TOOL_CALL || isRuled === true;
+}
+
 /** Returns undefined for other kinds of request. */
 export async function fetchDisplayedCall(
   source: Source,
-  { requestId, kind }: Pick<InboxItem, 'requestId' | 'kind'>,
+  item: Pick<InboxItem, 'requestId' | 'kind' | 'isRuled'>,
 ): Promise<DisplayedCall | undefined> {
-  return kind === TOOL_CALL ? (await fetchDisplay(source, { request: requestId })).request : undefined;
+  return hasDisplay(item) ? (await fetchDisplay(source, { request: item.requestId })).request : undefined;
 }
 
 export async function fetchCallNames(source: Source, ids: readonly string[]): Promise<CallNames> {
@@ -44,7 +49,7 @@ export async function withCallNames<Row extends InboxRow | DispatchOutcome>(
   source: Source,
   rows: readonly Row[],
 ): Promise<Row[]> {
-  const names = await fetchCallNames(source, rows.filter(({ kind }) => kind === TOOL_CALL).map(getId));
+  const names = await fetchCallNames(source, rows.filter(hasDisplay).map(getId));
   return rows.map((row) => ({ ...row, title: names.get(getId(row)) ?? row.title }));
 }
 

@@ -1,6 +1,5 @@
 import type { AgentSession } from '../contract/agent/session.ts';
 import type { InboxRow } from '../contract/approval/inbox-row.ts';
-import { TOOL_CALL } from '../contract/call/call.ts';
 import type { UnusedApprovals } from '../contract/call/unused-approval.ts';
 import type { PauseView } from '../contract/pause.ts';
 import type { RunState } from '../contract/run/run.ts';
@@ -12,7 +11,7 @@ import { countText } from '../policy/review/phrases.ts';
 import type { CoverageGap } from './agent/check/coverage.ts';
 import { listTeamRows, type TeamStatus } from './agent/setup/team.ts';
 import { formatTimeLeft } from './approval/inbox-table.ts';
-import type { CallNames } from './displayed-calls.ts';
+import { hasDisplay, type CallNames } from './displayed-calls.ts';
 import { shortenId } from './ids.ts';
 import type { Outage } from './operations/outages.ts';
 import type { UndecidableRequest } from './status-undecidable.ts';
@@ -85,7 +84,7 @@ const ON_DEMAND = 'not running. Hooks start it when a call needs the inbox. Star
 
 /** Returns the requests and actions that the status may need a call's name for. */
 export function listStatusCallIds({ requests, undecidable = [], unusedApprovals }: Activity): string[] {
-  const calls = requests.slice(0, MAX_LINES).filter(({ kind }) => kind === TOOL_CALL);
+  const calls = requests.slice(0, MAX_LINES).filter(hasDisplay);
   return [
     ...[...calls, ...undecidable.slice(0, MAX_LINES)].map(({ requestId }) => requestId),
     ...unusedApprovals.oldest.slice(0, MAX_LINES).map(({ actionId }) => actionId),

@@ -26,3 +26,12 @@ export function extendReason({ because, grounds }: VerdictReason, extend: (text:
   const { code, assumed } = grounds;
   return { because: extend(because), grounds: assumed === undefined ? grounds : { code, assumed: extend(assumed) } };
 }
+
+export const MAY_BE_DUPLICATE: CodedReason = {
+  because: 'the rules allow this call, but it may be a repeat',
+  grounds: { code: 'possible_duplicate' },
+};
+
+export function citeApprovalRules(where: readonly string[]): CodedReason {
+  return { because: `an approval is required by ${where.join(' and ')}`, grounds: { code: 'approval_rule' } };
+}

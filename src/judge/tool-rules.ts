@@ -95,6 +95,12 @@ export function listShownFacts(call: ClientToolCall, rules: RuleSet): string[] {
   return [...new Set(listFactsInFields(findShow(call, rules)).map((path) => path.join('.')))];
 }
 
+/** Returns whether a call's title comes from a rule's `title`, and isn't just its tool and amount. */
+export function hasRuleTitle(call: ClientToolCall, rules: RuleSet): boolean {
+  const titled = listDescribingLines(weighTool(call, rules)).filter(({ title }) => title !== undefined);
+  return titled.some((line) => renderTitle(line, call) !== undefined);
+}
+
 function findTitle(lines: readonly RuleLine[], call: ClientToolCall): string | undefined {
   const show = lines.find((line) => line.show !== undefined)?.show;
   for (const line of lines.filter(({ title }) => title !== undefined)) {
@@ -182,10 +188,12 @@ export function refuseEdit(
   call: ClientToolCall,
   edited: ClientToolCall['input'],
   loaded: LoadedRules,
+  approversSuffice = (after: ToolJudgement): boolean =>
+    permitsAnyEdit(after) || satisfies(judgeTool(call, loaded).terms, after.terms),
 ): EditRefusal | undefined {
   const after = judgeTool({ ...call, input: edited }, loaded);
   if (after.verdict === 'deny') return refuseDeniedEdit(after);
-  if (permitsAnyEdit(after) || satisfies(judgeTool(call, loaded).terms, after.terms)) return undefined;
+  if (approversSuffice(after)) return undefined;
   const rule = after.rule === '' ? '' : ` (rule ${after.rule})`;
   const reason = `The edited arguments need other approvers or more approvals${rule}. Reject the call with a reason, so that the agent makes a new one.`;
   return { reason, cause: { because: reason, grounds: { code: 'other_approvers' } } };

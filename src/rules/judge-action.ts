@@ -10,6 +10,7 @@ import {
   listFacts,
   listShownFacts,
   listToolLines,
+  hasRuleTitle,
   type ToolJudgement,
 } from '../judge/tool-rules.ts';
 import type { CallRecord } from '../policy/call/logged-call.ts';
@@ -43,7 +44,9 @@ export async function judgeAction(
 ): Promise<ActionJudgement> {
   const { rules, version: rulesVersion } = loaded;
   const call = { tool, input, context };
-  const judged = judgeTool(call, loaded);
+  const { title, ...untitled } = judgeTool(call, loaded);
+  // A kind's summary says more than its name and an amount.
+  const judged = title !== undefined && hasRuleTitle(call, rules) ? { ...untitled, title } : untitled;
   const { rule, line, lines, budget = [] } = judged;
   const verdict = judged.verdict === 'unmatched' ? 'ask' : judged.verdict;
   const ruling = {

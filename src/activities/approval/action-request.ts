@@ -1,10 +1,13 @@
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
+import type { CodedReason } from '../../contract/call/grounds.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
+import { getReversibility } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { ActionApproval } from '../../contract/run/pipeline.ts';
 import { truncate } from '../../contract/text.ts';
-import { toCodedReason } from '../../judge/grounds.ts';
+import { coversPath } from '../../contract/value-path.ts';
+import { toCodedReason, citeApprovalRules, MAY_BE_DUPLICATE } from '../../judge/grounds.ts';
 import type { ReadResult } from '../../kinds/read-with.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { originOfTask, titleOfTask } from '../../policy/agent/task-name.ts';
@@ -12,6 +15,7 @@ import {
   isRoutingUpdateWithoutRule,
   minimumRuleFor,
   toApprovalSettings,
+  waiveDefaultMinimum,
 } from '../../policy/approval/approval-rules.ts';
 import { toAdjustmentsField } from '../../policy/dispatch/adjustments.ts';
 import { mergeRestrictedClasses } from '../../policy/dispatch/non-delegable.ts';
@@ -42,7 +46,8 @@ export async function askAboutAction(proposed: NewAction, nowMs: number, deps: R
   const { obstacle, unchecked, details } = (await deps.checkAction?.(draft)) ?? {};
   if (obstacle !== undefined)
     return { kind: 'refused', reason: `"${admitted.summary}" cannot be executed: ${obstacle}` };
-  const asking = judged && needsRulesApprovers(input, judged) ? judged : undefined;
+  const asking =
+    judged && needsRulesApprovers(input, judged) ? await explainRequest(judged, proposed, deps) : undefined;
   const found = await findTerms(proposed, asking, deps);
   if (!found.ok) return { kind: 'refused', reason: found.reason };
   const { onTimeout } = found.value;
@@ -51,19 +56,42 @@ export async function askAboutAction(proposed: NewAction, nowMs: number, deps: R
   const proposer = input.stage === undefined ? undefined : await deps.store.agents.findProposingAgent(draft.id);
   const coder = draft.kind === 'git_push' ? proposer?.coding && proposer : undefined;
   const checked = { ...admitted, ...omitUndefined({ details }) };
-  const request = toApprovalRequest(addUncheckedNote(input, unchecked), terms, checked, coder);
+  const noted = addUncheckedNote(input, unchecked);
+  const { title: agentTitle, ...untitled } = noted;
+  const request =
+    asking === undefined
+      ? toApprovalRequest(noted, terms, checked, coder)
+      : citeRules(toApprovalRequest(untitled, terms, checked, coder), asking, agentTitle);
   const marks = omitUndefined({
     // A coding agent has finished by the time that its push is approved.
     sharesComments: (proposer !== undefined && proposer.coding === undefined) || undefined,
     grounds: asking && toCodedReason(asking).grounds,
     converted: asking?.ruling.converted,
   } as const);
-  return toAskingPath(asking === undefined ? request : citeRules(request, asking), marks, nowMs, deps);
+  return toAskingPath(judged === undefined ? request : restrictByRules(request, judged), marks, nowMs, deps);
 }
 
 /** An allowed action can need approval too, as a possible duplicate does. */
 function needsRulesApprovers({ approval }: DispatchInput, { verdict, terms }: ActionJudgement): boolean {
   return verdict === 'ask' || approval === 'rules' || (approval === 'none' && terms.approvers !== undefined);
+}
+
+const HAS_WARNING: CodedReason = {
+  because: 'this is normally allowed, but there is a warning about it',
+  grounds: { code: 'other' },
+};
+
+/** The reason of an `allow` rule doesn't say why approvers are asked anyway. */
+async function explainRequest(
+  judged: ActionJudgement,
+  { draft: { kind }, admitted: { reversible }, mustAsk }: NewAction,
+  { approvalRules, store }: RequestDeps,
+): Promise<ActionJudgement> {
+  if (judged.verdict !== 'allow') return judged;
+  const { allowNone, where } = minimumRuleFor(waiveDefaultMinimum(approvalRules), { kind, reversible });
+  if (!allowNone) return { ...judged, ...citeApprovalRules(where) };
+  const mayBeDuplicate = mustAsk && (await store.gaps.get()) === undefined;
+  return { ...judged, ...(mayBeDuplicate ? MAY_BE_DUPLICATE : HAS_WARNING) };
 }
 
 async function findTerms(
@@ -86,15 +114,24 @@ async function findTerms(
 /** Adds the same fields as a tool call's request has. */
 function citeRules(
   request: ApprovalRequest,
-  { because, title, isIrreversible, ruling }: ActionJudgement,
+  { because, title, ruling }: ActionJudgement,
+  agentTitle: string | undefined,
 ): ApprovalRequest {
   const { rule, line, rulesVersion, contextDigest } = ruling;
   const flags = { isTitled: title !== undefined || undefined, hasFacts: contextDigest !== undefined || undefined };
   return {
     ...request,
-    irreversible: request.irreversible || isIrreversible === true,
-    context: { ...request.context, ...omitUndefined({ rule, line, rulesVersion, because, ...flags }) },
+    context: { ...request.context, ...omitUndefined({ rule, line, rulesVersion, because, agentTitle, ...flags }) },
   };
+}
+
+/** This also applies if only the pipeline's approvers are asked. */
+function restrictByRules(request: ApprovalRequest, { isIrreversible }: ActionJudgement): ApprovalRequest {
+  const { action, context } = request;
+  // Rules don't tell the target's fields from the payload's.
+  const editable = request.editable.filter((name) => !coversPath(Object.keys(action.target), name));
+  if (isIrreversible !== true || getReversibility(action.kind)?.possible === 'no') return { ...request, editable };
+  return { ...request, editable, irreversible: true, context: { ...context, undo: 'no' } };
 }
 
 /** Adds a note for approvers that no executor has checked the action. */

@@ -4,7 +4,6 @@ import type { InboxFilters, InboxItem, InboxRow } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
 import type { Reader } from '../../client/reader.ts';
 import { readConfig } from '../../config/config.ts';
-import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { Priority } from '../../contract/notification.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -13,7 +12,7 @@ import { getDueTime } from '../../policy/approval/due-time.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
-import { fetchDisplay, withCallNames } from '../displayed-calls.ts';
+import { fetchDisplay, withCallNames, hasDisplay } from '../displayed-calls.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr } from '../output.ts';
 import { withReader } from '../access/reader.ts';
@@ -108,8 +107,7 @@ export async function readRequestText(reader: Reader, item: InboxItem): Promise<
   const maxRows = process.stdout.isTTY ? MAX_DIFF_ROWS : Infinity;
   const more = `Read all of it with: mandate inbox ${escapeControls(requestId)} | less`;
   const view = await viewRequest(item, readConfig(process.env));
-  const display =
-    item.kind === TOOL_CALL ? await fetchDisplay(reader, { request: requestId, session: sessionId }) : undefined;
+  const display = hasDisplay(item) ? await fetchDisplay(reader, { request: requestId, session: sessionId }) : undefined;
   const parts = [
     requestViewText({ ...view, call: display?.request }, { colors, maxRows, more, width: readWidth() }),
     process.stdout.isTTY && (await describeAgentWait(reader, item)),

@@ -9,6 +9,7 @@ import { InboxItem } from './request.ts';
 export const InboxRow = InboxItem.omit({
   action: true,
   context: true,
+  converted: true,
   digests: true,
   level: true,
   review: true,
@@ -35,7 +36,15 @@ const MAX_REASON = 200;
 const MAX_NAME = 100;
 
 export function toInboxRow(item: InboxItem): InboxRow {
-  const { action: _action, context, digests: _digests, level: _level, review: _review, ...row } = item;
+  const {
+    action: _action,
+    context,
+    converted: _values,
+    digests: _digests,
+    level: _level,
+    review: _review,
+    ...row
+  } = item;
   const { summary, agent, repository, titledBy } = context;
   // The review of a task has the task as its title.
   const isReview = item.kind === 'git_push' && titledBy === undefined;

@@ -57,7 +57,13 @@ export type PreparedRequest =
 
 /** Whether an edited action would be admitted. Approvers are warned before they approve one that would be refused. */
 export type EditAdmission =
-  | { readonly ok: true; readonly nonDelegable: readonly string[]; readonly adjustments?: Adjustments | undefined }
+  | {
+      readonly ok: true;
+      readonly nonDelegable: readonly string[];
+      readonly adjustments?: Adjustments | undefined;
+      /** Set if the rules have judged the action. */
+      readonly converted?: JsonObject;
+    }
   | { readonly ok: false; readonly reason: string; readonly cause?: CodedReason };
 
 const Strings = z.array(z.string()).readonly();
@@ -143,6 +149,10 @@ export const InboxItem = z.object({
   sharesComments: z.boolean().exactOptional(),
   /** Whether an open call, action or plan can be sent back with the reason `Request changes: ...`. Absent in lists. */
   mayRequestChanges: z.boolean().exactOptional(),
+  /** Set if the rules file's approvers are asked about an action that Mandate executes. */
+  isRuled: z.literal(true).exactOptional(),
+  /** With `isRuled`: the fields that the kind's schemas add or change, as the rules read them. Absent in lists. */
+  converted: JsonObject.exactOptional(),
   /** Why a tool call asks, in a sentence. Absent in lists, and if `context.because` says it all. */
   explanation: z.string().exactOptional(),
   /** The arguments of a tool call that count the smallest unit of a currency, such as `amount`. Absent in lists. */

@@ -27,7 +27,8 @@ type CallName = Pick<ShownCall, 'name' | 'namedBy'>;
 
 /** Names a call for people. Its stored title can have raw arguments and times in UTC, and programs rely on those. */
 export function nameShownCall(naming: Naming): CallName {
-  const { title, titleBeforeEdit = title } = naming.record;
+  const { title, titleBeforeEdit = title, keepsTitle } = naming.record;
+  if (keepsTitle === true) return { name: title, namedBy: 'title' };
   const original = removeGapWarning(titleBeforeEdit);
   const { name, namedBy } = renameCall(original, naming);
   return { name: removeGapWarning(title) === title ? name : addGapWarning(name), namedBy };

@@ -12,7 +12,7 @@ export function toInboxItem(
   { requestId, workflowId, createdAtMs }: RequestIdentity,
   question: ApprovalQuestion,
 ): InboxItem {
-  const { subject, approval, nonDelegable, lastRefusal, withdrawal, sharesComments } = question;
+  const { subject, approval, nonDelegable, lastRefusal, withdrawal, sharesComments, converted } = question;
   const { terms, action, digest, digests, status } = approval;
   const { context, reminders: _reminders, channels: _channels, run: runId, ...about } = subject;
   const { nonDelegable: proposed, ...others } = context;
@@ -45,6 +45,7 @@ export function toInboxItem(
     status,
     ...omitUndefined({ default: approval.default, lastRefusal, withdrawal, warningCode: question.warnings?.[0]?.code }),
     ...omitUndefined({ sharesComments }),
+    ...(converted && { isRuled: true, converted }),
     overdue: status === 'suspended',
   };
 }

@@ -12,8 +12,9 @@ import { isEditableName, readNamedValue } from './edit-paths.ts';
 import type { Needs } from './quorum.ts';
 import { listNamedFiles } from './request-files.ts';
 import { findActionReversibility } from './request-undo.ts';
+import { mayBeConverted, omitRuleFields, readAgentTitle } from './ruled-request.ts';
 import { openSetText } from './sets.ts';
-import { readCodingAgentCall, type CodingAgentCallRequest } from './agent-call-request.ts';
+import { readCodingAgentCall, readJudgedCall, type CodingAgentCallRequest } from './agent-call-request.ts';
 import { codingAgentCallRows, labelledValuesText } from './agent-call-text.ts';
 import { isOpen, requestStatusText, voteText } from './request-state.ts';
 import { formatAdjustments } from './shown-adjustments.ts';
@@ -47,7 +48,9 @@ export function requestText(
     .map(escapeControls)
     .join(', ');
   return formatRows([
-    ...(call === undefined ? actionRequestRows(item, placeInRun) : codingAgentCallRequestRows(item, call, shown)),
+    ...(call === undefined
+      ? actionRequestRows(item, placeInRun, shown)
+      : codingAgentCallRequestRows(item, call, shown)),
     ['to approve', item.newDuplicates && `mandate approve ${item.requestId} --despite ${item.newDuplicates.join(',')}`],
     ['digest', item.digest],
     ['risk', escapeOptional(item.risk)],
@@ -57,6 +60,7 @@ export function requestText(
     ['groups', groups.length === 0 ? undefined : groups.map(escapeControls).join(', ')],
     ['editable', editable.length === 0 ? undefined : editable.map(escapeControls).join(', ')],
     ['in cents', item.inCents?.map((path) => centsText(path, item, shown)).join(', ')],
+    ['to edit', isOpen(item) ? convertedUnitsText(item, shown) : undefined],
     [
       'edited',
       item.digests.length === 1 || (offersSession && editable.length === 0)
@@ -78,12 +82,11 @@ export function requestText(
 type Rows = readonly (readonly [string, string | undefined])[];
 
 function codingAgentCallRequestRows(
-  { requestId, requester, title, facts, context, explanation }: InboxItem,
+  item: InboxItem,
   call: CodingAgentCallRequest,
   shown: DisplayedCall | undefined,
 ): Rows {
-  const why = shown?.why ?? explanation;
-  const elsewhere: Rows = context['hasFacts'] === true ? [['facts', 'see the request in the web UI']] : [];
+  const { requestId, requester, title, context } = item;
   return [
     // A line's title has amounts as money, where the arguments may count cents.
     [
@@ -92,11 +95,32 @@ function codingAgentCallRequestRows(
         ? escapeControls(title)
         : undefined,
     ],
-    ...codingAgentCallRows({ ...call, why: why === undefined ? call.why : citeRule(why, context) }, shown),
-    ...(facts === undefined ? elsewhere : factRows(facts, labelledValuesText(shown?.facts ?? []))),
+    ...codingAgentCallRows({ ...call, why: whyText(item, call, shown) }, shown),
+    ...shownFactRows(item, shown),
     ['request', escapeControls(requestId)],
     ['requester', escapeControls(requester)],
   ];
+}
+
+function whyText({ explanation, context }: InboxItem, call: CodingAgentCallRequest, shown?: DisplayedCall): string {
+  const why = shown?.why ?? explanation;
+  return why === undefined ? call.why : citeRule(why, context);
+}
+
+function shownFactRows({ facts, context }: InboxItem, shown: DisplayedCall | undefined): Rows {
+  if (facts !== undefined) return factRows(facts, labelledValuesText(shown?.facts ?? []));
+  return context['hasFacts'] === true ? [['facts', 'see the request in the web UI']] : [];
+}
+
+/** `--edit` takes a value as the agent wrote it, before the kind's schema converts it. */
+function convertedUnitsText(item: InboxItem, shown: DisplayedCall | undefined): string | undefined {
+  const { payload } = item.action;
+  const examples = (shown?.values ?? []).flatMap(({ path, text }) => {
+    const given = readNamedValue(payload, path);
+    const needsExample = mayBeConverted(item, path.split('.')) && isEditableName(payload, path, item.editable);
+    return given && needsExample ? escapeControls(`--edit ${path}=${JSON.stringify(given)} means ${text}`) : [];
+  });
+  return examples.join('\n') || undefined;
 }
 
 /** `--edit` takes the tool's unit, which a formatted amount hides. */
@@ -114,7 +138,7 @@ function citeRule(explanation: string, { rule }: InboxItem['context']): string {
   return typeof rule === 'string' && rule !== '' ? `${explanation.replace(/\.$/, '')} (rule ${rule})` : explanation;
 }
 
-function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
+function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun, shown: DisplayedCall | undefined): Rows {
   const { action, runId } = item;
   const {
     agent,
@@ -127,13 +151,17 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
     undo: _undo,
     schemaAdjustments: _adjustments,
     ...context
-  } = item.context;
+  } = omitRuleFields(item);
   const { added, dropped } = formatAdjustments(item);
   // Proposals contain the name of their agent. The requests of gates have none.
   const proposer = typeof agent === 'string' ? agent : undefined;
   return [
     ['request', escapeControls(item.requestId)],
-    ['title', titleText(item.title, escapeOptional(typeof titledBy === 'string' ? titledBy : undefined))],
+    [
+      'title',
+      titleText(shown?.name ?? item.title, escapeOptional(typeof titledBy === 'string' ? titledBy : undefined)),
+    ],
+    ['agent says', escapeOptional(readAgentTitle(item))],
     [
       'reason',
       reason === undefined ? undefined : quoteLines(typeof reason === 'string' ? reason : toEscapedJson(reason, 2)),
@@ -145,12 +173,25 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
     ['run', escapeOptional(runId)],
     ['requester', escapeControls(item.requester)],
     ['kind', escapeControls(action.kind)],
-    ['target', placeInRun.omitsAction === true ? undefined : valuesText(action.target)],
-    ['payload', placeInRun.omitsAction === true ? undefined : valuesText(action.payload)],
+    ...(placeInRun.omitsAction === true ? [] : actionValueRows(item, shown)),
     ['filled in', added],
     ['left out', dropped && (added === undefined ? dropped : `${dropped}\n(or renamed, as filled in above)`)],
     ['files', artifactCommandsText(action)],
     ['context', Object.keys(context).length === 0 ? undefined : valuesText(context)],
+  ];
+}
+
+function actionValueRows(item: InboxItem, shown: DisplayedCall | undefined): Rows {
+  const call = readJudgedCall(item);
+  if (call === undefined)
+    return [
+      ['target', valuesText(item.action.target)],
+      ['payload', valuesText(item.action.payload)],
+    ];
+  return [
+    ['values', shown === undefined ? valuesText(call.input) : labelledValuesText(shown.values)],
+    ['why', escapeControls(whyText(item, call, shown))],
+    ...shownFactRows(item, shown),
   ];
 }
 

@@ -19,12 +19,13 @@ export function findActionReversibility({
 }: Asked): Reversibility | undefined {
   // The rule that asks about a call says whether it can be undone.
   const known = action.kind === TOOL_CALL ? undefined : getReversibility(action.kind);
-  if (known !== undefined) return known;
   const { undo } = context;
   // Other programs write the context of their requests themselves, so it is not trusted.
   const recorded =
     workflowId === actionWorkflowId(requestId) && typeof undo === 'string' ? parseReversibility(undo) : undefined;
-  return recorded ?? (irreversible ? { possible: 'no', how: '' } : undefined);
+  // A rule can declare an action irreversible although its kind isn't.
+  if (recorded?.possible === 'no' && known?.possible !== 'no') return recorded;
+  return known ?? recorded ?? (irreversible ? { possible: 'no', how: '' } : undefined);
 }
 
 /** Returns whether an action is irreversible, or is the call of a tool that no line declares reversible. */

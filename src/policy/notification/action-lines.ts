@@ -2,7 +2,7 @@ import type { ShownArgument } from '../../contract/call/shown-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeControls } from '../../values/plain-text.ts';
-import { readCodingAgentCall } from '../approval/agent-call-request.ts';
+import { readJudgedCall } from '../approval/agent-call-request.ts';
 import { formatAdjustments } from '../approval/shown-adjustments.ts';
 import { readFileEdit } from '../review/file-edit.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
@@ -10,16 +10,22 @@ import type { MessageRequest } from './message-request.ts';
 
 /** Returns the whole action of a request. Lines from its author start with `|`, so they can't pass for Mandate's. */
 export function listActionLines(request: MessageRequest): string[] {
+  const { added, dropped } = formatAdjustments(request);
+  return [
+    ...listValueLines(request),
+    ...(added === undefined ? [] : ['Filled in automatically:', quoteLines(added)]),
+    ...(dropped === undefined ? [] : ['Left out or renamed:', quoteLines(dropped)]),
+  ];
+}
+
+function listValueLines(request: MessageRequest): string[] {
   const { action, shownCall } = request;
-  const call = readCodingAgentCall(request);
+  const call = readJudgedCall(request);
   if (call === undefined || shownCall === undefined) {
-    const { added, dropped } = formatAdjustments(request);
     return [
       `Action: ${escapeControls(toLabel(action.kind))}`,
       ...quoteValuesUnder('Target', action.target),
       ...quoteValuesUnder('Content', action.payload),
-      ...(added === undefined ? [] : ['Filled in automatically:', quoteLines(added)]),
-      ...(dropped === undefined ? [] : ['Left out or renamed:', quoteLines(dropped)]),
     ];
   }
 

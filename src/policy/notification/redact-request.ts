@@ -17,13 +17,15 @@ export function redactRequest({ shownCall, shownWarnings, ...item }: MessageRequ
 export function hasHiddenText({
   action,
   context,
+  converted,
+  isRuled,
   title,
   risk,
   shownCall,
   shownWarnings = [],
 }: MessageRequest): boolean {
   // A call's title only repeats its arguments, and Mandate writes the rest of its context.
-  const background = shownCall === undefined ? [title, risk, context] : context['reason'];
+  const background = shownCall === undefined || isRuled ? [title, risk, context, converted] : context['reason'];
   return redactsPartOfText([action, background, shownWarnings.map(({ diff }) => diff)]);
 }
 

@@ -6,6 +6,7 @@ import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
 import { isOpen, voteText } from '../approval/request-state.ts';
 import { findActionReversibility } from '../approval/request-undo.ts';
+import { omitRuleFields, readAgentTitle } from '../approval/ruled-request.ts';
 import { quoteLines } from '../review/values-text.ts';
 import { listActionLines, quoteValuesUnder } from './action-lines.ts';
 import { listMessageWarnings, type MessageRequest } from './message-request.ts';
@@ -86,9 +87,10 @@ function listBackgroundLines(item: InboxItem): Lines {
     describeUndo(item),
   ];
   if (call !== undefined) return [...common, labelLine('Requested by', nameCaller(item))];
-  const others = Object.entries(context).filter(([name]) => !OWN_FIELDS.has(name));
+  const others = Object.entries(omitRuleFields(item)).filter(([name]) => !OWN_FIELDS.has(name));
   return [
     ...quoteValuesUnder('Background', Object.fromEntries(others)),
+    labelLine("Agent's title", readAgentTitle(item)),
     ...common,
     labelLine('Requested by', requester),
     labelLine('Agent', asText(agent)),

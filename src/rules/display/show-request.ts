@@ -56,9 +56,10 @@ export function listStoredWarnings(
 
 /** Only one rule's reason is stored, although several can require approval. */
 function addOtherReasons(why: string, { question, draft }: RequestState, rules: RuleSet | undefined): string {
+  const judged = draft?.call ?? draft?.ruling;
   // A call that was judged again cites the line numbers of newer rules.
-  if (rules === undefined || draft?.call?.rulesVersion !== question?.subject.context['rulesVersion']) return why;
-  const cited = draft?.call?.lines ?? [];
+  if (rules === undefined || judged?.rulesVersion !== question?.subject.context['rulesVersion']) return why;
+  const cited = judged?.lines ?? [];
   const asking = rules.lines.filter(({ verdict, line = 0 }) => verdict === 'ask' && cited.includes(line));
   const reasons = new Set(asking.flatMap(({ because = [] }) => because));
   const others = [...reasons].filter((reason) => !why.toLowerCase().includes(reason.toLowerCase()));

@@ -28,6 +28,8 @@ interface AgentCallProps {
   readonly rows: readonly ShownValue[];
   /** Several tools can share a title, so it may not say which one runs. */
   readonly isTitled: boolean;
+  /** Whether it's the action of a kind, whose schemas may have changed what the agent wrote. */
+  readonly isAction: boolean;
   /** When the session ended. */
   readonly endedAt: string | undefined;
   readonly edits: EditableFields | undefined;
@@ -37,7 +39,7 @@ interface AgentCallProps {
 }
 
 /** Shows the arguments of a call, and where it runs. */
-export function RequestedCall({ call, rows, isTitled, endedAt, edits, editor, clock }: AgentCallProps): Html {
+export function RequestedCall({ call, rows, isTitled, isAction, endedAt, edits, editor, clock }: AgentCallProps): Html {
   const { client, input, session, folder, isForSession } = call;
   const quoted = toQuotedAction(call, edits?.fields.flatMap(({ path }) => path.slice(0, 1)) ?? []);
   // A command and a diff have all arguments, but not the rule's links and old values.
@@ -47,7 +49,7 @@ export function RequestedCall({ call, rows, isTitled, endedAt, edits, editor, cl
     <section class="call-details">
       <h2>
         Details{' '}
-        {quoted === undefined && (
+        {quoted === undefined && (!isAction || editor !== undefined) && (
           <small>{escapeMisleadingCharacters(editor === undefined ? 'from the agent' : `edited by ${editor}`)}</small>
         )}
       </h2>
@@ -57,7 +59,11 @@ export function RequestedCall({ call, rows, isTitled, endedAt, edits, editor, cl
       <ActionRows target={{}} payload={quoted === undefined ? input : {}} rows={shown} edits={edits} />
       <OmittedArguments edits={edits} />
       <ul class="call-place small">
-        {isTitled && <li>Tool: {escapeNonAscii(nameToolInWords(call.tool))}</li>}
+        {isTitled && (
+          <li>
+            {isAction ? 'Action' : 'Tool'}: {escapeNonAscii(nameToolInWords(call.tool))}
+          </li>
+        )}
         {folder !== undefined && (
           <li>
             Folder <code>{escapeNonAscii(folder)}</code>

@@ -31,7 +31,7 @@ export function listShownChanges(before: Action, after: Action, setting: EditSet
   const names = Object.keys({ ...before.payload, ...after.payload });
   const asked = { ...setting, item: { ...setting.item, action: before } };
   const old = readValues(asked);
-  const now = { ...old, input: after.payload };
+  const now = readValues({ item: { ...setting.item, action: after } });
   const fields = names.flatMap((name) => selectClearestFields(listFieldsAt([name], asked), old, now));
   const changes = fields.map((field): Change => {
     const isFormatted = field.kind === 'money' || field.kind === 'date';

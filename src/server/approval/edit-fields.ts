@@ -1,9 +1,13 @@
 import { digestOf } from '../../contract/canonical.ts';
 import { coversPath, readAtPath } from '../../contract/value-path.ts';
+import { formatForReader, shortenValue, toValueText } from '../../judge/display/shown-values.ts';
 import { findCurrency } from '../../judge/show.ts';
 import { isWithinPath, resolveEditPath, type EditPath } from '../../policy/approval/edit-paths.ts';
+import { mayBeConverted } from '../../policy/approval/ruled-request.ts';
+import { toRuleInput } from '../../policy/dispatch/ruling.ts';
 import { toLabel } from '../../values/label.ts';
 import { isRecord } from '../../values/own-value.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { explainCents } from '../../values/typed-money.ts';
 import { isSimpleList } from '../../values/typed-value.ts';
 import { readValues, toPlainEditor, toShownEditor, type EditSetting, type ValueEditor } from './value-editors.ts';
@@ -75,8 +79,21 @@ function toField(path: EditPath, setting: EditSetting): EditField {
   const editor = (named && toShownEditor(named, setting)) ?? toPlainEditor(path, named, setting);
   const inCents = show.find((field) => field.isInCents && coversPath([INPUT + name], field.path ?? ''));
   const hint =
-    inCents && editor.kind !== 'money' ? explainCents(findCurrency(inCents, readValues(setting))) : editor.hint;
+    inCents && editor.kind !== 'money'
+      ? explainCents(findCurrency(inCents, readValues(setting)))
+      : (editor.hint ?? explainConversion(path, setting));
   return { ...editor, name, path, isPart: false, label: named?.label ?? path.map(toLabel).join(': '), hint };
+}
+
+function explainConversion(path: EditPath, setting: EditSetting): string | undefined {
+  const { item, resultFormats = [], zone } = setting;
+  const given = readAtPath(item.action.payload, path);
+  if (!given || typeof given === 'object' || !mayBeConverted(item, path)) return undefined;
+  const input = toRuleInput(item.action, item.converted);
+  const field = resultFormats.find((each) => each.path === INPUT + path.join('.'));
+  const text = field && formatForReader(field, { ...readValues(setting), input }, zone);
+  const result = toValueText({ value: readAtPath(input, path), text });
+  return escapeControls(`What you type is converted: ${shortenValue(String(given))} means ${shortenValue(result)}.`);
 }
 
 function listMemberPaths(path: EditPath, setting: EditSetting): EditPath[] {

@@ -1,5 +1,5 @@
 import type { Context } from 'hono';
-import { refuseCallEdit } from '../../activities/approval/call-edit.ts';
+import { judgeEdit, readPipelineApprovers } from '../../activities/approval/judge-edit.ts';
 import { maySendBack } from '../../activities/approval/sent-back-calls.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
@@ -88,12 +88,16 @@ async function confirm(submission: Submission): Promise<Response> {
 
 /** Spares the approver from confirming an edit that the rules would refuse anyway. */
 async function findEditRefusal(
-  { options, found: { item, state } }: Submission,
+  { context, options, found: { item, state } }: Submission,
   { edits, digest }: IncomingDecision,
 ): Promise<CodedReason | undefined> {
   if (edits === undefined || digest !== item.digest) return undefined;
   const facts = await options.store.callLog.getFacts(item.requestId);
-  return refuseCallEdit(state.draft, previewEditedAction(item.action, edits), facts?.context)?.cause;
+  const people = await readPipelineApprovers(state, options.store);
+  const editing = { editor: context.get('viewer').person, people, facts: facts?.context };
+  const judged = judgeEdit(previewEditedAction(item.action, edits), state, editing);
+  // Other refusals are left to the worker, because this process may lack the kind's module.
+  return judged.ok ? undefined : judged.cause;
 }
 
 async function decide(submission: Submission): Promise<Response> {

@@ -2,7 +2,8 @@ import type { Action } from '../../contract/action.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { readJudgedCall } from '../../policy/approval/agent-call-request.ts';
+import { readAgentTitle } from '../../policy/approval/ruled-request.ts';
 import { labelAdjustments } from '../../policy/approval/shown-adjustments.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { Fold } from '../frame/fold.tsx';
@@ -110,7 +111,9 @@ function listFieldsShownAsFiles(kind: string): readonly string[] {
 export function AgentExplanation({ item }: { item: ShownItem }): Html {
   const { reason, titledBy } = item.context;
   const agent = findAgentNamedInRequest(item);
-  const texts = [titledBy === undefined ? undefined : item.title, reason].filter((each) => typeof each === 'string');
+  const texts = [titledBy === undefined ? readAgentTitle(item) : item.title, reason].filter(
+    (each) => typeof each === 'string',
+  );
   if (agent === undefined || texts.length === 0) return <></>;
   const text = texts.join('\n\n');
   return (
@@ -128,7 +131,7 @@ export function AgentExplanation({ item }: { item: ShownItem }): Html {
 /** Folds the raw action, and any `advice` for the developer. */
 export function TechnicalDetails({ item, advice }: { item: ShownItem; advice: string | undefined }): Html {
   const { action, digest, digests } = item;
-  const rule = readCodingAgentCall(item)?.why;
+  const rule = readJudgedCall(item)?.why;
   return (
     <Fold label="Technical details">
       {advice !== undefined && <p class="small">{escapeMisleadingCharacters(advice)}</p>}

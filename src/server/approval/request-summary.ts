@@ -63,6 +63,8 @@ export function getRequestIcon(item: InboxItem): IconName {
 export function summarizeRequest(item: ShownItem): RequestSummary {
   const { title, action, context, risk, call } = item;
   const undo = findActionReversibility(item);
+  if (call !== undefined && item.isRuled)
+    return { ...summarizeRequest({ ...item, call: undefined }), sentence: call.name };
   if (call !== undefined) return { sentence: call.name, confirmation: 'approve', ...omitUndefined({ undo, risk }) };
   const read = parseActionWithItsKind(action, findShownAdjustments(item));
   if (read.ok) {

@@ -3,8 +3,9 @@ import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
-import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { readJudgedCall } from '../../policy/approval/agent-call-request.ts';
 import { findEdits, type CallRequest } from '../../policy/call/call-request.ts';
+import { toRuleInput } from '../../policy/dispatch/ruling.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import { offersChanges } from '../../policy/review/requested-changes.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
@@ -101,11 +102,10 @@ export function RequestPage(props: RequestProps): Html {
   const { clock } = viewer;
   const isMine = mayDecide(item, viewer);
   const agent = findAgentNamedInRequest(item);
-  const call = readCodingAgentCall(item);
+  const call = readJudgedCall(item);
   const previewPath = `${requestPath(item.requestId)}/preview`;
-  const edits = isMine
-    ? { ...readFormEdits(entered ?? {}, setting), payload: item.action.payload, previewPath, error }
-    : undefined;
+  const payload = item.isRuled ? toRuleInput(item.action, item.converted) : item.action.payload;
+  const edits = isMine ? { ...readFormEdits(entered ?? {}, setting), payload, previewPath, error } : undefined;
   // How long an approval lasts is stored as an edit, but changes no argument.
   const isArgumentEdited = Object.keys((state.draft && findEdits(state.draft)) ?? {}).some(
     (name) => name !== ALLOWED_FOR,
@@ -168,6 +168,7 @@ export function RequestPage(props: RequestProps): Html {
             <RequestedCall
               {...{ call, rows, edits, editor, clock }}
               isTitled={item.call?.namedBy === 'title'}
+              isAction={item.isRuled === true}
               endedAt={session?.endedAt}
             />
           )}
@@ -184,7 +185,7 @@ export function RequestPage(props: RequestProps): Html {
             files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}
             requestId={item.requestId}
           />
-          {call === undefined && <AgentExplanation item={item} />}
+          {(call === undefined || item.isRuled) && <AgentExplanation item={item} />}
         </div>
         <div class="request-more">
           {session !== undefined && !isSessionFolded && (

@@ -1,5 +1,6 @@
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { labelWarning } from '../../judge/display/show-warning.ts';
+import { findActionReversibility } from '../../policy/approval/request-undo.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -27,6 +28,7 @@ interface RowProps {
 export function OpenRequestRow({ row, item, run, clock }: RowProps): Html {
   const { requestId, priority, warning, createdAt } = row;
   const onTimeout = ON_TIMEOUT[row.onTimeout === 'cancelRun' && row.runId === undefined ? 'reject' : row.onTimeout];
+  const isFinal = isIrreversible(row) || findActionReversibility(item)?.possible === 'no';
   return (
     <li class="row request-row">
       <Icon name={getRequestIcon(item)} />
@@ -38,7 +40,7 @@ export function OpenRequestRow({ row, item, run, clock }: RowProps): Html {
       <p class="row-notes small">
         <Origin row={row} run={run} /> {priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
         {warning !== undefined && <ResultBadge kind="unknown">{labelWarning(row)}</ResultBadge>}{' '}
-        {isIrreversible(row) && <span class="badge">Cannot be undone</span>}{' '}
+        {isFinal && <span class="badge">Cannot be undone</span>}{' '}
         {onTimeout !== undefined && <span class="badge">{onTimeout}</span>} <ApprovalProgress row={row} />{' '}
         {isDueSoon(row, clock) && <Deadline {...row} clock={clock} />}
       </p>

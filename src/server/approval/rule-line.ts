@@ -4,7 +4,7 @@ import { readJudgingRules } from '../../rules/judging-rules.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { findSeriesExpression } from '../../judge/series.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
-import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { readJudgedCall } from '../../policy/approval/agent-call-request.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Store } from '../../store/open.ts';
 
@@ -37,10 +37,10 @@ export async function readRequestRules(
   if (judging === undefined)
     return { lines: typeof lineText === 'string' ? [{ number, text: lineText }] : [], show: [] };
   const { text, rules, show } = judging;
-  const stored = state.draft?.call;
+  const stored = state.draft?.call ?? state.draft?.ruling;
   const others = stored?.rulesVersion === rulesVersion ? (stored?.lines ?? []) : [];
   const numbers = number === undefined ? [] : [...new Set([number, ...others])];
-  const { tool = '', input = {} } = readCodingAgentCall(item) ?? {};
+  const { tool = '', input = {} } = readJudgedCall(item) ?? {};
   const cited = rules.lines.filter((each) => each.line !== undefined && numbers.includes(each.line));
   const matching = [...cited, ...weighTool({ tool, input, context: item.facts?.context }, rules).asking];
   const explained = matching.filter(({ because }) => because !== undefined);

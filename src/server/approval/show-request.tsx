@@ -1,5 +1,7 @@
 import type { Context } from 'hono';
+import { describeEdit } from '../../activities/approval/edited-title.ts';
 import { findSentBack, maySendBack } from '../../activities/approval/sent-back-calls.ts';
+import { checkEditedActionForApproval } from '../../activities/dispatch/admission.ts';
 import { listActionAttempts } from '../../activities/dispatch/attempt-log.ts';
 import { readPatches } from '../../activities/review/read-patches.ts';
 import { readReview } from '../../activities/review/read-review.ts';
@@ -8,6 +10,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import { readShownFacts } from '../../activities/approval/shown-facts.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { ShownCallRequest } from '../../contract/call/shown-call.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import { previewEditedAction } from '../../policy/approval/decide.ts';
 import { listStoredWarnings, showCallRequest } from '../../rules/display/show-request.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -34,7 +37,7 @@ import { findApprovalRequest, findPlaceInInbox, extractInboxRows, type FoundRequ
 import type { PageEnv, ServerOptions } from '../routes.ts';
 import { findAgentNamedInRequest, doesMandateExecuteAction, summarizeRequest } from './request-summary.ts';
 import type { EarlierWork } from '../record/track-record.tsx';
-import type { EditSetting } from './value-editors.ts';
+import { toEditSetting, type EditSetting } from './value-editors.ts';
 
 export async function readEditSetting(
   context: Context<PageEnv>,
@@ -44,7 +47,7 @@ export async function readEditSetting(
 ): Promise<EditSetting> {
   const shown = { ...item, ...omitUndefined({ facts: await readShownFacts(state, store) }) };
   const { show } = await readRequestRules(shown, state, store);
-  return { item: shown, show, ...findTypingPlace(context, form) };
+  return toEditSetting(shown, show, findTypingPlace(context, form));
 }
 
 /** Shows the second step to people who may decide and have seen the current action. Others see the request. */
@@ -69,8 +72,10 @@ export async function showConfirmation(
   const setting = await readEditSetting(context, found, form, options);
   // The approver confirms the call with their changes: "Refund 60.00 EUR (edited)?"
   const asked = { ...item, ...setting.item };
-  const edited = { ...asked, action: previewEditedAction(item.action, edits ?? {}) };
-  const { call, warnings } = await explainRequest(edited, state, setting.zone, options);
+  const edited = previewRequest(asked, state, edits ?? {});
+  const { call: shown, warnings } = await explainRequest(edited ?? asked, state, setting.zone, options);
+  const call =
+    shown && edited === undefined ? { ...shown, name: `Approve your version of “${shown.name}”`, values: [] } : shown;
   const page = (
     <ConfirmIrreversibleActionPage
       item={item}
@@ -89,6 +94,16 @@ export async function showConfirmation(
     />
   );
   return context.html(page, error === undefined ? 200 : 400);
+}
+
+/** Returns undefined if the edited values are unknown, because this process lacks the kind's schemas. */
+function previewRequest(item: InboxItem, state: RequestState, edits: JsonObject): InboxItem | undefined {
+  const action = previewEditedAction(item.action, edits);
+  if (!item.isRuled || state.question === undefined || Object.keys(edits).length === 0) return { ...item, action };
+  const admitted = checkEditedActionForApproval(action, state);
+  if (!admitted.ok || admitted.converted === undefined) return undefined;
+  const { title, context } = describeEdit(state.question, state.draft, action, admitted);
+  return { ...item, action, title, context, converted: admitted.converted };
 }
 
 interface Reply {
@@ -147,7 +162,7 @@ export async function showRequest(
       warnings={warnings}
       why={why}
       error={error}
-      setting={{ item: shown, show: rules.show, ...findTypingPlace(context, entered ?? {}) }}
+      setting={toEditSetting(shown, rules.show, findTypingPlace(context, entered ?? {}))}
       earlierCalls={earlierCalls}
       sentBack={sentBack}
       attempts={attempts}

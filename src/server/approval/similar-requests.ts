@@ -3,8 +3,9 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Action } from '../../contract/action.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { readJudgedCall } from '../../policy/approval/agent-call-request.ts';
 import { hasDiff, listNamedFiles } from '../../policy/approval/request-files.ts';
+import { findActionReversibility } from '../../policy/approval/request-undo.ts';
 import { findShownAdjustments } from '../../policy/approval/shown-adjustments.ts';
 import { listAddedValues, readNested, withAddedValues } from '../../policy/dispatch/adjustments.ts';
 import { isAgentText, isIrreversible } from './request-summary.ts';
@@ -30,11 +31,12 @@ export function batchDecisionKey(item: InboxItem): string | undefined {
   const isDoubtful = [concern, found, nonDelegable].some((each) => each !== undefined);
   const hasFiles = hasDiff(item.action) || listNamedFiles(item.action).length > 0;
   // Each call of a tool has its own facts and its own line.
-  const isToolCall = readCodingAgentCall(item)?.isFromHook === false;
+  const isToolCall = readJudgedCall(item)?.isFromHook === false;
   return isDoubtful ||
     isReshaped(item) ||
     hasFiles ||
     isToolCall ||
+    findActionReversibility(item)?.possible === 'no' ||
     isAgentText(item) ||
     JSON.stringify(toBatchAction(item)).length > MAX_CHARACTERS
     ? undefined

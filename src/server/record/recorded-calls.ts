@@ -6,6 +6,7 @@ import { rewordReason } from '../../judge/display/reword.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCallToShow, readLoggedCall, type CallToShow } from '../../policy/call/call-to-show.ts';
 import { getLoggedCallId } from '../../policy/call/logged-call.ts';
+import { toRuleInput } from '../../policy/dispatch/ruling.ts';
 import { readGrounds } from '../../policy/legacy-sentences.ts';
 import { REMOVED } from '../../policy/retention.ts';
 import { showCalls, showStoredCalls, type DisplayStore } from '../../rules/display/show-calls.ts';
@@ -56,15 +57,15 @@ export async function showRecordedCalls(
   return showCalls(records, store, toAudience(clock));
 }
 
-const OPENING_ENTRIES: readonly string[] = ['call.asked', 'draft.created', 'approval.requested'];
+const OPENING_ENTRIES: readonly string[] = ['call.asked', 'draft.created', 'draft.judged', 'approval.requested'];
 
 /** Returns a call as an entry recorded it. An agent that asked for 249.00 EUR didn't ask for the edited 60.00 EUR. */
 export function readCallAtEntry({ type, body }: LedgerEntry, state: RequestState): CallToShow | undefined {
   const current = readCallToShow(state);
   if (current === undefined || current.isFromHook) return current;
-  const title = asText(body['call']) ?? asText(body['title']);
-  const { action } = body;
-  const payload = isRecord(action) && isRecord(action['payload']) ? action['payload'] : undefined;
+  const hasAgentTitle = type === 'draft.created' && state.draft?.ruling !== undefined;
+  const title = hasAgentTitle ? undefined : (asText(body['call']) ?? asText(body['title']));
+  const payload = readRecordedInput(body, state);
   const isEarlierVote = type === 'approval.decision' && title !== undefined && title !== current.title;
   // A vote between two edits has its title, but not its arguments.
   if (isEarlierVote && title !== current.titleBeforeEdit)
@@ -74,6 +75,14 @@ export function readCallAtEntry({ type, body }: LedgerEntry, state: RequestState
     return { ...call, input: payload ?? requested, title: title ?? titleBeforeEdit };
   }
   return { ...current, input: payload ?? current.input, title: title ?? current.title };
+}
+
+function readRecordedInput({ action, converted }: JsonObject, { draft }: RequestState): JsonObject | undefined {
+  if (!isRecord(action) || !isRecord(action['payload'])) return undefined;
+  if (draft?.ruling === undefined) return action['payload'];
+  return isRecord(converted)
+    ? toRuleInput({ ...draft.request.action, payload: action['payload'] }, converted)
+    : undefined;
 }
 
 /** Says why a call got its verdict. The stored reason for missing facts can quote a line number and a server's error. */
