@@ -40,7 +40,7 @@ export function toRowArguments(state: RequestState): Pick<RequestRow, 'arguments
 }
 
 /** The title alone could be an agent's, and an empty payload alone could be a call without arguments. */
-function hasErasedArguments({ draft, question }: RequestState, { payload }: Action): boolean {
+export function hasErasedArguments({ draft, question }: RequestState, { payload }: Action): boolean {
   if (Object.keys(payload).length > 0) return false;
   if (draft?.call !== undefined) return isErased(draft.call);
   return (question?.subject.title ?? draft?.request.title) === REMOVED;

@@ -147,6 +147,7 @@ export class Watcher {
     } else if (
       'draftId' in body &&
       typeof body.draftId === 'string' &&
+      type !== 'draft.judged' &&
       !(type === 'draft.created' && body.needsApproval)
     ) {
       this.forgetProposal(body.draftId);

@@ -4,6 +4,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { isRedacted, redactSecretsIn } from '../../values/secrets.ts';
 import { currentAction } from '../dispatch/draft-state.ts';
 import { addGapWarning } from '../dispatch/gap.ts';
+import { toRuleInput } from '../dispatch/ruling.ts';
 import { isContentErased } from '../ledger-content.ts';
 import { REMOVED } from '../retention.ts';
 import type { RowComparison } from './comparison.ts';
@@ -114,8 +115,17 @@ function compareActions(comparison: RowComparison): void {
 }
 
 /** The amounts follow from the action and the rules. They are only compared to say what a changed action has changed. */
-function compareAmounts({ check, row, findAmounts, lost }: RowComparison, requested: Action, approved: Action): void {
-  const recorded = findAmounts(requested.payload, approved.payload);
+function compareAmounts(
+  { check, row, request, findAmounts, lost }: RowComparison,
+  requested: Action,
+  approved: Action,
+): void {
+  const last = request.last('draft.judged', 'approval.edited', 'effect.claimed')?.body.converted;
+  const first = request.last('draft.judged')?.body.converted ?? last;
+  const recorded =
+    first === undefined
+      ? findAmounts(requested.payload, approved.payload)
+      : findAmounts(toRuleInput(requested, first), toRuleInput(approved, approved === requested ? first : last));
   const excuse = lost ?? (check.differences.length === 0 ? 'redacted' : undefined);
   for (const column of ['amount', 'requestedAmount', 'currency'] as const)
     check.expectSame(column, row[column], recorded[column], excuse);

@@ -59,8 +59,9 @@ function compareOrigin({ check, row, request, asking, lost, isErased }: RowCompa
 
 function compareRule({ check, row, request, asking, lost, isErased }: RowComparison): void {
   const action = request.opening?.body.action;
-  const { asked, claimed } = request.call;
-  const cited = claimed ?? asked ?? asking.call.claimed ?? asking.call.asked;
+  const { asked, claimed } = request.rulings;
+  const isAskedAction = asked?.type === 'draft.judged' && request.hasQuestion;
+  const cited = (isAskedAction ? asked : claimed) ?? asked ?? asking.call.claimed ?? asking.call.asked;
   const reported = { rule: row.rule, line: row.line, rulesVersion: row.rulesVersion, folder: row.folder };
   let recorded: Partial<JsonObject> = cited?.body ?? {};
   let excuse = lost;

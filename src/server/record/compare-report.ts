@@ -6,6 +6,7 @@ import { findAmounts, findMoneyField } from '../../judge/amounts.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { verifyFacts } from '../../policy/audit/compare-facts.ts';
 import { compareRow, mustHaveRow } from '../../policy/audit/compare-row.ts';
+import { compareRulings } from '../../policy/audit/compare-rulings.ts';
 import type { ReportedRequest } from '../../policy/audit/comparison.ts';
 import { RowCheck } from '../../policy/audit/row-check.ts';
 import { isContentErased } from '../../policy/ledger-content.ts';
@@ -86,12 +87,13 @@ async function compareRequest(
   if (isListed && request.entries.length === 0) return check.addDifference('row', 'a row', 'no such request');
   if (!isListed && mustHaveRow(request)) return check.addDifference('row', 'no row', 'a request');
   compareIndex(check, state, evidence);
+  compareRulings(check, state, request, isErased(evidence));
   if (!isListed) return;
 
   const bare = toRequestRow(state, grant);
   const { text, fault } = bare.rulesVersion === undefined ? {} : await readRules(bare.rulesVersion);
   if (fault !== undefined) check.addDifference('rules', fault, `the text with the digest ${bare.rulesVersion}`);
-  const source = await readAmountSource(state, text, store);
+  const source = await readAmountSource({ row: bare, state }, text, store);
   const row = completeRow({ row: bare, state }, source);
   const findRowAmounts: ReportedRequest['findAmounts'] = (requested, approved) =>
     source === undefined ? {} : findAmounts({ ...source.call, requested, approved }, source.rules);
@@ -106,7 +108,7 @@ async function compareRequest(
 function compareUnitFacts(check: RowCheck, { call, rules }: AmountSource, { request }: RequestEvidence): void {
   const hasOwnUnit = rules.lines.some(({ line, show }) => line === call.line && findMoneyField(show) !== undefined);
   if (hasOwnUnit || !needsFacts(call.tool, rules)) return;
-  const { claimed } = request.call;
+  const { claimed } = request.rulings;
   if (claimed === undefined || isContentErased(claimed)) return;
   const digest = call.context && digestOf(call.context);
   check.expectSame('facts', digest, claimed.body['contextDigest'], request.isRestored ? 'restored' : undefined);

@@ -36,6 +36,7 @@ const TECHNICAL: readonly LedgerEntryType[] = [
   'proposal.judged',
   'proposal.accepted',
   'draft.created',
+  'draft.judged',
   // The edit of its request has an entry.
   'draft.edited',
   'draft.deferred',
