@@ -46,7 +46,7 @@ export async function readPipelineApprovers(
   if (draft?.ruling === undefined || question === undefined) return undefined;
   if (question.converted !== undefined && typeof draft.request.approval !== 'object') return undefined;
   const ids = listLevels(question.approval.terms).flatMap((level) => level.map(({ id }) => id));
-  return readStoredGroups([...new Set(ids)], { store });
+  return readStoredGroups(ids, { store });
 }
 
 /** Returns whether the request's approval will meet the rules, whoever gives the votes that follow the editor's. */

@@ -34,7 +34,7 @@ export function applyRefusal(
     case 'rejected':
       return draft.endWithoutExecution('rejected', { error, errorCause });
     case 'postponed':
-      return draft.deferExecution({ result: 'frozen', error }, nowMs);
+      return draft.deferExecution({ result: 'frozen', awaits: 'rules', error }, nowMs);
     case 'not_covered':
       return draft.reopenUncoveredDraft(error);
   }

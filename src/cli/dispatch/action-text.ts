@@ -34,7 +34,9 @@ export function actionText(action: DispatchOutcome, call?: DisplayedCall): strin
 /** Formats what came of a request's action. Returns an empty text if the request already says it. */
 export function actionResultText(action: DispatchOutcome, { status }: Pick<InboxItem, 'status'>): string {
   const hasExpiredUndecided = action.status === 'expired' && status !== 'approved';
-  const isDecisionOnly = hasExpiredUndecided || ['pending', 'rejected'].includes(action.status);
+  // A rule or a key can still refuse an action that was approved.
+  const wasRejected = action.status === 'rejected' && status === 'rejected';
+  const isDecisionOnly = hasExpiredUndecided || wasRejected || action.status === 'pending';
   return isDecisionOnly ? '' : formatFields(resultRows(action));
 }
 
@@ -43,7 +45,7 @@ function describeResult(action: DispatchOutcome): string {
   if (action.isInterrupted) return STATUS_LABELS.interrupted.toLowerCase();
   // A hook only lets a call pass. The client may still refuse it.
   if (action.status === 'completed' && isHookCall(action)) return STATUS_LABELS.allowed.toLowerCase();
-  return actionStatusText(action.status);
+  return actionStatusText(action.status, action);
 }
 
 function resultRows(action: DispatchOutcome): Rows {

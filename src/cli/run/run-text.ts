@@ -43,7 +43,7 @@ export function runText(run: RunView): string {
       (effect) =>
         [
           'action',
-          `${escapeControls(effect.kind)} ${actionStatusText(effect.status)}: mandate show ${effect.draftId}`,
+          `${escapeControls(effect.kind)} ${actionStatusText(effect.status, effect)}: mandate show ${effect.draftId}`,
         ] as const,
     ),
   ]);

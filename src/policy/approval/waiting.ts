@@ -3,6 +3,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { WaitingMessage } from '../../contract/run/run-progress.ts';
 import { truncate } from '../../contract/text.ts';
 import { isFinalStatus } from '../dispatch/draft-state.ts';
+import { namePermission } from '../dispatch/status-text.ts';
 import { getExpiryMs } from '../dispatch/ttl.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { nextDueMs, eligibleApproversWithoutVote, timeoutOutcome } from './deadline.ts';
@@ -24,7 +25,7 @@ export function describeWaitReason(state: RequestState): WaitingRequest | undefi
     draft?.status === 'needs_reconciliation'
       ? `The outcome of ${draft.request.action.kind} is unknown. Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${requestId}`
       : draft?.deferred &&
-        `${draft.request.action.kind} is ${draft.status === 'approved' ? 'approved, but ' : ''}on hold: ${escapeControls(draft.deferred.reason)}`;
+        `${draft.request.action.kind} is ${draft.status === 'approved' ? `${namePermission(draft)}, but ` : ''}on hold: ${escapeControls(draft.deferred.reason)}`;
   return text === undefined ? undefined : { text, open: null, ...omitUndefined({ run: draft?.request.run }) };
 }
 
@@ -63,6 +64,8 @@ export function describeNextEvent({ question, draft }: RequestState, untilMs: nu
   const approval = question?.approval;
   if (untilMs === approval?.deadlineMs)
     return `deadline: ${timeoutEffectText({ onTimeout: timeoutOutcome(approval), runId: question?.subject.run })}`;
+  if (draft?.status === 'pending' && approval === undefined && untilMs < draft.expiresAtMs)
+    return 'the action is judged again';
   if (approval === undefined || (draft !== undefined && untilMs === getExpiryMs(draft))) return 'the action expires';
   return untilMs === nextDueMs(approval) ? 'more approvers are asked' : 'approvers are reminded';
 }

@@ -1,5 +1,7 @@
 import type { ApprovalStatus } from '../../contract/approval/terms.ts';
-import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import type { DraftStatus, Deferral } from '../../contract/dispatch/dispatch.ts';
+import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
+import type { DraftState } from './draft-state.ts';
 
 /** The states of tool calls that say more than the status of their draft. */
 type CallDetail = 'waits_for_agent' | 'interrupted' | 'failed_temporarily' | 'allowed';
@@ -25,12 +27,26 @@ export const STATUS_LABELS: Readonly<Record<DraftStatus | ApprovalStatus | CallD
   verify_failed: 'Refused',
 };
 
+/** What tells a denial from a rejection, and a missing verdict from a missing decision. */
+export interface StatusCause {
+  readonly errorCause?: ErrorCause | undefined;
+  readonly deferred?: Pick<Deferral, 'awaits'> | undefined;
+}
+
 /** An approval ends a request, but not an action. */
-export function actionLabel(status: DraftStatus): string {
+export function actionLabel(status: DraftStatus, { errorCause, deferred }: StatusCause = {}): string {
+  if (deferred?.awaits === 'rules') return 'Waiting to be checked';
+  if (errorCause?.code === 'denied') return 'Denied';
+  if (errorCause?.code === 'key_used' || errorCause?.code === 'key_held') return STATUS_LABELS.verify_failed;
   return status === 'approved' ? `${STATUS_LABELS.approved}, not executed yet` : STATUS_LABELS[status];
 }
 
 /** Returns the label for the terminal, which lists actions beside runs. The ends that both have keep one name. */
-export function actionStatusText(status: DraftStatus): string {
-  return status === 'completed' || status === 'cancelled' ? status : actionLabel(status).toLowerCase();
+export function actionStatusText(status: DraftStatus, cause?: StatusCause): string {
+  return status === 'completed' || status === 'cancelled' ? status : actionLabel(status, cause).toLowerCase();
+}
+
+/** An action that a rule allows has the status `approved`, although nobody has approved it. */
+export function namePermission({ approvedBy, ruling, key }: DraftState): 'allowed' | 'approved' {
+  return approvedBy === 'policy' && (ruling ?? key) !== undefined ? 'allowed' : 'approved';
 }

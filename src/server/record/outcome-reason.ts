@@ -31,6 +31,7 @@ const REPLACEMENTS: Phrases = {
 
 /** These only summarize it. */
 const SUMMARIES: Phrases = {
+  denied: "the rules don't allow this",
   facts_outdated: 'the facts changed after the approvers were asked',
   approval_missing: "the rules required an approval that it didn't have",
   key_used: 'another action for the same subject has already run',
@@ -69,6 +70,7 @@ export function explainStoredError(error: string, errorCause?: ErrorCause): Outc
   const { code, rejectedIn, denial } = readErrorCause({ error, errorCause });
   if (rejectedIn !== undefined) return { reason: hideEarlierRequest(error, rejectedIn) };
   if (code === 'rejected' || code === 'rejected_earlier' || code === 'withdrawn') return { reason: error };
+  if (code === 'denied' && denial !== undefined) return { reason: rewordReason(denial), detail: error };
   if (denial !== undefined) return { reason: `it's no longer allowed (${rewordReason(denial)})`, detail: error };
 
   const replacement = REPLACEMENTS[code];

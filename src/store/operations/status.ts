@@ -80,13 +80,15 @@ export async function readStatus(database: Database, nowMs: number): Promise<Sta
 
 async function countOpenWork(db: Kysely<Tables>, kind: DatabaseKind): Promise<Row[]> {
   const deferral = readStateField(kind, ['draft', 'deferred', 'result']);
+  // The executor keeps trying an action whose rules or facts are unavailable, so that is no pause.
+  const awaited = readStateField(kind, ['draft', 'deferred', 'awaits']);
   const actionKind = readStateField(kind, ['draft', 'request', 'action', 'kind']);
   // Literal conditions, because databases do not use a partial index for parameters.
   const { rows } = await sql<Row>`
     select 'request' as part, priority as label, count(*) as count,
       min((select created_at from requests where id = asked.request_id)) as oldest
       from asked where who = ${ALL} group by priority
-    union all select 'waiting', coalesce(${deferral}, ${actionKind}), count(*), min(coalesce(decided_at, created_at))
+    union all select 'waiting', coalesce(${awaited}, ${deferral}, ${actionKind}), count(*), min(coalesce(decided_at, created_at))
       from requests where ended = 0 and status = 'approved' and restored_from is null group by 2
     union all select 'unknown', null, count(*),
       min(coalesce((select claimed_at from effect_claims where draft_id = requests.id), created_at))
