@@ -14,12 +14,12 @@ export const CHANGER = { by: 'gus', time: '2020-01-01T00:00:00.000Z' };
 export type Office = Awaited<ReturnType<typeof startOffice>>;
 
 /** Starts a Mandate that requires proof, with every way to reach an approver. */
-export async function startOffice() {
+export async function startOffice(settings: object = {}) {
   const accounts: Record<string, string> = {};
   const [slack, ntfy, inbox] = await Promise.all([startFakeSlack(accounts), startFakeNtfy(), startSmtpInbox()]);
   const cli = await openCli();
   const config = join(cli.folder, 'mandate.yaml');
-  await writeFile(config, 'approvals: { notify: [mail, slack] }');
+  await writeFile(config, JSON.stringify({ approvals: { notify: ['mail', 'slack'] }, ...settings }));
   const env = {
     MANDATE_CONFIG: config,
     ...slack.env,

@@ -45,8 +45,9 @@ const WEB_REFUSALS = {
   Invalid: 'Not (?:approved|rejected)[:.]',
 };
 
-const web: Read = async ({ world: { url }, store }, person, { requestId, digest }) => {
-  const post = (path: string, fields: Record<string, string>, cookie = ''): Promise<Response> =>
+export async function signIn({ world: { url }, store }: Office, person: string) {
+  let cookie = '';
+  const post = (path: string, fields: Record<string, string>): Promise<Response> =>
     fetch(url + path, {
       method: 'POST',
       headers: { cookie, origin: url },
@@ -54,18 +55,27 @@ const web: Read = async ({ world: { url }, store }, person, { requestId, digest 
       redirect: 'manual',
     });
   const signedIn = await post('/sign-in', { token: await createOneTimeSignInToken(person, store) });
-  const cookie = signedIn.headers.get('set-cookie')?.split(';')[0] ?? '';
-  const text = await (await fetch(`${url}/requests/${requestId}`, { headers: { cookie } })).text();
+  cookie = signedIn.headers.get('set-cookie')?.split(';')[0] ?? '';
+  return { post, get: async (path: string) => (await fetch(url + path, { headers: { cookie } })).text() };
+}
+
+export function readHiddenFields(page: string): Record<string, string> {
+  const inputs = page.matchAll(/<input type="hidden" name="(\w+)" value="([^"]*)"/g);
+  return Object.fromEntries(Array.from(inputs, ([, name = '', value = '']) => [name, value]));
+}
+
+const web: Read = async (office, person, { requestId, digest }) => {
+  const { get, post } = await signIn(office, person);
+  const text = await get(`/requests/${requestId}`);
   // Someone who can't decide gets no form, but can take its token from another page.
-  const other = text.includes('name="form"') ? '' : await (await fetch(`${url}/me`, { headers: { cookie } })).text();
-  const inputs = (other + text).matchAll(/<input type="hidden" name="(\w+)" value="([^"]*)"/g);
-  const hidden = Object.fromEntries(Array.from(inputs, ([, name = '', value = '']) => [name, value]));
+  const other = text.includes('name="form"') ? '' : await get('/me');
+  const hidden = readHiddenFields(other + text);
   return {
     text,
     async decide({ verdict = 'approve', reason = '', edits = {} } = {}) {
       const typed = Object.fromEntries(Object.entries(edits).map(([name, value]) => [`edit.${name}`, String(value)]));
       const form = { digest, ...hidden, ...typed, decision: newId(), verdict, reason };
-      const response = await post(`/requests/${requestId}`, form, cookie);
+      const response = await post(`/requests/${requestId}`, form);
       const page = await response.text();
       if (response.headers.get('location')?.includes('decided=')) return 'accepted';
       if (response.status === 401 || response.headers.get('location')?.startsWith('/sign-in')) return 'signed out';
