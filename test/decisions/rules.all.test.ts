@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { loadConfiguredKinds } from '../../src/config/kinds.ts';
 import { replaceConfiguredKinds } from '../../src/kinds/table.ts';
+import { findRepeatScope } from '../../src/policy/standing-approval/repeat-scope.ts';
 import { batchDecisionKey } from '../../src/server/approval/similar-requests.ts';
 import { anInvoice } from '../support/payables.ts';
 import { tokenFor } from '../support/tokens.ts';
@@ -15,7 +16,10 @@ const IBAN = 'DE02 1203';
 
 let office: Office;
 beforeAll(async () => {
-  office = await startOffice({ kinds, rules: { kinds: ['pay_invoice'], file: join(import.meta.dirname, 'transfer.rules.yaml') } });
+  office = await startOffice({
+    kinds,
+    rules: { kinds: ['pay_invoice'], file: join(import.meta.dirname, 'transfer.rules.yaml') },
+  });
   for (const person of ['lea', 'fay', 'ben']) await office.addPerson(person);
   await office.world.mandate.work(['executor']);
 });
@@ -32,20 +36,23 @@ async function propose(...[values, more]: Parameters<typeof anInvoice>) {
   return { item: await library.request(dispatched.draftId), result: () => dispatched.result() };
 }
 
-it.each(['web', 'terminal', 'email', 'slack', 'phone'] as const)("shows an action in its rule's words: %s", async (way) => {
-  const { item, result } = await propose({ amount: 1200 });
+it.each(['web', 'terminal', 'email', 'slack', 'phone'] as const)(
+  "shows an action in its rule's words: %s",
+  async (way) => {
+    const { item, result } = await propose({ amount: 1200 });
 
-  const view = await WAYS[way](office, 'lea', item);
+    const view = await WAYS[way](office, 'lea', item);
 
-  expect(view.text).toContain('Pay 1,200.00 EUR to acme');
-  expect(view.text).toMatch(/The amount is 1,200.00 EUR.*500.00 EUR/);
-  expect(view.text).not.toMatch(/rulesVersion|\/sessions\//);
-  if (way !== 'phone')
-    for (const text of ['A tiny payment', 'It is overdue', 'Money leaves', item.runId]) expect(view.text).toContain(text);
-  if (way !== 'terminal') expect(view.text.includes(IBAN)).toBe(way === 'web');
-  expect(await view.decide()).toBe('accepted');
-  expect(await result()).toMatchObject({ receipt: { cents: 120_000 } });
-});
+    expect(view.text).toContain('Pay 1,200.00 EUR to acme');
+    expect(view.text).toMatch(/The amount is 1,200.00 EUR.*500.00 EUR/);
+    expect(view.text).not.toMatch(/rulesVersion|\/sessions\//);
+    const background = way === 'phone' ? [] : ['A tiny payment', 'It is overdue', 'Money leaves', item.runId];
+    for (const text of background) expect(view.text).toContain(text);
+    expect(view.text.includes(IBAN)).toBe(way === 'web');
+    expect(await view.decide()).toBe('accepted');
+    expect(await result()).toMatchObject({ receipt: { cents: 120_000 } });
+  },
+);
 
 it('keeps facts out of what passes through Temporal', async () => {
   const { item } = await propose({ amount: 1200 });
@@ -56,38 +63,52 @@ it('keeps facts out of what passes through Temporal', async () => {
   expect(JSON.stringify([item, display, notices])).not.toContain(IBAN);
 });
 
-it('lists an action under the title of its rule, and keeps it out of batches', async () => {
+it('lists an action under the title of its rule, and has it decided on its own', async () => {
   const { item } = await propose({ amount: 777 });
   const { get } = await signIn(office, 'lea');
 
-  for (const path of ['/inbox', '/ledger', '/agents/clerk']) expect(await get(path), path).toContain('Pay 777.00 EUR to acme');
+  for (const path of ['/inbox', '/ledger', '/agents/clerk'])
+    expect(await get(path), `the page ${path}`).toContain('Pay 777.00 EUR to acme');
   expect(await get(`/requests/${item.requestId}`)).toContain('The action runs right away');
   expect(batchDecisionKey(item)).toBeUndefined();
+  expect(findRepeatScope(item)).toBeUndefined();
 });
 
-it.each(['web', 'terminal', 'signal'] as const)("takes an edit in the agent's unit, unless it needs other approvers: %s", async (way) => {
-  const { item, result } = await propose({ amount: 1200 });
-  const view = await WAYS[way](office, 'lea', item);
+it.each(['web', 'terminal', 'signal'] as const)(
+  "takes an edit in the agent's unit, unless it needs other approvers: %s",
+  async (way) => {
+    const { item, result } = await propose({ amount: 1200 });
+    const view = await WAYS[way](office, 'lea', item);
 
-  expect(item.editable).toEqual(['amount']);
-  expect(item.inCents).toBeUndefined();
-  if (way !== 'signal') expect(view.text).toContain('1200 means 1,200.00 EUR');
-  expect(await view.decide({ edits: { amount: 50_000 } })).toBe('Invalid');
-  expect(await view.decide({ edits: { amount: 900.5 } })).toBe('accepted');
+    expect(item.editable).toEqual(['amount']);
+    expect(item.inCents).toBeUndefined();
+    expect(view.text.includes('1200 means 1,200.00 EUR')).toBe(way !== 'signal');
+    expect(await view.decide({ edits: { amount: 50_000 } })).toBe('Invalid');
+    expect(await view.decide({ edits: { amount: 900.5 } })).toBe('accepted');
 
-  expect(await result()).toMatchObject({ receipt: { cents: 90_050 } });
-  expect(await office.world.client.request(item.requestId)).toMatchObject({ title: 'Pay 900.50 EUR to acme (edited)', converted: { amount: 90_050 } });
-  expect(await office.world.mandate.verifyLedger()).toMatchObject({ ok: true });
-});
+    expect(await result()).toMatchObject({ receipt: { cents: 90_050 } });
+    expect(await office.world.client.request(item.requestId)).toMatchObject({
+      title: 'Pay 900.50 EUR to acme (edited)',
+      converted: { amount: 90_050 },
+    });
+    expect(await office.world.mandate.verifyLedger()).toMatchObject({ ok: true });
+  },
+);
 
-it.each(['web', 'terminal', 'signal'] as const)("keeps a pipeline's approver within what the rules allow: %s", async (way) => {
-  const { item, result } = await propose({ amount: 400 }, { approval: { approvers: [{ id: 'ben' }], editable: ['amount'] } });
-  const view = await WAYS[way](office, 'ben', item);
+it.each(['web', 'terminal', 'signal'] as const)(
+  "keeps a pipeline's approver within what the rules allow: %s",
+  async (way) => {
+    const { item, result } = await propose(
+      { amount: 400 },
+      { approval: { approvers: [{ id: 'ben' }], editable: ['amount'] } },
+    );
+    const view = await WAYS[way](office, 'ben', item);
 
-  expect(await view.decide({ edits: { amount: 900 } })).toBe('Invalid');
-  expect(await view.decide({ edits: { amount: 450 } })).toBe('accepted');
-  expect(await result()).toMatchObject({ receipt: { cents: 45_000 } });
-});
+    expect(await view.decide({ edits: { amount: 900 } })).toBe('Invalid');
+    expect(await view.decide({ edits: { amount: 450 } })).toBe('accepted');
+    expect(await result()).toMatchObject({ receipt: { cents: 45_000 } });
+  },
+);
 
 it('needs confirmation if a rule calls a reversible kind irreversible', async () => {
   const { item } = await propose({ amount: 1200, vendor: 'abroad' });

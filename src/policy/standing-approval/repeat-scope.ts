@@ -24,6 +24,8 @@ export function findRepeatScope(item: InboxItem): StandingApprovalScope | undefi
   const { kind } = action;
   // A project's line cannot make a call reversible for a standing approval.
   if (kind === TOOL_CALL) return undefined;
+  // The scope has no amounts, so it would promise more than the rules permit.
+  if (item.isRuled) return undefined;
   if (!isKnownKind(kind) || (findActionReversibility(item)?.possible ?? 'no') === 'no') return undefined;
   if (typeof agent !== 'string' || runId === undefined || nonDelegable !== undefined) return undefined;
   const target = TargetPattern.safeParse(

@@ -78,5 +78,7 @@ it("doesn't say that a postponed action is approved or awaits a decision", async
   const { effects } = buildReport(await desk.store.ledger.listEntries({ run: unjudged.run }));
   for (const action of [unjudged, effects[0]!, await desk.outcome(allowed.draftId)])
     expect(getDraftOutcome(action).text).toBe('Waiting to be checked');
-  expect(await desk.tell(unjudged.draftId, 'approve', { by: 'lea' })).toMatchObject({ answers: [{ status: 'pending' }] });
+  expect(await desk.tell(unjudged.draftId, 'approve', { by: 'lea' })).toMatchObject({
+    answers: [{ status: 'pending' }],
+  });
 });
