@@ -30,8 +30,11 @@ function compareAdjustments({ check, state: { draft, question }, request, lost }
 }
 
 /** A take-back can be added after retention has erased the others. */
-function listContentEntries({ request: { entries, call } }: RowComparison): LedgerEntry[] {
-  const own = entries.filter(({ type }) => type !== 'approval.taken_back') as LedgerEntry[];
+function listContentEntries({ request: { entries, call, rulings } }: RowComparison): LedgerEntry[] {
+  // The ruling of an action says nothing about its content, because only the digest of its facts can be erased.
+  const own = (entries as readonly LedgerEntry[]).filter(
+    (entry) => entry.type !== 'approval.taken_back' && entry !== rulings.claimed && entry.type !== 'draft.judged',
+  );
   return [...own, call.asked, call.claimed].filter((entry) => entry !== undefined);
 }
 

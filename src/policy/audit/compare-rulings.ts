@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../contract/json.ts';
 import type { RequestState } from '../approval/request-state.ts';
 import type { ActionRuling } from '../dispatch/ruling.ts';
-import type { RecordedRequest } from './recorded-request.ts';
+import { isErasedEntry, type RecordedRequest, type RequestEntry } from './recorded-request.ts';
 import type { RowCheck } from './row-check.ts';
 
 const KEPT_FIELDS = ['verdict', 'rule', 'line', 'rulesVersion'] as const;
@@ -15,13 +15,16 @@ export function compareRulings(
   isErased: boolean,
 ): void {
   const lost = request.isRestored ? 'restored' : undefined;
-  const judged = request.last('draft.judged')?.body;
-  const compare = (column: string, stored: ActionRuling | undefined, recorded: Partial<JsonObject> = {}): void => {
-    for (const field of isErased ? KEPT_FIELDS : ALL_FIELDS)
-      check.expectSame(`${column}.${field}`, stored?.[field], recorded[field], lost);
+  const compare = (column: string, stored: ActionRuling | undefined, entry: RequestEntry | undefined): void => {
+    const recorded = (entry?.body ?? {}) as JsonObject;
+    for (const field of isErased ? KEPT_FIELDS : ALL_FIELDS) {
+      // A run's entries can be erased before its requests.
+      const isGone = field === 'contextDigest' && entry !== undefined && isErasedEntry(entry);
+      if (!isGone) check.expectSame(`${column}.${field}`, stored?.[field], recorded[field], lost);
+    }
   };
-  compare('ruling', draft?.ruling, judged);
-  compare('finalRuling', draft?.finalRuling, request.last('effect.claimed')?.body);
+  compare('ruling', draft?.ruling, request.last('draft.judged'));
+  compare('finalRuling', draft?.finalRuling, request.last('effect.claimed'));
   if (isErased) return;
 
   const shown = request.last('approval.requested', 'approval.edited');
