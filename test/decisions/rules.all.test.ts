@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createMandate } from '../../src/client.ts';
-import { loadConfiguredKinds } from '../../src/config/kinds.ts';
 import { replaceConfiguredKinds } from '../../src/kinds/table.ts';
 import { findRepeatScope } from '../../src/policy/standing-approval/repeat-scope.ts';
 import { batchDecisionKey } from '../../src/server/approval/similar-requests.ts';
@@ -9,6 +8,7 @@ import { anInvoice } from '../support/payables.ts';
 import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
 import { startOffice, type Office } from './office.ts';
+import { kind } from './transfer-kind.ts';
 import { readHiddenFields, signIn, WAYS } from './ways.ts';
 
 const kinds = [{ name: 'pay_invoice', module: join(import.meta.dirname, 'transfer-kind.ts') }];
@@ -130,7 +130,9 @@ it("confirms an edit's converted values, and doesn't guess them without the kind
   expect(await confirm()).toMatch(/Pay 900.00 EUR to abroad \(edited\)\?.*runs right away.*type abroad/s);
 
   replaceConfiguredKinds([]);
-  onTestFinished(async () => void (await loadConfiguredKinds({ kinds })));
+  onTestFinished(() =>
+    replaceConfiguredKinds([{ name: 'pay_invoice', undo: { possible: 'yes', how: '' }, definition: kind }]),
+  );
   const page = await confirm();
   expect(page).toContain('Approve your version of');
   expect(page).not.toContain('9.00 EUR');
