@@ -1,4 +1,5 @@
 import { applyClaimRefusal } from '../activities/dispatch/claim-refusal.ts';
+import { getCopyId } from '../activities/recovery/claim-copies.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { toActionError } from '../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
@@ -14,7 +15,7 @@ import type { ClaimRequest } from '../store/dispatch/claim.ts';
 import { reopen } from './ask.ts';
 import { isIdentifiedByArguments, digestContext, identifyEdited, type Call } from './call.ts';
 import { buildCallUpdate, changeCall, yieldToEqualCall, type Changed } from './change.ts';
-import { getCopyId, storeCopy } from './copy.ts';
+import { storeCopy } from './copy.ts';
 import type { CallDeps } from './deps.ts';
 import { GIVEN_BACK, isGivenBack, giveBackUndelivered } from './give-back.ts';
 import { listFactRecords } from './log.ts';

@@ -1,5 +1,7 @@
-import { ActivityNotFoundError, type WorkflowClient } from '@temporalio/client';
+import { ActivityNotFoundError } from '@temporalio/client';
 import { toClient } from '../activities/recovery/lost-calls.ts';
+import type { RecoveryDeps } from '../activities/recovery/recovery-deps.ts';
+import { ActionCopy } from '../contract/dispatch/usage.ts';
 import { isCall, type CallDraft } from '../policy/call/call-request.ts';
 import { getCallStatus } from '../policy/call/call-status.ts';
 import { UNSTARTED } from '../policy/call/unstarted.ts';
@@ -8,12 +10,11 @@ import { toSettled } from '../policy/dispatch/draft-state.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { Charge } from '../store/call/budgets.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
-import type { LimitTerms } from '../store/dispatch/permits.ts';
-import type { Store } from '../store/open.ts';
 import { buildCallUpdate } from './change.ts';
 import { toClaimRequest } from './claim.ts';
 import { readCopy, type ClaimCopyInput } from './copy.ts';
 import { isGivenBack } from './give-back.ts';
+import { restoreAction } from './restore-action.ts';
 import { wakeWorkflow } from './workflow.ts';
 
 // Temporal has neither results nor errors.
@@ -25,20 +26,20 @@ const RESTORED = {
 const UNKNOWN =
   'The database was restored to a time before this call was claimed, and Temporal does not have its outcome.';
 
-interface RestoreDeps {
-  readonly workflows: WorkflowClient;
-  readonly store: Pick<Store, 'requests'>;
-  readonly limits: LimitTerms;
-}
-
 /** Writes a lost claim with its outcome, or as unknown. Returns false if Temporal no longer has its copy. */
-export async function restoreCall(activityId: string, { workflows, store, limits }: RestoreDeps): Promise<boolean> {
+export async function restoreCall(activityId: string, deps: RecoveryDeps): Promise<boolean> {
+  const { workflows, store, limits } = deps;
   const client = toClient(workflows);
   const { copy, outcome } = await readCopy(client, activityId).catch((error: unknown) => {
     if (error instanceof ActivityNotFoundError) return { copy: undefined, outcome: undefined };
     throw error;
   });
   if (copy === undefined) return false;
+  if ('action' in copy) {
+    const { data } = ActionCopy.safeParse(copy);
+    if (data !== undefined) await restoreAction(data, deps);
+    return data !== undefined;
+  }
   const { state, version } = copy;
   const { requestId: draftId, draft } = state;
   const existing = (await store.requests.get(draftId))?.state;

@@ -2,17 +2,20 @@ import { WorkflowNotFoundError, type Client, type WorkflowOptions } from '@tempo
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { escapeTemporalMarkup } from '../contract/temporal-metadata.ts';
 import { truncate } from '../contract/text.ts';
+import type { ActionRequest } from '../policy/approval/request-state.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, hasCallEnded } from '../policy/call/call-status.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { Changed } from './change.ts';
 import { withinTime } from './within-time.ts';
 
+type OpenAction = Pick<ActionRequest, 'workflowId' | 'draft'>;
+
 // Makes the workflow read its request again.
 const GO_ON = 'goOn';
 
 /** Starts the workflow of an open call, or tells the running one that the call has changed. */
-export async function wakeWorkflow(client: Client, request: CallRequest): Promise<void> {
+export async function wakeWorkflow(client: Client, request: OpenAction): Promise<void> {
   await withinTime(client, () =>
     client.workflow.signalWithStart('action', { ...createStart(request), signal: GO_ON, signalArgs: [] }),
   );
@@ -61,13 +64,13 @@ export async function notifyWorkflow(client: Client, changed: Changed): Promise<
   return changed;
 }
 
-function createStart({ workflowId, draft }: CallRequest): WorkflowOptions & { readonly args: unknown[] } {
+function createStart({ workflowId, draft }: OpenAction): WorkflowOptions & { readonly args: unknown[] } {
   return {
     workflowId,
     taskQueue: TASK_QUEUES.worker,
     args: [draft.request],
     workflowIdReusePolicy: 'ALLOW_DUPLICATE',
     workflowIdConflictPolicy: 'USE_EXISTING',
-    staticSummary: truncate(escapeTemporalMarkup(draft.call.question.title), 100),
+    staticSummary: truncate(escapeTemporalMarkup(draft.call?.question.title ?? draft.request.action.kind), 100),
   };
 }

@@ -126,7 +126,7 @@ async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise
     if (isRequestClosed(existing.state)) return;
     const status = await readWorkflowStatus(workflowId, workflows);
     if (isWorkflowOpen(status)) return;
-    if (status === 'COMPLETED') return void (await tryRecordingWorkflowEnd(workflowId, { workflows, store, limits }));
+    if (status === 'COMPLETED' && (await tryRecordingWorkflowEnd(workflowId, { workflows, store, limits }))) return;
     await removeFromRun(id, options);
     const { draft } = existing.state;
     if (draft?.status === 'executing' || draft?.status === 'needs_reconciliation')

@@ -64,6 +64,7 @@ export interface How {
   readonly error?: string;
   /** How the Temporal server reacts to a reported version. Default: it accepts it. */
   readonly report?: (version: number) => Promise<void>;
+  readonly copyClaim?: () => Promise<boolean>;
   readonly shuttingDown?: AbortSignal;
 }
 
@@ -146,6 +147,7 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
         { ...deps, ...how.deps },
         {
           report: how.report ?? (() => Promise.resolve()),
+          copyClaim: how.copyClaim ?? (() => Promise.resolve(true)),
           shuttingDown: how.shuttingDown ?? new AbortController().signal,
           cancelled: new AbortController().signal,
           isCancelRequested: () => Promise.resolve(false),

@@ -14,10 +14,14 @@ export async function openGap(store: Store): Promise<Gap> {
     const loss = await store.gaps.getLoss();
     if (loss !== undefined) await store.gaps.settleLoss(loss, gap);
   }
+  await resumeEverything(store);
+  return gap;
+}
+
+export async function resumeEverything(store: Store): Promise<void> {
   const order = { by: 'olga', reason: 'restored' };
   while ((await store.globalStops.getGlobalStop()) !== undefined)
     await store.globalStops.resumeNextStep({ ...order, orderId: randomUUID(), time: new Date().toISOString() });
-  return gap;
 }
 
 export async function closeGap(store: Store): Promise<void> {

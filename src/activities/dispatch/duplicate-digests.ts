@@ -1,9 +1,10 @@
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
-import type { ReadyAction } from '../../kinds/table.ts';
-import type { ActionRequest } from '../../policy/approval/request-state.ts';
+import { parseActionWithItsKind, type ReadyAction } from '../../kinds/table.ts';
+import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import { digestGist } from '../../policy/call/remarks.ts';
 import { STARTED_STATUSES, digestKey } from '../../policy/dispatch/action-key.ts';
+import { readAdjustmentsField } from '../../policy/dispatch/adjustments.ts';
 import { currentAction, type DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
 import { toRuleInput } from '../../policy/dispatch/ruling.ts';
 import type { Store } from '../../store/open.ts';
@@ -17,6 +18,19 @@ export function digestForDuplicates(draft: Draft, ready: ReadyAction, isRuled: b
   // Parsing makes `ACME` and `acme` alike, but a generated default makes even identical proposals differ.
   const gists = [toRuleInput(draft), read.value.input].map((input) => digestGist(run, kind, input, true));
   return { gists: [...new Set(gists)] };
+}
+
+/** Gives an edited action its new key before the claim, because a backup may be taken in between. */
+export function followEditedKey(state: RequestState): RequestState {
+  const { draft, question } = state;
+  if (draft?.key === undefined || question === undefined) return state;
+  const { action, digests } = question.approval;
+  const isWaiting = draft.status === 'pending' || draft.status === 'approved';
+  if (!isWaiting || digests.length === 1) return state;
+
+  const ready = parseActionWithItsKind(action, readAdjustmentsField(question.subject.context));
+  if (!ready.ok || ready.key === undefined) return state;
+  return { ...state, draft: { ...draft, key: digestKey(action.kind, ready.key) } };
 }
 
 const OPEN_OR_DONE = ['pending', 'suspended', 'approved', ...STARTED_STATUSES];

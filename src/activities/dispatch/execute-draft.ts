@@ -2,7 +2,7 @@ import type { RequestProgress } from '../../contract/approval/request-progress.t
 import { createFailure } from '../../failures.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
-import { BEGIN_WITHIN_MS, reportClaimWithRetries, type ActivityLink } from './activity-link.ts';
+import { BEGIN_WITHIN_MS, retryUntil, type ActivityLink } from './activity-link.ts';
 import { runAttempts, type LastAttempt } from './attempts.ts';
 import { claimDraft, type ClaimedDraft } from './claim-draft.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';
@@ -31,9 +31,15 @@ export async function executeDraft(
 }
 
 async function executeInTime(claimed: ClaimedDraft, deps: ExecutorDeps, link: ActivityLink): Promise<LastAttempt> {
-  const { draft, claimedMs, version } = claimed;
+  const { draft, claimedMs, version, copy } = claimed;
   const beginByMs = claimedMs + BEGIN_WITHIN_MS;
-  if (!(await reportClaimWithRetries(link, version, beginByMs))) {
+  const answer = await retryUntil(beginByMs, async () => {
+    await link.report(version);
+    return copy === undefined || (await link.copyClaim(copy, deps.store)) ? 'confirmed' : 'claimed before';
+  });
+  if (answer === 'claimed before')
+    throw createUnknownOutcomeError(`Action ${draft.id} may have run before the database was restored.`, version);
+  if (answer === 'too late') {
     const failed = `Action ${draft.id} was not started: the executor could not reach the Temporal server. Propose the action again.`;
     return { result: { failed } };
   }

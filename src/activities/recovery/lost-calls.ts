@@ -7,7 +7,7 @@ import type { LostWorkflow } from '../../store/recovery.ts';
 const PAGE = 500;
 
 /**
- * Returns the claims of tool calls that Temporal has copied since a time and that the database lacks, and the time of
+ * Returns the claims that Temporal has copied since a time and that the database lacks, and the time of
  * the latest copy. A claim is committed before it is copied.
  */
 export async function findLostCalls(

@@ -5,6 +5,7 @@ import { describeEarlierStatus } from '../agent/earlier-actions.ts';
 import type { ActionRequest, RequestState } from '../approval/request-state.ts';
 import { listRequestWarnings } from '../approval/warnings.ts';
 import { toActionError } from './action-error.ts';
+import type { DraftState } from './draft-state.ts';
 
 export function digestKey(kind: string, key: string): string {
   return digestOf(['key', kind, key]);
@@ -13,10 +14,16 @@ export function digestKey(kind: string, key: string): string {
 /** The statuses of an action that has had its effect, or may have. */
 export const STARTED_STATUSES: readonly DraftStatus[] = ['executing', 'needs_reconciliation', 'completed'];
 
+/** Returns whether an action is waiting to start, but may have run after a restored backup. */
+export function isHeldOpen({ restoredFrom, status }: DraftState): boolean {
+  return restoredFrom !== undefined && (status === 'pending' || status === 'approved');
+}
+
 /** Another run may belong to someone else, so the error says nothing about its action besides the status. */
 export function toKeyError({ requestId, draft }: ActionRequest, run: string): ActionError {
   const holder = draft.request.run === run ? `Action ${requestId}` : 'An action of another run';
-  const error = `${holder} has the same key, and ${describeEarlierStatus(draft.status)}.`;
+  const status = isHeldOpen(draft) ? 'needs_reconciliation' : draft.status;
+  const error = `${holder} has the same key, and ${describeEarlierStatus(status)}.`;
   return toActionError(draft.status === 'completed' ? 'key_used' : 'key_held', error);
 }
 

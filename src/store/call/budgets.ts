@@ -157,6 +157,18 @@ export async function useBudgets(
   }
 }
 
+/** Charges for an effect whose claim was lost, even if that exceeds a budget. */
+export async function restoreCharges(
+  database: Database,
+  tx: Transaction<Tables>,
+  claim: Spender & { readonly draftId: string },
+  charges: readonly Charge[],
+): Promise<void> {
+  if (charges.length === 0) return;
+  await database.lockLedger(tx);
+  await useBudgets(tx, claim, await readTallies(tx, claim, charges));
+}
+
 /** Returns the amounts of a call that had no effect to its budgets, also to those that have inherited them. */
 export async function refundBudget(database: Database, tx: Transaction<Tables>, draftId: string): Promise<void> {
   await database.lockLedger(tx);

@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Transaction } from 'kysely';
 import type { CallRecord } from '../../policy/call/logged-call.ts';
+import { STARTED_STATUSES } from '../../policy/dispatch/action-key.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
-import { refundBudget } from '../call/budgets.ts';
+import { refundBudget, restoreCharges, type Charge } from '../call/budgets.ts';
 import { saveCallRecord } from '../call/call-log.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
@@ -17,6 +19,18 @@ export async function saveAction(
 ): Promise<void> {
   for (const record of records) await saveCallRecord(tx, record);
   await saveActionKey(tx, draft, before);
-  const hasJustFailed = draft.status === 'completed_with_error' && before?.status !== draft.status;
-  if (hasJustFailed && draft.finalRuling !== undefined) await refundBudget(database, tx, draft.request.draftId);
+  // A claim charges for itself, once it has checked the budgets.
+  if (draft.status === 'executing') return;
+
+  const [charged, due] = [listDueCharges(before), listDueCharges(draft)];
+  if (isDeepStrictEqual(charged, due)) return;
+  // Both take the ledger's lock, so they come last. Whoever holds that lock must not wait for another.
+  const { draftId, agent } = draft.request;
+  if (charged.length > 0) await refundBudget(database, tx, draftId);
+  await restoreCharges(database, tx, { draftId, agent, time: draft.claimedAt ?? new Date().toISOString() }, due);
+}
+
+/** Budgets count an action for as long as it has or may have had its effect, however that became known. */
+function listDueCharges(draft: DraftState | undefined): readonly Charge[] {
+  return draft !== undefined && STARTED_STATUSES.includes(draft.status) ? (draft.charges ?? []) : [];
 }

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { getCopyId } from '../../../src/calls/copy.ts';
+import { getCopyId } from '../../../src/activities/recovery/claim-copies.ts';
 import { createCalls, type Calls } from '../../../src/calls/gate.ts';
 import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';

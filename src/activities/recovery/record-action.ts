@@ -1,0 +1,104 @@
+import { DispatchInput, type DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
+import { RecoverableOutcome, type ActionCopy } from '../../contract/dispatch/usage.ts';
+import { actionWorkflowId } from '../../contract/ids.ts';
+import { createEmptyChanges } from '../../policy/approval/request-state.ts';
+import { STARTED_STATUSES } from '../../policy/dispatch/action-key.ts';
+import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
+import {
+  createDraft,
+  isEndedAfterExecution,
+  isFinalStatus,
+  type DraftState,
+} from '../../policy/dispatch/draft-state.ts';
+import { digestDispatchInput } from '../../policy/dispatch/ttl.ts';
+import { NO_ANSWER } from '../../store/approval/requests.ts';
+import type { PastEffect } from '../../store/dispatch/claims.ts';
+import { closeQuestion } from './lost-question.ts';
+import type { CompletedWorkflow, RecoveryDeps } from './recovery-deps.ts';
+import type { WorkflowBeginning } from './workflow-history.ts';
+
+/** A step of an action that Temporal has recorded, and that a restored database may lack. */
+interface LostStep {
+  readonly call: string;
+  readonly outcome: DispatchOutcome;
+  readonly atMs: number;
+  readonly version?: number;
+  readonly isNeeded: (stored: DraftState) => boolean;
+  readonly apply: (draft: DraftLifecycle) => void;
+}
+
+const EFFECTS: Partial<Record<DraftState['status'], PastEffect['outcome']>> = {
+  executing: 'unknown',
+  completed: 'success',
+  completed_with_error: 'failure',
+};
+
+/** Returns false if the action is still open, because its workflow ended without knowing of a lost claim. */
+export async function tryRecordingActionEnd(workflow: CompletedWorkflow, deps: RecoveryDeps): Promise<boolean> {
+  const outcome = RecoverableOutcome.parse(workflow.result);
+  const knowsOfClaim = isEndedAfterExecution(outcome.status);
+  const step: LostStep = {
+    call: `restore/${workflow.execution}`,
+    outcome,
+    atMs: workflow.endedMs,
+    isNeeded: ({ status }) => !isFinalStatus(status) && (knowsOfClaim || !STARTED_STATUSES.includes(status)),
+    apply: (draft) => draft.restoreEnd(outcome),
+  };
+  await recordStep(step, workflow, deps);
+  const stored = (await deps.store.requests.get(outcome.draftId))?.state.draft;
+  return stored === undefined || isFinalStatus(stored.status);
+}
+
+/** Records a lost claim, unless the database knows of it. `workflow` is missing if Temporal no longer has it. */
+export function recordActionStart(
+  { action, summary, version }: ActionCopy,
+  workflow: WorkflowBeginning | undefined,
+  deps: RecoveryDeps,
+): Promise<void> {
+  const atMs = Date.parse(action.usage?.claimedAt ?? new Date().toISOString());
+  const error = `The database was restored to a time before "${summary}" started, and Temporal doesn't have its outcome.`;
+  const step: LostStep = {
+    call: 'restore/claim',
+    outcome: action,
+    atMs,
+    version,
+    isNeeded: ({ claimedAt }) => claimedAt === undefined,
+    apply: (draft) => draft.restoreStart(action, error, atMs),
+  };
+  return recordStep(step, workflow ?? { input: undefined, execution: '', startedMs: atMs }, deps);
+}
+
+async function recordStep(
+  { call, outcome, atMs, version = 0, isNeeded, apply }: LostStep,
+  workflow: WorkflowBeginning,
+  { store, limits }: RecoveryDeps,
+): Promise<void> {
+  const { execution, startedMs } = workflow;
+  const { draftId, kind, agent, status, mandate } = outcome;
+  const request = (await store.agents.findAcceptedDispatchRequest(draftId)) ?? workflow.input;
+  const input = DispatchInput.safeParse(request).data ?? createPlaceholderInput(outcome);
+  const effect = { draftId, kind, target: input.action.target, agent, time: new Date(atMs).toISOString(), mandate };
+  const counted = EFFECTS[status];
+  const identity = { requestId: draftId, workflowId: actionWorkflowId(draftId), createdAtMs: startedMs };
+  await store.requests.restoreRequestEnd(
+    { id: draftId, call, nowMs: Date.now(), execution, given: digestDispatchInput(input) },
+    counted && { ...effect, outcome: counted },
+    limits,
+    (existing) => {
+      const state = existing?.state ?? { ...identity, draft: createDraft(input, startedMs) };
+      if (state.draft === undefined || !isNeeded(state.draft)) return NO_ANSWER;
+      const changes = createEmptyChanges();
+      const draft = new DraftLifecycle(state.draft, changes);
+      if (existing === undefined) draft.recordCreation(startedMs);
+      const question = closeQuestion(state, outcome, changes, atMs);
+      apply(draft);
+      return { ...NO_ANSWER, state: { ...state, ...question, draft: draft.draft }, changes, versionFrom: version };
+    },
+  );
+}
+
+/** Builds the input of an agent's lost proposal. Its payload is unknown. */
+function createPlaceholderInput({ draftId, kind, target = {}, agent, run }: DispatchOutcome): DispatchInput {
+  const action = { kind, target, payload: {} };
+  return DispatchInput.parse({ draftId, action, agent, run, requester: agent, approval: 'none' });
+}

@@ -1,0 +1,31 @@
+import { z } from 'zod';
+import { DispatchOutcome } from './dispatch.ts';
+
+const StoredCharge = z.object({
+  name: z.string(),
+  max: z.number(),
+  seconds: z.number(),
+  text: z.string(),
+  amount: z.int().min(0),
+  peers: z.array(z.string()).exactOptional(),
+  project: z.string().exactOptional(),
+  part: z.string().exactOptional(),
+});
+
+/** What an action uses up when it starts. Temporal keeps a copy, so it must not contain facts. */
+export const ActionUsage = z.object({
+  key: z.string().exactOptional(),
+  gists: z.array(z.string()).readonly().exactOptional(),
+  /** Until the claim, these are the proposed action's. They count if it turns out to have run before a restore. */
+  charges: z.array(StoredCharge).readonly().exactOptional(),
+  claimedAt: z.iso.datetime().exactOptional(),
+});
+export type ActionUsage = Readonly<z.infer<typeof ActionUsage>>;
+
+/** The result of the workflow `action`. Only a restore reads `usage`. */
+export const RecoverableOutcome = DispatchOutcome.extend({ usage: ActionUsage.exactOptional() });
+export type RecoverableOutcome = Readonly<z.infer<typeof RecoverableOutcome>>;
+
+/** Temporal's copy of an action's claim. It stands in for the result if the database is lost before there is one. */
+export const ActionCopy = z.object({ action: RecoverableOutcome, summary: z.string(), version: z.int() });
+export type ActionCopy = Readonly<z.infer<typeof ActionCopy>>;
