@@ -52,11 +52,11 @@ export function markCall({ kind }: { readonly kind: string }): JsonObject {
   return kind === TOOL_CALL ? { kind } : {};
 }
 
-/** Moves the content of a fact about a tool call out of its body. Returns other facts as they are. */
+/** Moves the erasable content of a fact out of its body. */
 export function splitFact(fact: LedgerFact, createSalt: () => string): SplitFact {
-  const values = selectContent(fact);
+  const values = selectErasable(fact);
   const fields = Object.keys(values);
-  if (fields.length === 0 || !(isAboutCall(fact) || quotesDeniedCall(JSON.stringify(values)))) return fact;
+  if (fields.length === 0) return fact;
   const content = { salt: createSalt(), values };
   const body = omit(fact.body, fields);
   if (PAYLOAD in values) body['action'] = omit(toObject(body['action']), ['payload']);
@@ -104,6 +104,14 @@ export function validateContent(entry: LedgerEntry): string | undefined {
   if (hashedBody !== undefined && digestOf(body) !== digestOf(toShownEntry(toExportedEntry(entry)).body))
     return 'the entry was changed: its body differs from the fields hashedBody and content';
   return undefined;
+}
+
+/** Other actions keep their content in the ledger. Their facts are erased, so no digest may confirm a guess of those. */
+function selectErasable(fact: LedgerFact): JsonObject {
+  const values = selectContent(fact);
+  if (isAboutCall(fact) || quotesDeniedCall(JSON.stringify(values))) return values;
+  const { contextDigest } = values;
+  return contextDigest === undefined ? {} : { contextDigest };
 }
 
 function isAboutCall({ type, body }: LedgerFact): boolean {

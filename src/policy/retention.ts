@@ -12,6 +12,7 @@ import { TAKEN_BACK, takesBack, type Vote, type ApprovalState } from './approval
 import type { CallState } from './call/call-state.ts';
 import { toActionError } from './dispatch/action-error.ts';
 import type { DraftState } from './dispatch/draft-state.ts';
+import type { ActionRuling } from './dispatch/ruling.ts';
 import { isLegacyGiveBack } from './legacy-sentences.ts';
 import type { StageRecord } from './run/record.ts';
 
@@ -82,6 +83,7 @@ function emptyQuestion({
   withdrawal: _withdrawal,
   warnings: _warnings,
   grounds: _grounds,
+  converted: _converted,
   ...question
 }: ApprovalQuestion): ApprovalQuestion {
   const { risk: _risk, ...about } = subject;
@@ -112,17 +114,30 @@ function emptyReason(approval: ApprovalState, vote: Omit<Vote, 'atMs'>): Pick<Vo
   return reason === TAKEN_BACK ? {} : { reason: `${TAKEN_BACK}: ${REMOVED}` };
 }
 
-function emptyDraft({ request, edited, call, adjustments: _adjustments, ...draft }: DraftState): DraftState {
+function emptyDraft({
+  request,
+  edited,
+  call,
+  adjustments: _adjustments,
+  charges: _charges,
+  ...draft
+}: DraftState): DraftState {
   const { reason: _reason, concern: _concern, found: _found, ...kept } = request;
   return {
     ...draft,
-    // The error of a rejection quotes the approver's reason.
+    // The error of a rejection quotes the reason of an approver or a rule.
     ...(draft.status === 'rejected' && REMOVED_ERROR),
     ...(edited && { edited: emptyAction(edited) }),
     ...(call && { call: emptyCall(call) }),
+    ...(draft.ruling && { ruling: emptyRuling(draft.ruling) }),
+    ...(draft.finalRuling && { finalRuling: emptyRuling(draft.finalRuling) }),
     ...(request.action.kind === TOOL_CALL && emptyOutcome(draft)),
     request: { ...kept, title: REMOVED, action: emptyAction(request.action) },
   };
+}
+
+function emptyRuling({ rules: _rules, contextDigest: _digest, ...ruling }: ActionRuling): ActionRuling {
+  return { ...ruling, converted: {} };
 }
 
 /** The identity stays, so that a repeated call is still answered and not executed. */

@@ -2,14 +2,17 @@ import { spawnSync } from 'node:child_process';
 import { sql } from 'kysely';
 import { getStoreLocation } from '../../src/config/config.ts';
 import type { Retention } from '../../src/policy/retention.ts';
-import { openDatabase } from '../../src/store/open.ts';
+import { openDatabase, type StoreLocation } from '../../src/store/open.ts';
 import { prune, type Pruned } from '../../src/worker/retention/prune.ts';
 import type { Mandate } from './open-mandate.ts';
 
 export const IBAN = 'DE02120300000000202051';
 
 /** Prunes as if the default retention had passed. Only `content` applies, so that no other part hides a leftover. */
-export function pruneContent({ store, folder }: Mandate, { days = 401, isDryRun = false } = {}): Promise<Pruned> {
+export function pruneContent(
+  { store, folder }: Pick<Mandate, 'store' | 'folder'>,
+  { days = 401, isDryRun = false } = {},
+): Promise<Pruned> {
   const retention: Retention = { sessions: 'never' };
   const nowMs = Date.now() + days * 86_400_000;
   return prune(store, { dataFolder: folder, retention }, { parts: ['rows', 'files'], by: 'olga', isDryRun, nowMs });
@@ -24,8 +27,12 @@ export function findFiles(folder: string, text: string): string[] {
 }
 
 /** Returns each column that contains a text, as `table.column`. The database itself lists the tables. */
-export async function findColumns({ config }: Mandate, text: string): Promise<string[]> {
-  const database = await openDatabase(getStoreLocation(config));
+export function findColumns({ config }: Mandate, text: string): Promise<string[]> {
+  return findColumnsAt(getStoreLocation(config), text);
+}
+
+export async function findColumnsAt(location: StoreLocation, text: string): Promise<string[]> {
+  const database = await openDatabase(location);
   try {
     return await database.read(async (db) => {
       const found = new Set<string>();

@@ -21,6 +21,9 @@ export interface CallLogQuery {
 // The `seenBy` of the row that lists changes. Later facts replace the other rows of an action, but not this one.
 const CHANGES = '';
 
+/** The time of facts that an executor has looked up, until a worker saves them with their action. */
+export const OFFERED_AT = '1970-01-01T00:00:00.000Z';
+
 /** The calls that rules have judged, with their arguments and facts. Retention empties the rows. */
 export function createCallLog(database: Database) {
   return {
@@ -148,7 +151,7 @@ export function createCallLog(database: Database) {
     /** Stores facts for `findFacts`. They get the oldest time, so that a late lookup can't replace what approvers see. */
     async offerFacts(requestId: string, context: JsonObject): Promise<void> {
       const content = JSON.stringify({ context, read: [] });
-      const row = { requestId, digest: digestOf(context), seenBy: null, time: new Date(0).toISOString(), content };
+      const row = { requestId, digest: digestOf(context), seenBy: null, time: OFFERED_AT, content };
       await database.write((tx) =>
         tx
           .insertInto('call_facts')

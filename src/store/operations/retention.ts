@@ -1,5 +1,6 @@
 import { sql, type RawBuilder } from 'kysely';
 import { REMOVED, type RetentionPeriod } from '../../policy/retention.ts';
+import { OFFERED_AT } from '../call/call-log.ts';
 import type { Database } from '../database/database.ts';
 import { PAGE, readPages } from './pages.ts';
 import { emptyProofAnswers, listDueAnswers, type ProofRow } from './prune-answers.ts';
@@ -150,6 +151,10 @@ export function createPruning(database: Database) {
       const logged: DueRows = { table: 'call_log', due: isLogged, isByTime: true };
       await changeRows(sql`update call_log set content = '', series = null`, logged, options);
       await eraseQuotes(period, options);
+      // If such an action is just being opened, its facts are looked up again.
+      const isUnused = sql`time = ${sql.lit(OFFERED_AT)}
+        and not exists (select 1 from requests where id = call_facts.request_id and pruned_at is null)`;
+      await deleteRows({ table: 'call_facts', key: 'request_id', due: isUnused }, options);
       const isOver = sql`changed_at >= ${period.from} and changed_at < ${period.before} and ${HAS_NO_ACTION}`;
       await deleteRows({ table: 'mcp_calls', due: isOver }, options);
       // Notifications of denials quote them, and belong to no request. Delivered ones are pruned like all others.
