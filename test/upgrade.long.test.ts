@@ -2,11 +2,15 @@ import { readdirSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, beforeAll, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
 import { createMandate } from '../src/client.ts';
 import { compareVersions } from '../src/hook/launcher/record.ts';
+import { replaceConfiguredKinds } from '../src/kinds/table.ts';
 import { castVote } from './support/cast-vote.ts';
+import { requestOf, startDispatch } from './support/dispatches.ts';
 import { startMandate, type Mandate } from './support/mandate.ts';
+import { configurePayables } from './support/payables-workers.ts';
+import { anInvoice, createPayablesBank } from './support/payables.ts';
 import { aGate, aRunRequest } from './support/pipelines.ts';
 import { PlainRun } from './support/plain-run.ts';
 import { startReceiver, type Receiver } from './support/receiver.ts';
@@ -124,4 +128,36 @@ it('a task that waits for its review under 0.3.0 gets another round, and is push
   await task.decideNext();
 
   expect([(await task.result()).status, task.pushed('cart.js')]).toEqual(['completed', '3']);
+});
+
+it('actions that wait under 0.6.0 follow the rules and the key that their kind gets after the upgrade', async () => {
+  const { kind, paid } = createPayablesBank();
+  onTestFinished(() => replaceConfiguredKinds([]));
+  await mandate.rest();
+  configurePayables(mandate, { ...kind, key: undefined, context: undefined }, { isListed: false });
+  await mandate.work(undefined, await unpackBundle('0.6.0'));
+  const invoices = [
+    { invoice: 'R-1', vendor: 'acme', amount: 900 },
+    { invoice: 'R-1', vendor: 'acme', amount: 901 },
+    { invoice: 'R-2', vendor: 'shady', amount: 90 },
+    { invoice: 'R-3', vendor: 'acme', amount: 20_000 },
+  ];
+  const approval = { approvers: [{ id: 'lea' }] };
+  const handles = await Promise.all(
+    invoices.map((each) => startDispatch(mandate.client, anInvoice(each, { approval }))),
+  );
+  await Promise.all(handles.map(requestOf));
+
+  await mandate.rest();
+  configurePayables(mandate, kind);
+  await mandate.work(undefined, inject('workflowBundle'));
+  const ends: string[] = [];
+  for (const handle of handles) {
+    await handle.signal('approve', 'lea');
+    const { errorCause, status } = await handle.result();
+    ends.push(errorCause?.code ?? status);
+  }
+
+  expect(ends).toEqual(['completed', 'key_used', 'denied', 'approval_missing']);
+  expect(paid).toEqual([900]);
 });
