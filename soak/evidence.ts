@@ -5,6 +5,7 @@ import { historyToJSON } from '@temporalio/common/proto-utils';
 import { actionWorkflowId } from '../src/contract/ids.ts';
 import type { ChatFacts } from './chats/consistency.ts';
 import type { Environment } from './environment.ts';
+import type { InvoiceFacts } from './invoices/consistency.ts';
 import type { OutageFacts } from './outages/facts.ts';
 import type { PaymentFacts } from './payment-consistency.ts';
 import type { RunFacts } from './runs/consistency.ts';
@@ -48,6 +49,7 @@ export async function keepPaymentEvidence(
     readonly chats: ChatFacts;
     readonly outages: readonly OutageFacts[];
     readonly runs: RunFacts;
+    readonly invoices: InvoiceFacts;
   },
 ): Promise<string> {
   const folder = await createFolder(seed);

@@ -1,3 +1,4 @@
+import { VENDOR_BUDGET } from './invoices/plan.ts';
 import type { Random } from './random.ts';
 
 export const ALLOWED_AMOUNT = 100;
@@ -17,6 +18,9 @@ allow:
     budget: { sum: input.amount, max: ${BUDGET}, per: 7d }
   - { tool: refund, when: input.amount > 0 && input.amount <= ${ALLOWED_AMOUNT} }
   - { tool: credit, when: input.amount > 0 && input.amount <= ${ALLOWED_AMOUNT} }
+  - tool: pay_invoice
+    when: context.isKnown
+    budget: { sum: input.amount, by: input.vendor, max: ${VENDOR_BUDGET}, per: 7d }
 `;
 
 /** A payment that an agent must make once. */

@@ -1,7 +1,10 @@
+import { CLERK, PAY_INVOICE } from './invoices/plan.ts';
 import { WORKFLOW } from './runs/plan.ts';
 
 /** Some drafts go past everybody. */
-export const RULES = `workflows: [${JSON.stringify(WORKFLOW)}]
+export const RULES = `workflows: ${JSON.stringify([WORKFLOW, CLERK])}
+kinds: ${JSON.stringify([PAY_INVOICE])}
+rules: { kinds: [${PAY_INVOICE.name}] }
 approvals:
   rules:
     irreversible: { allowNone: true, veto: false }

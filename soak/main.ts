@@ -9,6 +9,7 @@ import { checkConsistency } from './consistency.ts';
 import { openEnvironment, type Environment } from './environment.ts';
 import { keepEvidence, keepPaymentEvidence } from './evidence.ts';
 import { gatherFacts } from './facts.ts';
+import { createInvoices } from './invoices/invoices.ts';
 import { createOperator } from './operator.ts';
 import { readOptions, RESTORES, USAGE, type SoakOptions } from './options.ts';
 import { runOutages } from './outages/outages.ts';
@@ -72,6 +73,8 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
   const chatting = runChats(environment, { random: random.fork('chats'), tally, leaving: leaving.signal });
   const crediting = runOutages(environment, { forMs, tally, leaving: leaving.signal });
   const running = runs.keepBusy(tally, leaving.signal);
+  const invoices = createInvoices(environment, random.fork('invoices'));
+  const racing = invoices.keepBusy(leaving.signal);
 
   doing = 'disturbing';
   say(`Disturbing for ${minutes} minutes`);
@@ -92,7 +95,7 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
   await Promise.race([Promise.all([environment.workers.complete(), environment.executors.complete()]), sleep(30_000)]);
   const rested = await comeToRest(environment, { population, operator, until: restsAt + REST_MS });
   if (!rested) say('Something did not come to rest in time');
-  await Promise.all([paying, running]);
+  await Promise.all([paying, running, racing]);
   // A restore loses the calls that have begun to wait since its backup, so the chats end before.
   const [chats, outages] = await Promise.all([chatting, crediting]);
   clearInterval(progress);
@@ -115,7 +118,7 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
     doing = `restoring with Temporal's data ${temporal}`;
     say(`Restoring with Temporal's data ${temporal}`);
     restores.push(
-      await loseAndRestore(environment, temporal, { agents, approver, runs, random: random.fork(temporal) }),
+      await loseAndRestore(environment, temporal, { agents, approver, runs, invoices, random: random.fork(temporal) }),
     );
   }
   await approver.stop();
@@ -127,6 +130,7 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
     restores,
   };
   const runFacts = await runs.gather();
+  const invoiceFacts = await invoices.gather();
   const pools = [workers, executors, servers, soleServer, runs.worker];
   const endedByThemselves = pools.reduce((sum, pool) => sum + pool.endedByThemselves, 0);
   const found = reportOf({
@@ -141,11 +145,12 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
     chats,
     outages,
     runs: runFacts,
+    invoices: invoiceFacts,
     answers: agents.answers,
     disturbances: new Map([...tally.counts, ['processes that ended by themselves', endedByThemselves]]),
     failedCalls: environment.calls.failed,
   });
-  const evidence = { ...payments, chats, outages, runs: runFacts };
+  const evidence = { ...payments, chats, outages, runs: runFacts, invoices: invoiceFacts };
   if (!found.ok) say(`The evidence is in ${await keepPaymentEvidence(environment, seed, evidence)}`);
   return found;
 }

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createMandate } from '../src/client.ts';
-import { TOOL_CALL } from '../src/contract/call/call.ts';
 import type { DispatchRequest } from '../src/contract/dispatch/dispatch.ts';
 import { actionWorkflowId } from '../src/contract/ids.ts';
 import { approveSignal, rejectSignal } from '../src/workflows/messages.ts';
@@ -44,7 +43,7 @@ export async function clearInbox({ client, calls }: Environment, random: Random,
     for (const { requestId, kind, runId } of (await calls.attempt('read the inbox', () => mandate.inbox())) ?? []) {
       if (leaving.aborted) return;
       // Most are left to who was asked.
-      if (kind === TOOL_CALL || isWorkflowRun(runId) || !random.chance(0.3)) continue;
+      if (kind !== 'webhook' || isWorkflowRun(runId) || !random.chance(0.3)) continue;
       const verdict = random.chance(0.85) ? 'approve' : 'reject';
       await calls.attempt('decide', () => mandate.decide(requestId, { by: 'ana', verdict, reason: 'from the inbox' }));
     }

@@ -1,10 +1,11 @@
 import { formatTwoColumns } from '../src/values/plain-text.ts';
+import { VENDOR_BUDGET } from './invoices/plan.ts';
 import { BUDGET } from './jobs.ts';
 import type { Report } from './report.ts';
 
 /** The figures under each other, then what does not balance. */
 export function formatReport(report: Report): string {
-  const { seconds, unknown, jobs, chats, outages, runs, ledger } = report;
+  const { seconds, unknown, jobs, chats, outages, runs, invoices, ledger } = report;
   const rows: [string, string][] = [];
   const row = (name: string, value: string | number): void => {
     rows.push([name, String(value)]);
@@ -49,6 +50,10 @@ export function formatReport(report: Report): string {
   row('effects of workflow agents', runs.effects);
   for (const [end, count] of Object.entries(runs.ends)) row(`  runs: ${end}`, count);
   for (const [verdict, count] of Object.entries(runs.decisions)) row(`  people said ${verdict}`, count);
+  row('runs that paid invoices', invoices.runs);
+  row('  invoices paid', invoices.paid);
+  row('  most that a vendor got unasked', `${Math.max(0, ...Object.values(invoices.unasked))} of ${VENDOR_BUDGET}`);
+  for (const [end, count] of Object.entries(invoices.ends)) row(`  actions: ${end}`, count);
   for (const { temporal, gap, restricted } of report.restores) {
     const gapSeconds = gap && Math.round((Date.parse(gap.until) - Date.parse(gap.from)) / 1_000);
     row(`restore with Temporal's data ${temporal}`, gapSeconds === undefined ? 'no gap' : `gap of ${gapSeconds} s`);

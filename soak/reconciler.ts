@@ -1,5 +1,4 @@
 import { createMandate } from '../src/client.ts';
-import { TOOL_CALL } from '../src/contract/call/call.ts';
 import type { Claim } from '../src/store/dispatch/claim.ts';
 import type { Environment } from './environment.ts';
 import { isWorkflowRun } from './runs/plan.ts';
@@ -17,7 +16,7 @@ export async function settleUnknowns({ client, calls, store, receiver }: Environ
   const unknowns = (await calls.attempt('list the unknown', () => mandate.unknowns())) ?? [];
   for (const { draftId, kind, run } of unknowns) {
     const claim = await store.claims.get(draftId);
-    if (kind === TOOL_CALL || isWorkflowRun(run) || claim === undefined || !isAttemptOver(claim)) continue;
+    if (kind !== 'webhook' || isWorkflowRun(run) || claim === undefined || !isAttemptOver(claim)) continue;
     const taken = (await receiver.counts()).get(draftId)?.taken ?? 0;
     const found =
       taken > 0 ? ({ outcome: 'happened', url: receiver.url } as const) : ({ outcome: 'did_not_happen' } as const);

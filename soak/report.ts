@@ -1,6 +1,7 @@
 import { checkChats, listRetriedRefunds, type ChatFacts } from './chats/consistency.ts';
 import { checkConsistency, statusOf, type Fault } from './consistency.ts';
 import type { DraftFacts } from './facts.ts';
+import { checkInvoices, sumUnaskedByVendor, type InvoiceFacts } from './invoices/consistency.ts';
 import { checkOutages } from './outages/consistency.ts';
 import type { OutageFacts } from './outages/facts.ts';
 import { summarizeOutages, type OutageSummary } from './outages/summary.ts';
@@ -59,6 +60,14 @@ export interface Report {
     readonly effects: number;
     readonly decisions: Counts;
   };
+  /** The runs that race for keys and budgets. */
+  readonly invoices: {
+    readonly runs: number;
+    readonly paid: number;
+    /** The sum that each vendor has got without an approval. */
+    readonly unasked: Counts;
+    readonly ends: Counts;
+  };
   readonly restores: readonly Pick<PaymentFacts['restores'][number], 'temporal' | 'gap' | 'restricted'>[];
   readonly doubleEffects: number;
   readonly lost: number;
@@ -79,19 +88,21 @@ export interface Findings extends Pick<Report, 'seed' | 'store' | 'seconds'> {
   readonly chats: ChatFacts;
   readonly outages: readonly OutageFacts[];
   readonly runs: RunFacts;
+  readonly invoices: InvoiceFacts;
   readonly answers: ReadonlyMap<string, number>;
   readonly disturbances: ReadonlyMap<string, number>;
   readonly failedCalls: ReadonlyMap<string, number>;
 }
 
 export function reportOf(findings: Findings): Report {
-  const { seed, store, seconds, drafts, received, record, ledger, payments, chats, outages, runs } = findings;
+  const { seed, store, seconds, drafts, received, record, ledger, payments, chats, outages, runs, invoices } = findings;
   const faults = [
     ...checkConsistency(drafts, received),
     ...checkPayments(payments),
     ...checkChats(chats),
     ...checkOutages(outages),
     ...checkRuns(runs),
+    ...checkInvoices(invoices),
   ];
   const ofType = (type: string): number => record.types.get(type) ?? 0;
   const inBook = (book: Fault['book']): number => faults.filter((fault) => fault.book === book).length;
@@ -136,6 +147,12 @@ export function reportOf(findings: Findings): Report {
       ends: countBy(runs.runs.map(({ restore, status }) => `${restore?.temporal ?? 'kills'}, ${status}`)),
       effects: runs.effects.length,
       decisions: countVerdicts(runs.decisions),
+    },
+    invoices: {
+      runs: invoices.runs.length,
+      paid: invoices.payments.length,
+      unasked: Object.fromEntries(sumUnaskedByVendor(invoices)),
+      ends: countBy(invoices.ends),
     },
     restores: payments.restores.map(({ temporal, gap, restricted }) => ({ temporal, gap, restricted })),
     doubleEffects: inBook('double'),

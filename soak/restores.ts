@@ -6,6 +6,7 @@ import { auditDatabase } from '../src/server/record/audit.ts';
 import type { Agents } from './agents.ts';
 import type { Approver } from './approver.ts';
 import type { Environment } from './environment.ts';
+import type { Invoices } from './invoices/invoices.ts';
 import { ALLOWED_AMOUNT, DENIED_ABOVE, planBatch, type Job } from './jobs.ts';
 import type { Restore } from './payment-consistency.ts';
 import type { Random } from './random.ts';
@@ -16,6 +17,7 @@ interface Cast {
   readonly agents: Agents;
   readonly approver: Approver;
   readonly runs: Runs;
+  readonly invoices: Invoices;
   readonly random: Random;
 }
 
@@ -34,16 +36,18 @@ const LOOK_MS = 200;
 export async function loseAndRestore(
   environment: Environment,
   temporalData: Restore['temporal'],
-  { agents, approver, runs, random }: Cast,
+  { agents, approver, runs, invoices, random }: Cast,
 ): Promise<Restore> {
   const { folder, temporal, workers, executors, servers } = environment;
   const pools = [workers, executors, servers, runs.worker];
   const restoredRuns = runs.planRestore(temporalData);
+  const restoredInvoices = invoices.planRestore(temporalData);
   const agent = `payer-${temporalData}`;
   await agents.add(agent);
   const [restrictions] = await Promise.all([
     prepareRestrictions(environment, temporalData),
     restoredRuns.advance('atBackup'),
+    restoredInvoices.beforeBackup(),
   ]);
   const plan = (): Job[] => planBatch(random, agent);
   const [early, late, last, fresh] = [plan(), plan(), plan(), plan()];
@@ -60,7 +64,13 @@ export async function loseAndRestore(
   await environment.run('backup', backup);
   const backedUpAtMs = Date.now();
   approver.postponed.clear();
-  await Promise.all([before, agents.work(late), restrictions.make(), restoredRuns.advance('atLoss')]);
+  await Promise.all([
+    before,
+    agents.work(late),
+    restrictions.make(),
+    restoredRuns.advance('atLoss'),
+    restoredInvoices.beforeLoss(),
+  ]);
 
   const interrupted = agents.work(last);
   await sleep(random.int(500, 2_000));
@@ -82,8 +92,9 @@ export async function loseAndRestore(
   await Promise.all([workers.complete(), servers.complete()]);
   const { gap, unknownSince } = await resume(environment);
   approver.start();
+  const all = Promise.all([again, restoredInvoices.afterRestore()]);
   // Temporal lists its results with a delay, so Mandate may find further ones and stop again.
-  while ((await Promise.race([again, sleep(LOOK_MS)])) === undefined)
+  while ((await Promise.race([all, sleep(LOOK_MS)])) === undefined)
     if ((await environment.store.globalStops.getGlobalStop()) !== undefined) await resume(environment);
 
   const closedAtMs = Date.now();

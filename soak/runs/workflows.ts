@@ -1,6 +1,6 @@
 // The user's agent. It never judges an outcome and never fails, so only Mandate can keep a run from succeeding.
 import { proxyActivities } from '@temporalio/workflow';
-import { actionTools, type Turn } from 'mandate/turn';
+import { actionTools, type Action, type Turn } from 'mandate/turn';
 import type { ModelReply, ModelRequest, ToolResult } from './model.ts';
 
 const { askModel } = proxyActivities<{ askModel: (request: ModelRequest) => Promise<ModelReply> }>({
@@ -20,4 +20,12 @@ export async function oncall(turn: Turn): Promise<string> {
       .catch((error: unknown) => ({ outcome: 'error', reason: String(error) }));
     results.push({ callId: reply.callId, ...output });
   }
+}
+
+/** Proposes all payments in its objective at once. */
+export async function clerk(turn: Turn): Promise<string> {
+  const tool = actionTools(turn)['pay_invoice'];
+  const payments = JSON.parse(turn.objective) as Omit<Action, 'kind'>[];
+  await Promise.allSettled(payments.map(async (payment) => tool?.execute(payment)));
+  return 'All paid.';
 }

@@ -76,6 +76,7 @@ export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void
       expect(Object.keys(report.runs.ends)).toEqual(expect.arrayContaining(['kills, completed', 'old, completed']));
       // After the restore, the model rewords a step that already ran.
       expect(report.runs.decisions['reject, warned']).toBeGreaterThan(0);
+      expect(Object.keys(report.invoices.ends)).toEqual(expect.arrayContaining(['kills, completed', 'old, key_used']));
       // This agent starts after a gap was closed.
       expect((report.jobs.unasked['payer-current'] ?? 0) > 0).toBe(restores === 3);
     },
