@@ -1,4 +1,5 @@
 version: 2
+extends: built-in
 approvers: [lea]
 deny:
   - tool: pay_invoice

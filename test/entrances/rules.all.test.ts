@@ -45,7 +45,7 @@ async function openGovern(): Promise<Pay> {
       agentKey: await issueAgentKey(world.mandate.store, 'chat'),
       session: 'may',
       waitSeconds: 0,
-      tools: { pay_invoice: { context: () => ({ vendor: bank.vendor }) } },
+      context: () => ({ vendor: bank.vendor }),
     },
   );
   return (payment) => pay_invoice.execute(payment, { toolCallId: randomUUID(), messages: [] }).catch(String);
@@ -92,7 +92,7 @@ async function observe(pay: Pay, vendor: string, amount: number) {
     terms: { approvers, needs, editable, onTimeout, hours },
     cited: { rule, line, because, rulesVersion },
     facts: [facts?.context, facts?.read],
-    edit: edit.message,
+    edit,
   };
 }
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { batchDecisionKey } from '../../../src/server/approval/similar-requests.ts';
 import { anInboxItem } from '../../support/inbox-items.ts';
 
-const ALIKE = { irreversible: false, kind: 'refund', context: {} };
+const ALIKE = { irreversible: false, kind: 'refund', action: { kind: 'refund', target: {}, payload: {} }, context: {} };
 
 it('is decided with others where nothing speaks against it', () => {
   expect(batchDecisionKey(anInboxItem(ALIKE))).toBe(batchDecisionKey(anInboxItem({ ...ALIKE, requestId: 'another' })));
