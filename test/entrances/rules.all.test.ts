@@ -115,3 +115,10 @@ it('gives a tool and a run the same verdicts and requests for the same rules', a
   }
   expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
 });
+
+it("doesn't judge a plain approval, which executes nothing", async () => {
+  const action = { kind: 'pay_invoice', target: { vendor: 'shady' }, payload: { invoice: 'R-1', amount: 5 } };
+  const { requestId } = await world.client.ask({ title: 'Pay', action, requester: 'gus', approvers: [{ id: 'ana' }] });
+
+  expect(await world.client.decide(requestId, { by: 'ana', verdict: 'approve' })).toMatchObject({ status: 'approved' });
+});

@@ -21,7 +21,7 @@ it('pays the invoices as the guide says, and nothing in a second run', async () 
   expect(await mandate('approve', id, '--as', 'lea', '--edit', 'amount=50000').ended()).toMatchObject({ exitCode: 3 });
   expect(await mandate('approve', id, '--as', 'lea').ended()).toMatchObject({ exitCode: 0 });
 
-  expect(JSON.parse((await first.ended()).stdout)).toMatchObject({
+  expect(JSON.parse((await first.ended()).stdout.split('\n').at(-1)!)).toMatchObject({
     effects: [
       { status: 'completed' },
       { status: 'completed' },

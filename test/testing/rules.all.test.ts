@@ -52,6 +52,22 @@ describe('the rules of a test Mandate', () => {
   });
 
   it.each([
+    ['plan', { plan: { agent: true } }, {}],
+    ['scope', { scope: [{ vendor: 'globex' }] }, {}],
+    ['tier', {}, { tier: 'T0' }],
+  ])("doesn't allow what the %s excludes", async (id, limits, agent) => {
+    const action = { kind: 'pay_invoice', target: { vendor: 'acme' }, payload: { invoice: id, amount: 1 } };
+    const script = {
+      PLAN: [{ type: 'plan', plan: { actions: [] } }, DONE],
+      EXECUTE: [aProposal({ action }), 'answer', DONE],
+    };
+    const stage = anAgentStage(script, { actions: [{ kind: action.kind, approval: 'rules' }], ...limits });
+    const { pipeline } = aRunRequest([{ ...stage, agent: { ...stage.agent, id, ...agent } }]);
+
+    expect(await (await byOption.start({ pipeline })).result()).toMatchObject({ effects: [], violations: [{}] });
+  });
+
+  it.each([
     ['without proofs', () => byOption, 'lea'],
     ['with proofs', () => byConfig, 'fay'],
   ])("lets the rules' approvers decide %s", async (_how, getMandate, approver) => {
