@@ -1,5 +1,6 @@
 import { digestOf } from '../contract/canonical.ts';
 import type { ActionError } from '../contract/dispatch/error-cause.ts';
+import { isFullyReversible } from '../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { ACTIONS_OWNER } from '../contract/rules.ts';
 import { toCodedReason } from '../judge/grounds.ts';
@@ -68,6 +69,11 @@ export async function judgeAction(
     read: nameFacts(listFacts(rules, tool), context),
   };
   return { ...judged, verdict, ruling, charges, records: [{ facts }] };
+}
+
+/** Returns whether a rule declares an action irreversible, although its kind isn't. */
+export function isMadeIrreversible(kind: string, judged: ToolJudgement | undefined): boolean {
+  return judged?.isIrreversible === true && isFullyReversible(kind);
 }
 
 export function toDenialError(judged: ToolJudgement): ActionError {

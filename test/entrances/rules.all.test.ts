@@ -59,6 +59,7 @@ async function openRun(): Promise<Pay> {
     aRunRequest([anAgentStage([], { agent, actions: [{ kind: 'pay_invoice', approval: 'rules' }] })]),
   );
   await puppet.started();
+  expect(await until('the packet', () => puppet.packets[0])).toMatchObject({ actions: [{ needsApproval: true }] });
   return ({ vendor, ...payload }) => {
     puppet.propose(payload.invoice, { kind: 'pay_invoice', target: { vendor }, payload });
     return until('an answer', async () => puppet.decisions.get(payload.invoice) ?? findRequest(payload.invoice));

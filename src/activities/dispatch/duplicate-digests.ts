@@ -50,13 +50,18 @@ export async function findKeyHolder(
 
 /** Includes actions that people have rejected, so that rewording one doesn't get around them. */
 export async function listAlikeActions(
-  draftId: string,
-  { gists }: DuplicateDigests,
+  { id, run }: Draft,
+  digests: DuplicateDigests,
   { claims }: Pick<Store, 'claims'>,
 ): Promise<EarlierAction[]> {
-  if (gists === undefined) return [];
-  const others = await claims.listDuplicates(draftId, { gists }, [...OPEN_OR_DONE, 'rejected']);
+  if (digests.key === undefined && digests.gists === undefined) return [];
+  // An action that still holds the key is a matter for `findKeyHolder`.
+  const others = await claims.listDuplicates(id, digests, [
+    ...(digests.key === undefined ? OPEN_OR_DONE : []),
+    'rejected',
+  ]);
   return others
+    .filter(({ draft }) => draft.request.run === run)
     .filter(({ draft, question }) => draft.status !== 'rejected' || question?.approval.status === 'rejected')
     .map(({ requestId, draft }) => ({ actionId: requestId, action: currentAction(draft), status: draft.status }));
 }

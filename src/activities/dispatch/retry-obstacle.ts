@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { reportClaimWithRetries, type ActivityLink } from './activity-link.ts';
+import type { Charge } from '../../store/call/budgets.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import { describePause } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
@@ -72,7 +73,14 @@ async function askDatabase(
   const stop = await findStopReason(draft, deps);
   if (stop !== undefined) return stop;
   if (ruled !== undefined && 'result' in ruled) return `the rules didn't permit another (${ruled.error})`;
+  const charged = (request.state.draft.charges ?? []).map(identifyCharge);
+  if (ruled?.charges.some((charge) => !charged.includes(identifyCharge(charge))))
+    return 'its budget had changed since the first';
   return judged.ok ? undefined : `the action is no longer permitted (${judged.refusal.error})`;
+}
+
+function identifyCharge({ name, part, amount, max, seconds }: Charge): string {
+  return JSON.stringify([name, part, amount, max, seconds]);
 }
 
 export async function findStopReason(draft: Draft, { store }: ExecutorDeps): Promise<string | undefined> {

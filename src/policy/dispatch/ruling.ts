@@ -36,3 +36,7 @@ export function explainUnlistedKind(kind: string): string {
     return `"approval: rules" only works for your own kinds, and ${kind} is built in. Name the approvers instead.`;
   return `"approval: rules" needs ${kind} in rules.kinds of the configuration file. Add it there, or name the approvers.`;
 }
+
+export function explainRemovedKind(kind: string, role: 'worker' | 'executor'): string {
+  return `This action is subject to the rules, but the ${role}'s configuration doesn't list ${kind} in rules.kinds.`;
+}

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { provideFacts } from '../../../src/activities/dispatch/look-up-facts.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
 import { anInvoice, openPayables, PAYABLES_RULES } from '../../support/payables.ts';
@@ -46,6 +46,64 @@ describe('while an action waits', () => {
 
     expect(await approve(ruled, 'lea')).toMatchObject({ errorCause: { code } });
     expect(await approve(unruled, 'lea')).toMatchObject({ errorCause: { code } });
+  });
+
+  it('a higher quorum ends it', async () => {
+    const { pay, approve, writeRules } = await openPayables({ rules: 'ask: [{ tool: pay_invoice }]' });
+    const request = await pay({ amount: 9 }, { approval: { approvers: [{ id: 'ben' }] } });
+    writeRules('ask: [{ tool: pay_invoice, approvers: [ben, lea], quorum: 2 }]');
+
+    expect(await approve(request, 'ben')).toMatchObject({ errorCause: { code: 'approval_missing' } });
+  });
+
+  it('for a retry, a lowered budget ends it', async () => {
+    const { pay, bank, writeRules } = await openPayables({ kind: { retry: { attempts: 2 } } });
+    bank.results.push(() => {
+      writeRules(PAYABLES_RULES.replace('max: 1000', 'max: 10'));
+      return { failed: 'busy', temporary: true };
+    });
+
+    expect((await pay({ amount: 400 })).error).toContain('its budget had changed');
+  });
+
+  it('for its facts, removing its kind from the list ends it', async () => {
+    const { desk, pay, proceed, listKinds } = await openPayables({ kind: { undo: 'yes' } });
+    desk.configure({ askForFacts: async () => undefined });
+    const request = await pay({ amount: 900, vendor: 'shady' }, { approval: 'none' });
+    listKinds([]);
+
+    expect(await proceed(request)).toMatchObject({ status: 'rejected', error: expect.stringContaining('rules.kinds') });
+  });
+
+  it('for a slow Temporal server, its verdict expires', async () => {
+    const { desk, writeRules } = await openPayables();
+    const request = anInvoice({ amount: 400 });
+    await desk.propose(request);
+    onTestFinished(() => void vi.useRealTimers());
+    const report = vi
+      .fn<() => Promise<void>>(async () => {})
+      .mockImplementationOnce(async () => {
+        writeRules('deny: [{ tool: pay_invoice }]');
+        vi.setSystemTime(Date.now() + 6_000);
+      });
+    await desk.carryOut(request.draftId, { report });
+
+    expect(await desk.outcome(request.draftId)).toMatchObject({ errorCause: { code: 'denied' } });
+  });
+
+  it("a worker and an executor that disagree don't pass it back and forth forever", async () => {
+    const { desk, listKinds } = await openPayables({ kind: { undo: 'yes' } });
+    const request = anInvoice({ amount: 900 }, { approval: 'none' });
+    listKinds([]);
+    await desk.propose(request);
+    for (let round = 0; round < 3; round += 1) {
+      listKinds(['pay_invoice']);
+      await desk.carryOut(request.draftId);
+      listKinds([]);
+      await desk.pass(request.draftId);
+    }
+
+    expect((await desk.outcome(request.draftId)).error).toContain("but the worker doesn't");
   });
 
   it("looser rules don't relax it", async () => {

@@ -116,3 +116,12 @@ it.each([
   expect(outcomes.map((each) => each.status).sort()).toEqual(['completed', status]);
   expect(bank.paid).toEqual([90]);
 });
+
+it.each([{}, { key: undefined }])('asks about a rejected action that was reworded to be allowed: %o', async (kind) => {
+  const rules = "version: 2\napprovers: [lea]\nallow: [{ tool: pay_invoice, when: input.memo != 'urgent' }]";
+  const { desk, pay } = await openPayables({ kind, rules });
+  const { draftId } = await pay({ ...INVOICE, memo: 'urgent' }, { run: 'may' });
+  await desk.tell(draftId, 'reject', { by: 'lea', reason: 'Never pay this' });
+
+  expect(await pay({ ...INVOICE, memo: 'due today' }, { run: 'may' })).toMatchObject({ status: 'pending' });
+});

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
+import { CHANGER } from '../../decisions/office.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
 import { openGap } from '../../support/gap.ts';
 import { aMandate, grantIn } from '../../support/mandates.ts';
@@ -143,6 +144,15 @@ describe("a pipeline's own approval", () => {
     expect(await approve(request, 'ben')).toMatchObject({ status: 'completed' });
   });
 
+  it("can't extend the rule's deadline with an escalation", async () => {
+    const { desk, pay } = await openPayables({ rules: 'ask: [{ tool: pay_invoice, approvers: [lea], deadline: 1h }]' });
+    const escalation = [{ afterSeconds: 3_000, to: [{ id: 'olga' }], restartsClock: true }];
+    const { draftId } = await pay({ amount: 9 }, { approval: { ...BEN, escalation } });
+    await withClockAhead(3_700_000, () => desk.pass(draftId));
+
+    expect(await desk.outcome(draftId)).toMatchObject({ status: 'expired' });
+  });
+
   it("can't be a majority when the rules ask", async () => {
     const { pay } = await openPayables();
 
@@ -188,6 +198,15 @@ describe('a standing approval', () => {
 });
 
 describe('a budget', () => {
+  it("isn't lifted by a pipeline's approvers if the rules name nobody", async () => {
+    const rules = 'allow: [{ tool: pay_invoice, budget: { sum: input.amount, max: 500, per: 24h } }]';
+    const { pay, approve, bank } = await openPayables({ rules });
+    const requests = [await pay({ amount: 400 }, { approval: BEN }), await pay({ amount: 300 }, { approval: BEN })];
+    for (const request of requests) await approve(request, 'ben');
+
+    expect(bank.paid).toEqual([400]);
+  });
+
   it("is shared by all agent IDs, and doesn't count what its approvers approve", async () => {
     const { pay, approve, bank } = await openPayables();
     await pay({ amount: 500 }, { agent: 'one' });
@@ -224,5 +243,58 @@ describe('a budget', () => {
     for (let count = 0; count < 4; count += 1) statuses.push((await pay({ amount: 500 })).status);
 
     expect(statuses).toEqual(['completed_with_error', 'needs_reconciliation', 'completed', 'pending']);
+  });
+});
+
+describe('a reversible action that a rule declares irreversible', () => {
+  const kind = { undo: 'yes' };
+  const approvalRules = MinimumApprovalRules.parse({ irreversible: { approvers: [{ id: 'olga' }] } });
+  const declare = (verdict: string) => `${verdict}: [{ tool: pay_invoice, irreversible: true }]`;
+
+  it.each(['allow', 'ask'])('is subject to the approval rule for irreversible actions: %s', async (verdict) => {
+    const { desk, pay, approve } = await openPayables({ kind, rules: declare(verdict) });
+    desk.configure({ approvalRules });
+    const request = await pay({ amount: 9 });
+
+    expect(request.status).toBe('pending');
+    expect(await approve(request, 'olga')).toMatchObject({ status: 'completed' });
+    expect(await pay({ amount: 9 }, { approval: BEN })).toMatchObject(refusal('irreversible'));
+  });
+
+  it('ends if the rule came after the wrong approvers were asked', async () => {
+    const { desk, pay, approve, writeRules } = await openPayables({ kind, rules: 'allow: [{ tool: pay_invoice }]' });
+    desk.configure({ approvalRules });
+    const request = await pay({ amount: 9 }, { approval: BEN });
+    writeRules(declare('allow'));
+
+    expect(await approve(request, 'ben')).toMatchObject({ errorCause: { code: 'approval_missing' } });
+  });
+
+  it('has no standing approval', async () => {
+    const { desk, pay } = await openPayables({ kind, rules: `approvers: [ana]\n${declare('ask')}` });
+    await grantIn(desk.store, aMandate({}, { kinds: ['*'], agents: ['clerk'], targets: [{ vendor: 'acme' }] }));
+
+    expect(await pay({ amount: 9 })).toMatchObject({ status: 'pending' });
+  });
+});
+
+describe("the requester, in a namespace that isn't trusted", () => {
+  it.each(['rules' as const, { ...BEN, rule: { requesterMayDecide: true } }])("can't decide: %j", async (approval) => {
+    const { desk, readRequest } = await openPayables({ kind: { undo: 'yes' }, rules: 'approvers: [lea, gus]' });
+    for (const id of ['lea', 'gus', 'ben'])
+      await desk.store.principals.add({ id, kind: 'person', groups: [], email: null }, CHANGER);
+    const request = anInvoice({ amount: 9 }, { approval });
+    await desk.propose(request, { trustNamespace: false });
+
+    expect(await readRequest(request)).toMatchObject({ barred: expect.arrayContaining(['gus']) });
+  });
+
+  it("doesn't count at the claim", async () => {
+    const { desk, pay } = await openPayables({ kind: { undo: 'yes' }, rules: 'approvers: [gus]' });
+    const { draftId } = await pay({ amount: 9 });
+    await desk.tell(draftId, 'approve', { by: 'gus' });
+    await desk.carryOut(draftId, { deps: { trustNamespace: false } });
+
+    expect(await desk.outcome(draftId)).toMatchObject({ errorCause: { code: 'approval_missing' } });
   });
 });

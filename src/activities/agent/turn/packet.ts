@@ -2,6 +2,7 @@ import { Context } from '@temporalio/activity';
 import type { ClarifiedPlan } from '../../../contract/agent/plan.ts';
 import type { AgentPacket } from '../../../contract/agent/protocol.ts';
 import type { Tier } from '../../../contract/run/pipeline.ts';
+import { readApproval } from '../../../contract/run/pipeline.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
 import { pickLowerTier } from '../../../policy/agent/tier.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
@@ -27,7 +28,7 @@ export function createAgentPacket(
     objective: objective.filter(Boolean).join('\n\n'),
     workspace,
     tier: pickLowerTier(trusted, agent.tier),
-    actions: actions.map(({ kind, approval }) => ({ kind, needsApproval: approval !== 'none' })),
+    actions: actions.map((rule) => ({ kind: rule.kind, needsApproval: readApproval(rule) !== 'none' })),
     turn: {
       attempt: Context.current().info.attempt + kills,
       ...omitUndefined({ deferred: deferred?.at(-1)?.reason, round }),
