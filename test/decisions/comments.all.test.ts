@@ -17,6 +17,7 @@ afterAll(() => office.stop());
 
 // Slack only asks for a comment if one is required.
 const approval = { approvers: [{ id: 'lea' }], rule: { needsReason: true } };
+const SECRET = `ghp_${'aB3dE6'.repeat(6)}`;
 const closeItem = (item: string) => ({ kind: 'ledger_done', target: { item }, payload: {} });
 
 // A phone's buttons take no text.
@@ -49,21 +50,25 @@ describe.each(['web', 'terminal', 'email', 'slack', 'signal'] as const)('an appr
 
     expect(await decide('approve', 'between us')).not.toMatch(shared);
     await plan('Close everything.');
-    await decide('reject', 'Request changes: Only one.');
+    await decide('reject', `Request changes: Only one. ${SECRET}`);
     await plan('Close one.');
     expect(await decide('approve', 'Leave Payroll.')).toMatch(shared);
-    expect(puppet.packets[1]?.feedback).toMatchObject({ message: 'Only one.', plan: { text: 'Close everything.' } });
+    expect(puppet.packets[1]?.feedback).toMatchObject({
+      message: expect.stringMatching(/^Only one/),
+      plan: { text: 'Close everything.' },
+    });
 
     await puppet.started();
     puppet.propose('1', closeItem('one'));
-    await decide('reject', 'Request changes: The other one.');
-    expect(await puppet.decision('1')).toMatchObject({ requestedChanges: 'The other one.' });
+    await decide('reject', `Request changes: The other one. ${SECRET}`);
+    expect(await puppet.decision('1')).toMatchObject({ requestedChanges: expect.stringMatching(/^The other one/) });
     puppet.propose('2', closeItem('two'));
     expect(await decide('approve', 'Thanks.')).toMatch(shared);
     expect(await puppet.decision('2')).toMatchObject({ outcome: 'completed', comments: [{ text: 'Thanks.' }] });
     puppet.say({ type: 'done' });
 
     expect(puppet.packets[2]?.comments).toMatchObject([{ verdict: 'reject' }, { by: 'lea', text: 'Leave Payroll.' }]);
+    expect(JSON.stringify([puppet.packets, [...puppet.decisions]])).not.toContain(SECRET);
     expect(await library.result(run)).toMatchObject({ status: 'completed' });
   });
 });

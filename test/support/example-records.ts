@@ -100,7 +100,8 @@ export async function fillRecords(store: Store, nowMs = Date.now()): Promise<Rea
   // Waited for two weeks, and was executed this week.
   await executeAction(store, comment(10), { proposed: ago(400), executed: ago(40), outcome: { receipt: {} } });
   await executeAction(store, comment(11), { proposed: ago(500), executed: ago(490), outcome: { receipt: {} } });
-  await close.end({ 'stages[0]': DONE }, nowMs - 2 * HOUR);
+  const failure = { code: 'action_failed', stage: 'answer', text: 'The github_comment action failed.' } as const;
+  await close.end({ 'stages[0]': { ...DONE, warnings: [failure] } }, nowMs - 2 * HOUR);
   await run('8850017734120906', nowMs - HOUR / 2, aRunRequest([agent('build', 'packer')], { name: 'release' }));
 
   const call = { sessionId: 'claude/3f2a1b9c-7d4e', folder: '/srv/shop', time: ago(1) };

@@ -8,6 +8,7 @@ import type { SlackCall } from './web-api.ts';
 
 // Slack's trigger for a dialog is valid for 3 seconds.
 const DIALOG_WITHIN_MS = 3_000;
+const REJECTION_NOTE = 'The requester and the agent may read your reason.';
 const MAX_REASON = 3_000;
 const DIALOG = 'mandate_reason';
 
@@ -88,7 +89,7 @@ export async function handleInteraction(payload: unknown, { call, onAnswer }: In
     case BUTTONS.approveWithReason:
     case BUTTONS.reject: {
       const verdict = action.action_id === BUTTONS.reject ? 'reject' : 'approve';
-      const hint = verdict === 'approve' ? ownValue<string>(COMMENT_NOTES, action.block_id) : undefined;
+      const hint = verdict === 'approve' ? ownValue<string>(COMMENT_NOTES, action.block_id) : REJECTION_NOTE;
       const view = createReasonDialog(verdict, JSON.stringify({ ...answer, verdict }), hint);
       await call('views.open', { trigger_id, view }, AbortSignal.timeout(DIALOG_WITHIN_MS));
       return undefined;

@@ -31,7 +31,7 @@ export const MAY_TAKE_EFFECT_TWICE =
   'another copy of this call may have run, is still waiting or was already sent back, so this could be carried out twice';
 
 export function hasRequestedChanges(votes: readonly Vote[]): boolean {
-  return votes.some((vote) => describeVote(vote).verb === 'requested changes');
+  return joinRequestedChanges(votes.filter(({ verdict }) => verdict === 'reject')) !== undefined;
 }
 
 /** Returns whether the error of an action repeats the decisions of its approvers. */

@@ -48,7 +48,7 @@ export function listActionWarnings(
     if (areDeliveries && later.length > 0) return undefined;
     // A refused proposal has no ID, so only the last of several identical tries is worth naming.
     if (status === 'refused' && later.some((other) => isSame('digest', other, action))) return undefined;
-    return completed.some((other) => makesUpFor(other, action, own)) ? undefined : ENDINGS[flaw ?? status];
+    return completed.some((other) => makesUpFor(other, action, all)) ? undefined : ENDINGS[flaw ?? status];
   };
 
   return own.flatMap((action) => {
@@ -62,11 +62,12 @@ export function findDeclaredKind({ actions }: AgentStage, { kind }: ProposedActi
   return actions.find((rule) => rule.kind === kind)?.kind;
 }
 
-function makesUpFor(ran: ProposedAction, missed: ProposedAction, siblings: readonly ProposedAction[]): boolean {
+function makesUpFor(ran: ProposedAction, missed: ProposedAction, all: readonly ProposedAction[]): boolean {
   if (ran.kind !== missed.kind) return false;
   if (isSame('digest', ran, missed)) return true;
-  // A request is often withdrawn only after its replacement has run.
   const { proposed, ended } = missed.positions;
+  if (ran.positions.proposed < proposed) return false;
+  // A request is often withdrawn only after its replacement has run.
   if (ran.positions.started < (missed.status === 'cancelled' ? proposed : ended)) return false;
 
   const hasSameTarget = isSame('targetDigest', ran, missed);
@@ -82,11 +83,24 @@ function makesUpFor(ran: ProposedAction, missed: ProposedAction, siblings: reado
     case 'invalid':
       return hasSameTarget || hasSamePayload;
     case 'unreadable':
-      return ran.stage === missed.stage;
+      return ran.stage === missed.stage && (hasSameTarget || (missed.targetDigest ?? EMPTY) === EMPTY);
     case 'withheld':
-      // If two IDs were withheld and the agent confirms one, the other is still missing.
-      return hasSamePayload && !siblings.some((other) => other.flaw === 'withheld' && isSame('digest', other, ran));
+      return hasSamePayload && hasOwnCorrection(missed, all);
   }
+}
+
+/** If two IDs were withheld and the agent confirms or corrects one, the other is still missing. */
+function hasOwnCorrection(missed: ProposedAction, all: readonly ProposedAction[]): boolean {
+  const alike = all.filter((other) => other.kind === missed.kind && isSame('payloadDigest', other, missed));
+  const withheld = alike.filter(({ flaw }) => flaw === 'withheld');
+  const ran = alike.filter((other) => other.status === 'completed' && isProposedAfter(other, missed));
+  const since = withheld.filter(({ positions }) => positions.proposed >= missed.positions.proposed);
+  return countMissingFrom(withheld, ran) >= countMissingFrom(ran, since);
+}
+
+function countMissingFrom(others: readonly ProposedAction[], actions: readonly ProposedAction[]): number {
+  const known = new Set(others.map(({ digest }) => digest));
+  return new Set(actions.map(({ digest }) => digest).filter((digest) => !known.has(digest))).size;
 }
 
 function isProposedAfter(action: ProposedAction, earlier: ProposedAction): boolean {

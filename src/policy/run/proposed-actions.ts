@@ -74,12 +74,13 @@ export function listProposedActions(
 function readRefused({ run, type, body, position }: LedgerEntry): ProposedAction {
   const positions = { proposed: position, started: position, ended: position };
   const refused = { run, stage: asText(body['stage']) ?? '', status: 'refused', positions } as const;
-  if (type === 'message.refused') return { ...refused, kind: asText(body['actionKind']) ?? '', flaw: 'unreadable' };
+  const targetDigest = asText(body['targetDigest']);
+  if (type === 'message.refused')
+    return { ...refused, kind: asText(body['actionKind']) ?? '', flaw: 'unreadable', targetDigest };
 
   const action = Action.safeParse(body['action']).data;
   if (action === undefined) {
     // A proposal that exceeds a limit isn't recorded in full.
-    const targetDigest = asText(body['targetDigest']);
     return {
       ...refused,
       kind: asText(body['kind']) ?? '',

@@ -59,8 +59,10 @@ export function RejectSheet({ item, viewer, entered = {} }: FormProps): Html {
 
 function explainReaders(item: InboxItem): string {
   // A stage ends when its gate, plan or finding is rejected.
-  if (item.stage !== undefined && !doesMandateExecuteAction(item))
-    return "The requester will see your reason. A rejection is final, so this stage won't continue.";
+  if (item.stage !== undefined && !doesMandateExecuteAction(item)) {
+    const agent = item.sharesComments === true ? " If you're outvoted, the agent will read your reason too." : '';
+    return `The requester will see your reason. If the request is rejected, this stage won't continue.${agent}`;
+  }
   const final = item.mayRequestChanges === true ? ' Rejecting is final: the agent is told not to try another way.' : '';
   return `The requester and the agent will see your reason.${final}`;
 }

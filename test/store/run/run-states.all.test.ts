@@ -13,7 +13,6 @@ describeOnEachDatabase('the list of runs', (fresh) => {
 
     expect(await names({ limit: 10, only: 'waiting' })).toEqual(['release']);
     expect(await names({ limit: 10, only: 'running' })).toEqual([]);
-    // The first one completed with a failed action, and has no warning, like a run of 0.6.0.
     expect(await names({ limit: 2, only: 'failed' })).toEqual(['triage', 'refund-orders']);
     expect(await names({ limit: 10, search: 'REFUND' })).toEqual(['refund-orders']);
     expect(await names({ limit: 10, search: '88500177' })).toEqual(['release']);
@@ -35,8 +34,8 @@ describeOnEachDatabase('the list of runs', (fresh) => {
 describeOnSqlite('the time that a page of records takes', (fresh) => {
   it.each([
     [
-      "select id from runs where status = 'failed' order by started_at desc, id desc limit 50",
-      'COVERING INDEX runs_failed',
+      "select id, state from runs where (status = 'failed' or has_failed_action = 1) order by started_at desc, id desc limit 50",
+      'INDEX runs_failed',
     ],
     ['select id from runs order by started_at desc, id desc limit 50', 'COVERING INDEX runs_listed'],
     ["select count(*) from runs where lower(pipeline) like '%x%'", 'COVERING INDEX runs_listed'],

@@ -1,11 +1,11 @@
 import { Context } from '@temporalio/activity';
 import type { ClarifiedPlan } from '../../../contract/agent/plan.ts';
 import type { AgentPacket } from '../../../contract/agent/protocol.ts';
-import type { Tier } from '../../../contract/run/pipeline.ts';
-import { readApproval } from '../../../contract/run/pipeline.ts';
+import { readApproval, type Tier } from '../../../contract/run/pipeline.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
 import { pickLowerTier } from '../../../policy/agent/tier.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
+import { redactSecretsIn } from '../../../values/secrets.ts';
 
 /** Creates the packet for a turn. New instructions replace the stage's objective. */
 export function createAgentPacket(
@@ -19,6 +19,8 @@ export function createAgentPacket(
   const { name: stage, agent, actions } = spec.stage;
   const scope = own?.scope?.trim();
   const objective = [own?.objective.trim() || agent.objective, own?.adjustments.trim(), scope && `Scope: ${scope}`];
+  const isComment = feedback?.cause === 'review' && agent.adapter === 'command';
+  const sentBack = planFeedback ?? (isComment ? redactSecretsIn(feedback) : feedback);
   return {
     protocol: 1,
     runId,
@@ -35,7 +37,7 @@ export function createAgentPacket(
     },
     inputs,
     artifacts,
-    ...omitUndefined({ plan, feedback: planFeedback ?? feedback, comments: comments && [...comments] }),
+    ...omitUndefined({ plan, feedback: sentBack, comments: comments && [...comments] }),
     ...(clarified.length > 0 && { clarifiedPlans: [...clarified] }),
   };
 }
