@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CallError, govern, NothingHappened, type ToolContext } from '../packages/tools/index.ts';
-import { issueAgentKey } from '../test/support/agent-key.ts';
+import { issueKeyPatiently } from './agent-key.ts';
 import type { Environment } from './environment.ts';
 import { planBatch, type Job } from './jobs.ts';
 import type { JobEnd } from './payment-consistency.ts';
@@ -103,7 +103,7 @@ export function createAgents(environment: Environment, random: Random): Agents {
     ends,
     answers: answers.counts,
     async add(agent) {
-      keys.set(agent, await issueAgentKey(environment.store, agent));
+      keys.set(agent, await issueKeyPatiently(environment.store, agent));
     },
     async work(batch) {
       await Promise.all(batch.flatMap((job) => Array.from({ length: job.copies }, () => finish(job))));

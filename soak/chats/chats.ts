@@ -3,8 +3,8 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CallError } from '../../packages/tools/index.ts';
-import { issueAgentKey } from '../../test/support/agent-key.ts';
 import { bundleProgram } from '../../test/support/bundle-program.ts';
+import { issueKeyPatiently } from '../agent-key.ts';
 import type { Environment } from '../environment.ts';
 import { createPool, type Pool } from '../pool.ts';
 import type { Random } from '../random.ts';
@@ -39,7 +39,7 @@ export async function runChats(environment: Environment, { random, tally, leavin
   const folder = path.join(environment.folder, 'shop');
   await mkdir(folder);
   const shop = new Shop(folder, { isPoller: false });
-  const agentKey = await issueAgentKey(store, CHAT_AGENT);
+  const agentKey = await issueKeyPatiently(store, CHAT_AGENT);
   const chats: Chat[] = [];
   const answers: ChatAnswer[] = [];
   const votes: Vote[] = [];

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { issueAgentKey } from '../../test/support/agent-key.ts';
 import { OutageProxy } from '../../test/support/outage-proxy.ts';
+import { issueKeyPatiently } from '../agent-key.ts';
 import type { Environment } from '../environment.ts';
 import type { Tally } from '../tally.ts';
 import { readFacts, type OutageFacts } from './facts.ts';
@@ -24,7 +24,7 @@ export async function runOutages(
   { forMs, tally, leaving }: OutagesOptions,
 ): Promise<OutageFacts[]> {
   const { store, soleServer, soleServerUrl } = environment;
-  const agentKey = await issueAgentKey(store, CREDIT_AGENT);
+  const agentKey = await issueKeyPatiently(store, CREDIT_AGENT);
   const proxy = await OutageProxy.start(soleServerUrl);
   const access = { url: proxy.url, agentKey, retrySeconds: 60 };
   const facts: OutageFacts[] = [];

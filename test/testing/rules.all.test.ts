@@ -52,9 +52,9 @@ describe('the rules of a test Mandate', () => {
   });
 
   it.each([
-    ['plan', { plan: { agent: true } }, {}],
+    ['plan', { plan: { agent: true as const } }, {}],
     ['scope', { scope: [{ vendor: 'globex' }] }, {}],
-    ['tier', {}, { tier: 'T0' }],
+    ['tier', {}, { tier: 'T0' as const }],
   ])("doesn't allow what the %s excludes", async (id, limits, agent) => {
     const action = { kind: 'pay_invoice', target: { vendor: 'acme' }, payload: { invoice: id, amount: 1 } };
     const script = {

@@ -124,6 +124,8 @@ const SOMEBODY: MinimumApprovalRule = {
   allowSilence: false,
 };
 
+const WAIVED: MinimumApprovalRule = { ...SOMEBODY, where: [], allowNone: true };
+
 /** Returns the requirements for an action: the rule of its kind and, if it is irreversible, the rule `irreversible`. */
 export function minimumRuleFor(
   rules: MinimumApprovalRules,
@@ -139,7 +141,19 @@ export function minimumRuleFor(
 
 /** With `approval: rules`, an `allow` rule replaces the default for irreversible actions, but no configured rule. */
 export function waiveDefaultMinimum(rules: MinimumApprovalRules): MinimumApprovalRules {
-  return { [IRREVERSIBLE]: WrittenRule.parse({ allowNone: true }), ...rules };
+  return { [IRREVERSIBLE]: WAIVED, ...rules };
+}
+
+/** Returns rules under which a reversible kind has the requirements of an irreversible one. */
+export function treatAsIrreversible(
+  rules: MinimumApprovalRules,
+  kind: string,
+  followsRules: boolean,
+): MinimumApprovalRules {
+  return {
+    ...rules,
+    [kind]: minimumRuleFor(followsRules ? waiveDefaultMinimum(rules) : rules, { kind, reversible: false }),
+  };
 }
 
 /**
@@ -169,13 +183,14 @@ export function isRoutingUpdateWithoutRule(rules: MinimumApprovalRules, kind: st
 
 function findRuleByName(rules: MinimumApprovalRules, name: string): MinimumApprovalRule | undefined {
   const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
-  return rule && { ...rule, where: [`approvals.rules.${name}`] };
+  // A derived rule already says where it comes from.
+  return rule && { where: [`approvals.rules.${name}`], ...rule };
 }
 
 function combineToStricterRule(a: MinimumApprovalRule, b: MinimumApprovalRule): MinimumApprovalRule {
   const inBoth = a.approvers?.filter((each) => includesEntry(b.approvers, each));
   return {
-    where: [...a.where, ...b.where],
+    where: [...new Set([...a.where, ...b.where])],
     approvers: b.approvers === undefined ? a.approvers : (inBoth ?? b.approvers),
     quorum: Math.max(a.quorum, b.quorum),
     veto: a.veto || b.veto,

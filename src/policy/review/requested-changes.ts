@@ -1,4 +1,4 @@
-import { readRequestedChanges } from '../../contract/agent/rounds.ts';
+import { joinRequestedChanges, readRequestedChanges } from '../../contract/agent/rounds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { StoredError } from '../../contract/dispatch/error-cause.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
@@ -43,7 +43,7 @@ export function repeatsDecision(stored: StoredError): boolean {
 /** Rewords the error of a rejected action as `by NAME: TEXT`. Returns undefined unless changes were requested. */
 export function readChangesInError(stored: StoredError): string | undefined {
   const [first, ...others] = readErrorCause(stored).rejections ?? [];
-  if (first === undefined) return undefined;
+  if (first === undefined || joinRequestedChanges([first, ...others]) === undefined) return undefined;
   const changes = readRequestedChanges(first.reason);
   return changes && [`by ${first.by}: ${changes}`, ...others.map(formatRejection)].join('; ');
 }

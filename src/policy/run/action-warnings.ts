@@ -85,16 +85,16 @@ function makesUpFor(ran: ProposedAction, missed: ProposedAction, all: readonly P
     case 'unreadable':
       return ran.stage === missed.stage && (hasSameTarget || (missed.targetDigest ?? EMPTY) === EMPTY);
     case 'withheld':
-      return hasSamePayload && hasOwnCorrection(missed, all);
+      return hasSamePayload && hasOwnCorrection(missed, ran, all);
   }
 }
 
 /** If two IDs were withheld and the agent confirms or corrects one, the other is still missing. */
-function hasOwnCorrection(missed: ProposedAction, all: readonly ProposedAction[]): boolean {
+function hasOwnCorrection(missed: ProposedAction, correction: ProposedAction, all: readonly ProposedAction[]): boolean {
   const alike = all.filter((other) => other.kind === missed.kind && isSame('payloadDigest', other, missed));
   const withheld = alike.filter(({ flaw }) => flaw === 'withheld');
   const ran = alike.filter((other) => other.status === 'completed' && isProposedAfter(other, missed));
-  const since = withheld.filter(({ positions }) => positions.proposed >= missed.positions.proposed);
+  const since = withheld.filter((other) => !isProposedAfter(missed, other) && isProposedAfter(correction, other));
   return countMissingFrom(withheld, ran) >= countMissingFrom(ran, since);
 }
 

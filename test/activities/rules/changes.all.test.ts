@@ -87,6 +87,7 @@ describe('while an action waits', () => {
         vi.setSystemTime(Date.now() + 6_000);
       });
     await desk.carryOut(request.draftId, { report });
+    await desk.carryOut(request.draftId);
 
     expect(await desk.outcome(request.draftId)).toMatchObject({ errorCause: { code: 'denied' } });
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { anInvoice, openPayables } from '../../support/payables.ts';
+import { anInvoice, openPayables, PAYABLES_RULES } from '../../support/payables.ts';
 
 const INVOICE = { invoice: 'R-17', amount: 90 };
 
@@ -124,4 +124,17 @@ it.each([{}, { key: undefined }])('asks about a rejected action that was reworde
   await desk.tell(draftId, 'reject', { by: 'lea', reason: 'Never pay this' });
 
   expect(await pay({ ...INVOICE, memo: 'due today' }, { run: 'may' })).toMatchObject({ status: 'pending' });
+});
+
+it('asks about the key that a rejected action had before an edit', async () => {
+  const { desk, pay, approve, readRequest } = await openPayables({
+    rules: PAYABLES_RULES.replace('approvers: [fay]', 'approvers: [fay], editable: [invoice]'),
+  });
+  const first = await pay({ ...INVOICE, amount: 20_000 }, { run: 'may' });
+  await approve(first, 'lea', { invoice: 'R-18' });
+  const { digest, action } = (await readRequest(first))!;
+  await desk.tell(first.draftId, 'reject', { by: 'fay', reason: 'No', digest });
+
+  expect(action.payload).toMatchObject({ invoice: 'R-18' });
+  expect(await pay(INVOICE, { run: 'may' })).toMatchObject({ status: 'pending' });
 });

@@ -270,6 +270,19 @@ describe('a reversible action that a rule declares irreversible', () => {
     expect(await approve(request, 'ben')).toMatchObject({ errorCause: { code: 'approval_missing' } });
   });
 
+  it("can't skip approval through `none` or low confidence", async () => {
+    const { desk, pay } = await openPayables({ kind, rules: declare('allow') });
+    expect(await pay({ amount: 9 }, { approval: 'none' })).toMatchObject(refusal('irreversible'));
+    expect(await pay({ amount: 9 }, { approval: { ...BEN, rule: { veto: false } } })).toMatchObject({
+      status: 'pending',
+    });
+
+    const irreversible = { ...BEN, allowNone: true, minConfidence: 0.8 };
+    desk.configure({ approvalRules: MinimumApprovalRules.parse({ irreversible }) });
+    expect(await pay({ amount: 9 }, { confidence: 0.1 })).toMatchObject({ status: 'pending' });
+    expect(await pay({ amount: 9 }, { confidence: 0.9 })).toMatchObject({ status: 'completed' });
+  });
+
   it('has no standing approval', async () => {
     const { desk, pay } = await openPayables({ kind, rules: `approvers: [ana]\n${declare('ask')}` });
     await grantIn(desk.store, aMandate({}, { kinds: ['*'], agents: ['clerk'], targets: [{ vendor: 'acme' }] }));

@@ -91,8 +91,13 @@ describeOnEachDatabase('the overview', (fresh) => {
       await migrate(target, Object.fromEntries(Object.entries(MIGRATIONS).filter(([name]) => name < '0031')));
       for (const table of ['ledger', 'requests', 'runs', 'agents', 'agent_sessions'] as const) {
         const rows: object[] = await source.read((db) => db.selectFrom(table).selectAll().execute());
-        // The database generates the first column, and a later migration adds the second.
-        const values = rows.map((row) => ({ ...row, askingAbout: undefined, askedAt: undefined }));
+        // The database generates the first column, and later migrations add the others.
+        const values = rows.map((row) => ({
+          ...row,
+          askingAbout: undefined,
+          askedAt: undefined,
+          hasFailedAction: undefined,
+        }));
         await target.write((tx) => tx.insertInto(table).values(values).execute());
       }
     } finally {

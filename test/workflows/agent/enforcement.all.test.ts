@@ -71,8 +71,8 @@ it('refuses identifiers that an agent was never given, until it has looked them 
   const reason = expect.stringMatching(/^Not so: .* do not contain target.item \(item-7001\)/) as string;
   const correction = expect.objectContaining({ mandateBlocked: true, tool: 'ledger_done' }) as object;
   expect(await outputsOf(report, 'answer')).toEqual([
-    { type: 'decision', proposal: 'p1', outcome: 'refused', reason, correction },
-    { type: 'decision', proposal: 'p2', outcome: 'refused', reason, correction },
+    { type: 'decision', proposal: 'p1', outcome: 'refused', reason, correction, message: expect.any(String) },
+    { type: 'decision', proposal: 'p2', outcome: 'refused', reason, correction, message: expect.any(String) },
     // The item does not exist, but the agent has looked.
     expect.objectContaining({ proposal: 'p3', outcome: 'verify_failed' }),
   ]);
