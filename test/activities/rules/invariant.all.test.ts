@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
