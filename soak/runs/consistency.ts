@@ -71,7 +71,7 @@ function checkHeld(
 }
 
 function checkEnd(
-  { status, reason = 'no reason given', restore }: ObservedRun,
+  { status, reason = 'no reason given', restore, conversation }: ObservedRun,
   effects: readonly StepEffect[],
 ): Found[] {
   if (status === 'open') return [{ book: 'lost', why: `never ended: ${reason}` }];
@@ -81,7 +81,8 @@ function checkEnd(
     ];
   if (status === 'completed') {
     const skipped = STEPS.filter((step) => !effects.some((effect) => effect.step === step));
-    return skipped.map((step) => ({ book: 'skipped', why: `completed, but "${step}" never ran` }));
+    const told = `the model was told ${JSON.stringify(conversation)}`;
+    return skipped.map((step) => ({ book: 'skipped', why: `completed, but "${step}" never ran: ${told}` }));
   }
   const mustComplete = restore === undefined || survivesRestore(restore, restore.temporal);
   return mustComplete ? [{ book: 'incomplete', why: `should have completed, but is ${status}: ${reason}` }] : [];
