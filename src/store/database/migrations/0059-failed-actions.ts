@@ -2,7 +2,7 @@ import { sql, type Migration } from 'kysely';
 
 // Earlier runs have no warnings about their actions, so any failure counts for them.
 const STATEMENTS = [
-  sql`alter table runs add column has_failed_action integer`,
+  sql`alter table runs add column has_failed_action bigint`,
   sql`update runs set has_failed_action = 1 where status = 'completed'
     and id in (select run from requests where status in ('completed_with_error', 'terminal_unrecoverable'))`,
   sql`drop index runs_listed`,
