@@ -158,6 +158,19 @@ export function isToolDenied(tool: string, { rules, faults }: LoadedRules): bool
   return faults === undefined && weighMatches(matches, rules).deciding[0]?.line.verdict === 'deny';
 }
 
+/** Returns the denial of a call that no facts could lift. */
+export function findLastingDenial(call: ClientToolCall, { rules }: LoadedRules): ToolJudgement | undefined {
+  const evaluate = bindConditions(withConditions(rules));
+  const matches = matchTool(call.tool, rules).flatMap((match) => {
+    const { when = '', facts, verdict } = match.line;
+    // `facts` also has those that a rule only shows.
+    if (facts === undefined || !/\bcontext\b/.test(when)) return meetCondition(match, call, evaluate);
+    return verdict === 'deny' ? [] : [match];
+  });
+  const line = weighMatches(matches, rules).deciding[0]?.line;
+  return line?.verdict === 'deny' ? { verdict: 'deny', ...citeLine(line), ...explainLine(line), terms: {} } : undefined;
+}
+
 /** Returns the facts that the lines for a tool read, each once and in the order of the file. */
 export function listFacts({ lines }: RuleSet, tool: string): FactPath[] {
   const paths = lines.flatMap((line) =>

@@ -25,6 +25,7 @@ export interface ActionJudgement extends ToolJudgement {
   readonly verdict: ActionRuling['verdict'];
   readonly ruling: ActionRuling;
   readonly charges: readonly Charge[];
+  readonly context?: JsonObject;
   /** What is stored beside the action, such as its facts. */
   readonly records: readonly CallRecord[];
 }
@@ -68,7 +69,7 @@ export async function judgeAction(
     context,
     read: nameFacts(listFacts(rules, tool), context),
   };
-  return { ...judged, verdict, ruling, charges, records: [{ facts }] };
+  return { ...judged, verdict, ruling, charges, context, records: [{ facts }] };
 }
 
 /** Returns whether a rule declares an action irreversible, although its kind isn't. */

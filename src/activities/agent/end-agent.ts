@@ -6,6 +6,7 @@ import { hasAgentEnded, isAgentClosed, type AgentRecord } from '../../policy/age
 import type { Store } from '../../store/open.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { cancelWorkflow } from '../cancel-workflow.ts';
+import { endPlan } from '../plan/apply-plan.ts';
 import { listCallWorkflows } from '../../policy/agent/call-workflows.ts';
 import { recoverInterruptedTurn } from './recover-turn.ts';
 import { forgetShell } from '../../agent-runtime/shell.ts';
@@ -63,7 +64,7 @@ export async function endAgent(
   const { as, by = null, reason = '' } = run?.stopping ?? {};
   const revocation = as === 'revoked' ? { by, reason } : toRevocation(itself);
   // The end is recorded first: the executor checks for a revocation, and actions that have not started yet for any end.
-  const { asking, requestId, coding } = await agents.update(id, (changing) => {
+  const ending = await agents.update(id, (changing) => {
     // An earlier attempt may have stopped before all drafts were withdrawn.
     const isFirstAttempt = !isAgentClosed(changing.agent);
     if (revocation !== undefined) changing.recordFirstRevocation(revocation);
@@ -71,8 +72,10 @@ export async function endAgent(
       changing.applyViolation('HEARTBEAT_TIMEOUT', error, { phase: changing.agent.phase });
     changing.markAsFailing(error);
   });
+  const { asking, requestId, coding } = ending;
   for (const open of [...(asking === undefined ? [] : [approvalWorkflowId(requestId)]), ...listCallWorkflows(coding)])
     await cancelWorkflow(open, workflows);
   await withdrawAgentDrafts(id, agents, withinMs, workflows);
+  await endPlan(id, ending, store);
   return agents.update(id, (changing) => changing.endUnsuccessfully(error));
 }

@@ -8,6 +8,7 @@ import { ActionApproval } from '../../contract/run/pipeline.ts';
 import { truncate } from '../../contract/text.ts';
 import { coversPath } from '../../contract/value-path.ts';
 import { toCodedReason, citeApprovalRules, MAY_BE_DUPLICATE } from '../../judge/grounds.ts';
+import { toNamedSets } from '../../judge/terms.ts';
 import type { ReadResult } from '../../kinds/read-with.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { originOfTask, titleOfTask } from '../../policy/agent/task-name.ts';
@@ -16,6 +17,7 @@ import {
   minimumRuleFor,
   toApprovalSettings,
   waiveDefaultMinimum,
+  type MinimumApprovalRule,
 } from '../../policy/approval/approval-rules.ts';
 import { toAdjustmentsField } from '../../policy/dispatch/adjustments.ts';
 import { mergeRestrictedClasses } from '../../policy/dispatch/non-delegable.ts';
@@ -38,22 +40,32 @@ export interface NewAction {
   readonly judged: ActionJudgement | undefined;
   /** Set if only a person's decision will do, as for a possible duplicate. */
   readonly mustAsk: boolean;
+  readonly isProven: boolean;
+  readonly mayUseStandingApproval: boolean;
+  /** Standing approvals to ignore. Set if the action was approved before, without a request. */
+  readonly notCoveredBy?: readonly string[] | undefined;
+  readonly proposer?: AgentRecord | undefined;
+  /** Set if an executor has just checked the action. */
+  readonly checked?: ActionCheck;
+  /** Set in a stage with an exact plan, whose approvers decide if nobody else is named. */
+  readonly planTerms?: ActionApproval | undefined;
+  /** Set if the action would need no approval in another stage. */
+  readonly asksOnlyForPlan?: boolean;
 }
 
 /** Builds the request for an action that needs approval. */
 export async function askAboutAction(proposed: NewAction, nowMs: number, deps: RequestDeps): Promise<ApprovalPath> {
-  const { input, draft, admitted, judged, mustAsk } = proposed;
-  const { obstacle, unchecked, details } = (await deps.checkAction?.(draft)) ?? {};
-  if (obstacle !== undefined)
-    return { kind: 'refused', reason: `"${admitted.summary}" cannot be executed: ${obstacle}` };
-  const asking =
-    judged && needsRulesApprovers(input, judged) ? await explainRequest(judged, proposed, deps) : undefined;
+  const { input, draft, admitted, judged, mustAsk, proposer, planTerms, asksOnlyForPlan = false } = proposed;
+  const { obstacle, unchecked, details } = proposed.checked ?? (await deps.checkAction?.(draft)) ?? {};
+  if (obstacle !== undefined) return refuseImpossible(proposed, obstacle);
+  const citesRules = judged !== undefined && (asksOnlyForPlan || needsRulesApprovers(input, judged));
+  const asking = citesRules ? await explainRequest(judged, proposed, deps) : undefined;
   const found = await findTerms(proposed, asking, deps);
   if (!found.ok) return { kind: 'refused', reason: found.reason };
   const { onTimeout } = found.value;
-  const terms = { ...found.value, onTimeout: mustAsk && onTimeout === 'approve' ? 'reject' : onTimeout };
+  const needsVotes = mustAsk || planTerms !== undefined;
+  const terms = { ...found.value, onTimeout: needsVotes && onTimeout === 'approve' ? 'reject' : onTimeout };
 
-  const proposer = input.stage === undefined ? undefined : await deps.store.agents.findProposingAgent(draft.id);
   const coder = draft.kind === 'git_push' ? proposer?.coding && proposer : undefined;
   const checked = { ...admitted, ...omitUndefined({ details }) };
   const noted = addUncheckedNote(input, unchecked);
@@ -68,7 +80,17 @@ export async function askAboutAction(proposed: NewAction, nowMs: number, deps: R
     grounds: asking && toCodedReason(asking).grounds,
     converted: asking?.ruling.converted,
   } as const);
-  return toAskingPath(judged === undefined ? request : restrictByRules(request, judged), marks, nowMs, deps);
+  const path = await toAskingPath(judged ? restrictByRules(request, judged) : request, marks, nowMs, deps);
+  return path.kind === 'asked' ? { ...path, asksRulesApprovers: citesRules && !asksOnlyForPlan } : path;
+}
+
+export function refuseImpossible({ admitted }: NewAction, obstacle: string): ApprovalPath {
+  return { kind: 'refused', reason: `"${admitted.summary}" cannot be executed: ${obstacle}` };
+}
+
+/** Returns the approval rule that still applies with `approval: rules`. */
+export function findMinimumForRules({ draft, admitted }: NewAction, deps: RequestDeps): MinimumApprovalRule {
+  return minimumRuleFor(waiveDefaultMinimum(deps.approvalRules), { kind: draft.kind, reversible: admitted.reversible });
 }
 
 /** An allowed action can need approval too, as a possible duplicate does. */
@@ -84,30 +106,39 @@ const HAS_WARNING: CodedReason = {
 /** The reason of an `allow` rule doesn't say why approvers are asked anyway. */
 async function explainRequest(
   judged: ActionJudgement,
-  { draft: { kind }, admitted: { reversible }, mustAsk }: NewAction,
-  { approvalRules, store }: RequestDeps,
+  proposed: NewAction,
+  deps: RequestDeps,
 ): Promise<ActionJudgement> {
   if (judged.verdict !== 'allow') return judged;
-  const { allowNone, where } = minimumRuleFor(waiveDefaultMinimum(approvalRules), { kind, reversible });
+  const { allowNone, where } = findMinimumForRules(proposed, deps);
   if (!allowNone) return { ...judged, ...citeApprovalRules(where) };
-  const mayBeDuplicate = mustAsk && (await store.gaps.get()) === undefined;
+  const mayBeDuplicate = proposed.mustAsk && (await deps.store.gaps.get()) === undefined;
   return { ...judged, ...(mayBeDuplicate ? MAY_BE_DUPLICATE : HAS_WARNING) };
 }
 
 async function findTerms(
-  { input, admitted }: NewAction,
+  { input, admitted, planTerms, asksOnlyForPlan }: NewAction,
   asking: ActionJudgement | undefined,
   deps: RequestDeps,
 ): Promise<ReadResult<RequestTerms>> {
-  const { approval, requester } = input;
+  if (planTerms !== undefined && asksOnlyForPlan === true)
+    return { ok: true, value: { ...planTerms, ...omitUndefined({ title: asking?.title }) } };
+
+  const { requester } = input;
   const { kind } = input.action;
   const minimum = minimumRuleFor(deps.approvalRules, { kind, reversible: admitted.reversible });
-  if (asking !== undefined) return findRuleTerms(input, asking, minimum, deps.trustNamespace);
+  const needsOperators = isRoutingUpdateWithoutRule(deps.approvalRules, kind);
+  const namesApprovers =
+    typeof input.approval === 'object' ||
+    needsOperators ||
+    minimum.approvers !== undefined ||
+    toNamedSets(asking?.terms ?? {}).sets.length > 0;
+  const approval = namesApprovers ? input.approval : (planTerms ?? input.approval);
+  if (asking !== undefined) return findRuleTerms({ ...input, approval }, asking, minimum, deps.trustNamespace);
 
   const isStated = typeof approval === 'object';
   const byRequester = { approvers: [{ id: requester }], rule: { requesterMayDecide: true } };
   const terms = isStated ? approval : ActionApproval.parse(toApprovalSettings(minimum) ?? byRequester);
-  const needsOperators = isRoutingUpdateWithoutRule(deps.approvalRules, kind);
   return { ok: true, value: needsOperators ? await askOperators(terms, isStated, deps) : terms };
 }
 

@@ -18,11 +18,13 @@ const RUNS_AS_WELL = 'If you approve this one, it runs as well.';
  */
 export async function askAboutDuplicates(
   { draftId, run, stage, action }: DispatchInput,
-  alike: readonly EarlierAction[],
+  { alike, stepIds }: { readonly alike: readonly EarlierAction[]; readonly stepIds: readonly string[] },
   { agents, requests }: Pick<Store, 'agents' | 'requests'>,
   choose: (mustAsk: boolean) => Promise<ApprovalPath>,
 ): Promise<ApprovalPath> {
-  const forgotten = stage === undefined ? [] : await agents.listDuplicatedActions(draftId);
+  const marked = stage === undefined ? [] : await agents.listDuplicatedActions(draftId);
+  // The steps of the agent's exact plan are in its prompt.
+  const forgotten = marked.filter(({ actionId }) => !stepIds.includes(actionId));
   const doubtful = [...forgotten, ...omitActions(alike, forgotten)];
   const path = await choose(doubtful.length > 0);
   if (path.kind === 'refused' && doubtful.length > 0 && path.errorCause === undefined) {
@@ -32,7 +34,8 @@ export async function askAboutDuplicates(
   if (path.kind !== 'asked') return path;
 
   const identical = stage === undefined ? [] : await agents.listIdenticalActions(run, draftId, [digestOf(action)]);
-  const all = [...doubtful, ...omitActions(identical, doubtful)];
+  const closest = [...doubtful, ...omitActions(identical, doubtful)];
+  const all = [...closest, ...omitActions(marked, closest)];
   if (all.length === 0) return path;
   const known = omitActions(all, forgotten);
   const sentences: string[] = [];
@@ -47,7 +50,7 @@ export async function askAboutDuplicates(
   return { ...path, question: prependWarning(path.question, warning) };
 }
 
-function omitActions(actions: readonly EarlierAction[], others: readonly EarlierAction[]): EarlierAction[] {
+export function omitActions(actions: readonly EarlierAction[], others: readonly EarlierAction[]): EarlierAction[] {
   return actions.filter(({ actionId }) => !others.some((other) => other.actionId === actionId));
 }
 
@@ -58,19 +61,27 @@ function explainRestart(forgotten: readonly EarlierAction[]): string {
   return `The agent has been restarted since, and may not know that. ${consequence}`;
 }
 
-async function nameDuplicates(earlier: readonly EarlierAction[], requests: Store['requests']): Promise<string> {
+export async function nameDuplicates(earlier: readonly EarlierAction[], requests: Store['requests']): Promise<string> {
   const completedFirst = earlier.toSorted(
     (a, b) => Number(b.status === 'completed') - Number(a.status === 'completed'),
   );
   const sentences: string[] = [];
-  for (const { actionId, action, status } of completedFirst.slice(0, MAX_NAMED)) {
-    const stored = await requests.get(actionId);
-    // The kind's summary says what the action does, whatever the agent called it.
-    const admitted = checkActionForApproval(action, stored?.state.draft?.adjustments);
-    const name = admitted.ok ? redactSecrets(admitted.summary) : action.kind;
+  for (const each of completedFirst.slice(0, MAX_NAMED)) {
+    const { actionId, status } = each;
+    const name = await nameEarlierAction(each, requests);
     sentences.push(`Possible duplicate of “${name}”, which ${describeEarlierStatus(status)} (action ${actionId}).`);
   }
   const more = earlier.length - sentences.length;
   if (more > 0) sentences.push(`This run has ${countText(more, 'more similar action')}.`);
   return sentences.join(' ');
+}
+
+/** The kind's summary says what the action does, whatever the agent called it. */
+export async function nameEarlierAction(
+  { actionId, action }: EarlierAction,
+  requests: Store['requests'],
+): Promise<string> {
+  const stored = await requests.get(actionId);
+  const admitted = checkActionForApproval(action, stored?.state.draft?.adjustments);
+  return admitted.ok ? redactSecrets(admitted.summary) : action.kind;
 }

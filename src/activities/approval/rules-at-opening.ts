@@ -6,6 +6,8 @@ import { explainUnusableRules, type ActionRules } from '../../rules/action-rules
 import { judgeAction, type ActionJudgement } from '../../rules/judge-action.ts';
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';
 
+type Unjudged = Extract<ApprovalPath, { reason: string }>;
+
 /**
  * Returns what the rules say about a new action, which only decides whom to ask. They're enforced before the claim.
  * Returns the action's path instead if they can't judge it.
@@ -15,7 +17,7 @@ export async function judgeNewAction(
   ready: ReadyAction,
   actionRules: ActionRules,
   deps: RequestDeps,
-): Promise<ActionJudgement | ApprovalPath> {
+): Promise<ActionJudgement | Unjudged> {
   const { id: requestId, kind, agent, run: session } = draft;
   const read = ready.readInput();
   if (!read.ok) return { kind: 'refused', reason: read.reason };
@@ -38,7 +40,7 @@ export async function judgeNewAction(
 async function requestFacts(
   draft: Draft,
   { askForFacts, store }: RequestDeps,
-): Promise<{ readonly context: JsonObject } | ApprovalPath> {
+): Promise<{ readonly context: JsonObject } | Unjudged> {
   const answer = await askForFacts?.(draft);
   if (answer !== undefined && 'failed' in answer) return { kind: 'refused', reason: answer.failed };
   const context = answer && (await store.callLog.findFacts(draft.id, answer.digest));

@@ -3,6 +3,7 @@ import type { OrderAnswer } from '../../contract/orders.ts';
 import { newId } from '../../lib/new-id.ts';
 import { earlierRejectionText, listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import { markCall } from '../../policy/ledger-content.ts';
+import { listUntickedDigests } from '../../policy/plan/unticked.ts';
 import type { Store } from '../../store/open.ts';
 import type { Verified } from './handler.ts';
 
@@ -17,7 +18,8 @@ export async function askAgain(
   }
   const { question, draft } = state;
   const run = question?.subject.run ?? draft?.request.run;
-  const digests = question?.approval.digests ?? draft?.digests ?? [];
+  const unticked = question === undefined ? [] : listUntickedDigests(question.approval);
+  const digests = [...(question?.approval.digests ?? draft?.digests ?? []), ...unticked];
   const rejected = run === undefined ? [] : await rejections.findRejections(run, digests);
   if (run === undefined || rejected.length === 0) {
     return {

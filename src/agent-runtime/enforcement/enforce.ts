@@ -40,9 +40,10 @@ export async function judgeWithDetectors(proposed: Proposed, deps: EnforcementDe
   const { ladder, policy } = deps.enforcement;
   const { mode, handler } = proposed.spec.enforcement;
   // Detectors look for the mistakes of a model, and no model writes a delivery.
-  const detectors = isDelivery(proposed.spec, proposed.proposal.action) ? {} : DETECTORS;
+  const all: typeof DETECTORS = isDelivery(proposed.spec, proposed.proposal.action) ? {} : DETECTORS;
+  const detectors = Object.entries(all).filter(([name]) => name !== 'origin' || proposed.isForPlan !== true);
   const found = await Promise.all(
-    Object.entries(detectors).map(async ([name, detect]): Promise<Detection> => {
+    detectors.map(async ([name, detect]): Promise<Detection> => {
       try {
         return await detect(proposed, deps);
       } catch (error) {
@@ -92,6 +93,8 @@ export interface Proposed {
   readonly seen?: readonly string[] | undefined;
   /** Returns what Mandate has told the agent, such as its approvers' comments. */
   readonly readTold?: (() => Promise<unknown>) | undefined;
+  /** In an exact plan, an unknown ID is only a warning on its step. */
+  readonly isForPlan?: boolean;
 }
 
 type Detector = (proposed: Proposed, around: EvidenceDeps) => Promise<Detection>;
@@ -104,7 +107,7 @@ export const DETECTORS: Readonly<Record<string, Detector>> = {
 };
 
 /** The stage and `seen` nearly always have everything that the action uses, so other sources are loaded last. */
-async function detectUnknownIdentifiers(
+export async function detectUnknownIdentifiers(
   { id, spec, proposal, seen, readTold }: Proposed,
   deps: EvidenceDeps,
 ): Promise<Detection> {

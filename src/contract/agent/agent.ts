@@ -58,6 +58,8 @@ export interface AgentOutcome {
   readonly warnings?: readonly RunWarning[];
   /** True if a request of this agent timed out with `onTimeout: cancelRun`. */
   readonly cancelsRun: boolean;
+  /** Set if an exact plan has stopped: whether a step's approvers rejected it, or let it expire. */
+  readonly wasDenied?: boolean;
   readonly effects: readonly { readonly draftId: string; readonly status: string }[];
 }
 

@@ -57,6 +57,7 @@ export function showWarning(warning: Warning, zone: string | undefined, show: re
       };
     }
     case 'possible_duplicate':
+    case 'outside_plan':
     case 'similar_action':
     case 'advice':
     case 'other':
@@ -68,6 +69,7 @@ const DUPLICATE = 'Possible duplicate';
 const LABELS: Readonly<Record<string, string>> = {
   possible_duplicate: DUPLICATE,
   similar_action: DUPLICATE,
+  outside_plan: 'Not covered by the plan',
   already_ran: DUPLICATE,
   may_have_run: DUPLICATE,
   answer_lost: DUPLICATE,

@@ -1,3 +1,4 @@
+import { isMarkedExact } from '../../contract/agent/exact-plan.ts';
 import type { ActionError } from '../../contract/dispatch/error-cause.ts';
 import type { RequestState } from './request-state.ts';
 import { isEnded, findTakeBack, toRejectionError, type ApprovalState, type Vote } from './state.ts';
@@ -38,13 +39,20 @@ export function hideEarlierRequest(text: string, requestId: string): string {
 }
 
 /** Returns the people whose votes have rejected a request. */
-export function listRejecters({ question }: RequestState): string[] {
-  return (question?.approval.rejections ?? []).map(({ by }) => by);
+export function listRejecters(request: RequestState): string[] {
+  return listRejections(request).map(({ by }) => by);
 }
 
-function addRequestToRejectionReasons({ question, requestId }: RequestState): Vote[] {
-  const votes = question?.approval.rejections ?? [];
-  return votes.map((vote) => ({ ...vote, reason: citeRejection(vote.reason, requestId) }));
+/** Whoever approves an exact plan rejects its unticked steps. */
+function listRejections({ question }: RequestState): readonly Vote[] {
+  if (question === undefined) return [];
+  const { status, action, approvals, rejections } = question.approval;
+  if (status !== 'approved' || !isMarkedExact(action)) return rejections;
+  return approvals.map((vote) => ({ ...vote, reason: 'removed from the plan' }));
+}
+
+function addRequestToRejectionReasons(earlier: RequestState): Vote[] {
+  return listRejections(earlier).map((vote) => ({ ...vote, reason: citeRejection(vote.reason, earlier.requestId) }));
 }
 
 export function citeRejection(reason: string | undefined, requestId: string): string {

@@ -1,5 +1,5 @@
 import type { ApprovalRequest, DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
-import type { ApproverList, Verdict } from '../../contract/approval/terms.ts';
+import type { ApprovalTerms, ApproverList, Verdict } from '../../contract/approval/terms.ts';
 import type { Warning } from '../../contract/warning.ts';
 import type { Grounds } from '../../contract/call/grounds.ts';
 import type { CallRecord } from '../call/logged-call.ts';
@@ -30,6 +30,13 @@ export type ActionRequest = RequestState & { readonly draft: DraftState };
 
 export function isAction(state: RequestState): state is ActionRequest {
   return state.draft !== undefined;
+}
+
+/** Returns the terms that an action's approvers have satisfied, in its own request or in its plan. */
+export function getAskedTerms({ question, draft }: RequestState): ApprovalTerms | 'none' {
+  if (question !== undefined) return question.approval.terms;
+  const terms = draft?.planApproval?.terms;
+  return draft === undefined || terms === undefined ? 'none' : { ...terms, action: draft.request.action };
 }
 
 export type RequestIdentity = Pick<RequestState, 'requestId' | 'workflowId' | 'createdAtMs'>;

@@ -29,6 +29,7 @@ export function toKeyError({ requestId, draft }: ActionRequest, run: string): Ac
 
 /** Returns whether all who approved an action knew of a possible duplicate, because one of the two requests warned. */
 export function wasApprovedDespite(own: RequestState, other: RequestState): boolean {
+  if (own.draft?.planApproval?.despite?.includes(other.requestId)) return true;
   if (own.question?.approval.status !== 'approved') return false;
   if (warnsOf(own, other)) return true;
   const warnedIds = warnsOf(other, own) ? (other.question?.approval.approvals ?? []).map(({ by }) => by) : [];

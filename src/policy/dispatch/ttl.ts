@@ -3,7 +3,7 @@ import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import { DEFAULT_TTL_SECONDS, readExplicitTtl } from '../../contract/dispatch/ttl.ts';
 import type { ActionRule } from '../../contract/run/pipeline.ts';
 import { advanceRequest, openUndecidedRequest, type Timing } from '../approval/deadline.ts';
-import type { DraftState } from './draft-state.ts';
+import type { DraftState, PlanApproval } from './draft-state.ts';
 
 /** Returns when an action expires. Without an explicit `ttlSeconds`, it never does while it waits for a decision. */
 export function getExpiryMs({ request, status, expiresAtMs }: DraftState): number {
@@ -13,6 +13,10 @@ export function getExpiryMs({ request, status, expiresAtMs }: DraftState): numbe
 /** Returns when an action expires once its request is approved. */
 export function getExpiryAfterApproval({ request, expiresAtMs }: DraftState, approvedAtMs: number): number {
   return readExplicitTtl(request) === undefined ? approvedAtMs + DEFAULT_TTL_SECONDS * 1_000 : expiresAtMs;
+}
+
+export function expireWithPlan(draft: DraftState, approval: PlanApproval | undefined): DraftState {
+  return { ...draft, expiresAtMs: Math.min(draft.expiresAtMs, approval?.expiresAtMs ?? Infinity) };
 }
 
 /** Returns the digest by which a repeated dispatch is recognized. Those stored by 0.6.0 include the default TTL. */

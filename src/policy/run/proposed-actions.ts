@@ -71,6 +71,12 @@ export function listProposedActions(
   });
 }
 
+const FLAWS = new Map<unknown, ProposedAction['flaw']>([
+  ['Intervention', 'withheld'],
+  ['TooLarge', 'invalid'],
+  ['Invalid', 'invalid'],
+]);
+
 function readRefused({ run, type, body, position }: LedgerEntry): ProposedAction {
   const positions = { proposed: position, started: position, ended: position };
   const refused = { run, stage: asText(body['stage']) ?? '', status: 'refused', positions } as const;
@@ -78,17 +84,17 @@ function readRefused({ run, type, body, position }: LedgerEntry): ProposedAction
   if (type === 'message.refused')
     return { ...refused, kind: asText(body['actionKind']) ?? '', flaw: 'unreadable', targetDigest };
 
+  const flaw = FLAWS.get(body['outcome']);
   const action = Action.safeParse(body['action']).data;
   if (action === undefined) {
     // A proposal that exceeds a limit isn't recorded in full.
     return {
       ...refused,
       kind: asText(body['kind']) ?? '',
-      flaw: body['outcome'] === 'TooLarge' ? 'invalid' : undefined,
+      flaw,
       targetDigest,
     };
   }
-  const flaw = body['outcome'] === 'Intervention' ? 'withheld' : undefined;
   return { ...refused, kind: action.kind, flaw, digest: digestOf(action), ...digestParts(action) };
 }
 

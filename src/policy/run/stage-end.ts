@@ -26,7 +26,8 @@ function classifyAgentOutcome(outcome: AgentOutcome): StageEnd {
   if (outcome.cancelsRun) return createFailedEnd('cancelled', why);
   if (outcome.status === 'REVOKED') return createFailedEnd('revoked', why);
   // An agent that stopped because people rejected its proposals has not failed itself.
-  const wasDenied = outcome.effects.some(({ status }) => status === 'rejected' || status === 'expired');
+  const wasDenied =
+    outcome.wasDenied ?? outcome.effects.some(({ status }) => status === 'rejected' || status === 'expired');
   return createFailedEnd(wasDenied ? 'rejected' : 'failed', why);
 }
 

@@ -1,6 +1,7 @@
 import type { Transaction } from 'kysely';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { listUntickedDigests } from '../../policy/plan/unticked.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
@@ -61,7 +62,7 @@ export function createRejectionStore(database: Database) {
 
 /**
  * Saves a rejection in the transaction that closes its request. A request that was rejected because of an earlier
- * rejection adds none.
+ * rejection adds none. An approved plan rejects its unticked steps.
  */
 export async function saveRejections(
   tx: Transaction<Tables>,
@@ -69,9 +70,10 @@ export async function saveRejections(
   before: RequestState | undefined,
 ): Promise<void> {
   const run = question?.subject.run ?? draft?.request.run;
-  if (question?.approval.status !== 'rejected' || question.rejectedIn !== undefined || run === undefined) return;
-  if (before?.question?.approval.status === 'rejected') return;
-  const digests = [...new Set(question.approval.digests)];
+  if (question === undefined || question.rejectedIn !== undefined || run === undefined) return;
+  const { approval } = question;
+  if (before?.question?.approval.status === approval.status) return;
+  const digests = approval.status === 'rejected' ? [...new Set(approval.digests)] : listUntickedDigests(approval);
   await insertRejections(
     tx,
     digests.map((digest) => ({ run, digest, requestId })),

@@ -31,7 +31,6 @@ export interface Setup {
 
 export const ANA = { approvers: [{ id: 'ana' }] };
 
-const KINDS = ['scale', 'post_status'];
 let bundle: Promise<{ code: string }> | undefined;
 
 export function bundleAgent(): Promise<{ code: string }> {
@@ -46,6 +45,10 @@ export class World {
   mandate!: Mandate;
   client!: Client;
   folder = '';
+  protected readonly kinds = {
+    names: ['scale', 'post_status'],
+    module: new URL('fixtures/kinds.mjs', import.meta.url),
+  };
   private connection!: NativeConnection;
   private readonly stops: (() => Promise<void>)[] = [];
 
@@ -58,12 +61,12 @@ export class World {
     this.folder = await mkdtemp(path.join(os.tmpdir(), 'workflow-agent-'));
     const effects = path.join(this.folder, 'effects');
     await writeFile(effects, '');
-    for (const name of KINDS) {
-      const source = `import { createKinds } from ${JSON.stringify(new URL('fixtures/kinds.mjs', import.meta.url))};
+    for (const name of this.kinds.names) {
+      const source = `import { createKinds } from ${JSON.stringify(this.kinds.module)};
         export const kind = createKinds(${JSON.stringify(effects)}).${name};`;
       await writeFile(path.join(this.folder, `${name}.mjs`), source);
     }
-    const kinds = KINDS.map((name) => ({ name, module: `./${name}.mjs` }));
+    const kinds = this.kinds.names.map((name) => ({ name, module: `./${name}.mjs` }));
     const workflows = [
       ...['oncall', 'stubborn', 'misspelt'].map((name) => ({ name, taskQueue: this.taskQueue })),
       { name: 'deployedLater', taskQueue: `${this.taskQueue}-later` },
@@ -111,7 +114,7 @@ export class World {
       kind: 'agent',
       name: 'work',
       agent: { id: 'oncall', workflow: 'oncall', objective: 'Checkout is slow.', ...agent },
-      actions: KINDS.map((kind) => ({ kind, approval })),
+      actions: this.kinds.names.map((kind) => ({ kind, approval })),
       ...stage,
     };
     const declared = Object.fromEntries(Object.keys(inputs).map((name) => [name, { type: 'string' as const }]));

@@ -89,10 +89,10 @@ async function readDecision(
   );
 }
 
-type DraftEnd = Partial<Pick<DraftState, 'status' | 'error' | 'errorCause' | 'receipt' | 'edited' | 'digests'>>;
+export type DraftEnd = Partial<Pick<DraftState, 'status' | 'error' | 'errorCause' | 'receipt' | 'edited' | 'digests'>>;
 
 /** Returns the end of a draft that is missing in the database, or undefined while its workflow runs. */
-async function readEndInTemporal(draftId: string): Promise<DraftEnd | undefined> {
+export async function readEndInTemporal(draftId: string): Promise<DraftEnd | undefined> {
   const workflow = Context.current().client.workflow.getHandle<() => Promise<DispatchOutcome>>(
     actionWorkflowId(draftId),
   );

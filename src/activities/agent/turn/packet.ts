@@ -17,6 +17,7 @@ export function createAgentPacket(
 ): AgentPacket {
   const { runId, inputs, artifacts } = spec;
   const { name: stage, agent, actions } = spec.stage;
+  const isExact = spec.stage.plan?.exact === true;
   const scope = own?.scope?.trim();
   const objective = [own?.objective.trim() || agent.objective, own?.adjustments.trim(), scope && `Scope: ${scope}`];
   const isComment = feedback?.cause === 'review' && agent.adapter === 'command';
@@ -30,7 +31,7 @@ export function createAgentPacket(
     objective: objective.filter(Boolean).join('\n\n'),
     workspace,
     tier: pickLowerTier(trusted, agent.tier),
-    actions: actions.map((rule) => ({ kind: rule.kind, needsApproval: readApproval(rule) !== 'none' })),
+    actions: actions.map((rule) => ({ kind: rule.kind, needsApproval: isExact || readApproval(rule) !== 'none' })),
     turn: {
       attempt: Context.current().info.attempt + kills,
       ...omitUndefined({ deferred: deferred?.at(-1)?.reason, round }),

@@ -1,11 +1,11 @@
 import { Context } from '@temporalio/activity';
-import type { AgentDeps } from '../../../agent-runtime/agent-deps.ts';
 import { MissingKey } from '../../../contract/encrypted.ts';
 import { EVENT_WORKFLOW } from '../../../contract/ids.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { readPayload } from '../../../lib/read-payload.ts';
 import { describeWorkflow } from '../../../lib/read-workflows.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
+import type { PlanDeps } from '../../plan/record-step.ts';
 import { judgeWorkflowEvent } from './events.ts';
 import { requireSender } from './sender.ts';
 
@@ -13,7 +13,7 @@ import { requireSender } from './sender.ts';
  * Judges the events that a completed workflow didn't wait for. Temporal neither starts nor cancels a child once its
  * parent has closed, so `void propose(…); return` would otherwise be dropped silently.
  */
-export async function handleUnawaitedEvents(workflowId: string, deps: AgentDeps): Promise<void> {
+export async function handleUnawaitedEvents(workflowId: string, deps: PlanDeps): Promise<void> {
   const { client } = Context.current();
   const turn = await describeWorkflow(client.workflow, workflowId);
   const unanswered = turn?.pending.children.filter(({ workflowTypeName }) => workflowTypeName === EVENT_WORKFLOW) ?? [];

@@ -1,0 +1,61 @@
+import { readTickedStep, type PlanStep } from '../../contract/agent/exact-plan.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import { DEFAULT_TTL_SECONDS } from '../../contract/dispatch/ttl.ts';
+import { hasDiff, listNamedFiles } from '../../policy/approval/request-files.ts';
+import type { ApprovalState } from '../../policy/approval/state.ts';
+import { compareFacts, listChangedPaths } from '../../policy/call/changed-facts.ts';
+import type { CurrentStep } from '../../policy/plan/progress.ts';
+import type { Store } from '../../store/open.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
+import type { NewAction } from '../approval/action-request.ts';
+
+/** Returns why a list can't show everything that the action's own request would. */
+export function explainOwnPage({ input: { action, declared }, admitted }: NewAction): string | undefined {
+  if (admitted.nonDelegable.length > 0 || declared.length > 0) return "A plan can't approve a restricted action.";
+  if (hasDiff(action) || listNamedFiles(action).length > 0) return "A plan can't show this action's files.";
+  const values = [action, admitted.adjustments ?? null];
+  const isRedacted = digestOf(redactSecretsIn(values)) !== digestOf(values);
+  return isRedacted ? "A plan hides some of this action's values, because they look like secrets." : undefined;
+}
+
+export function getPlanExpiryMs({ endedAtMs = 0 }: ApprovalState, { input }: NewAction): number {
+  return endedAtMs + (input.ttlSeconds ?? DEFAULT_TTL_SECONDS) * 1_000;
+}
+
+/** Returns how a step differs from what the plan's approvers saw, or why their approval no longer applies. */
+export async function explainOutdatedStep(
+  proposed: NewAction,
+  { number, planId }: CurrentStep,
+  plan: ApprovalState,
+  nowMs: number,
+  store: Store,
+): Promise<string | undefined> {
+  const { input, draft, admitted, checked = {} } = proposed;
+  const shown = plan.status === 'approved' ? readTickedStep(plan.action, number) : undefined;
+  const values = redactSecretsIn([input.action, admitted.adjustments ?? null]);
+  if (shown?.digest !== draft.digest || digestOf([shown.action, shown.adjustments ?? null]) !== digestOf(values))
+    return "The approved plan doesn't show this action as it is.";
+  if (nowMs >= getPlanExpiryMs(plan, proposed)) return "The plan's approval expired before this step was reached.";
+  if (!admitted.reversible && !shown.irreversible) return "The plan didn't say that this step can't be undone.";
+  if (redactSecretsIn(checked.details) !== shown.details)
+    return checked.unchecked === undefined
+      ? "This step's details differ from those in the plan."
+      : "This step's details couldn't be compared with those in the plan.";
+  return explainChangedFacts(proposed, shown, planId, store);
+}
+
+async function explainChangedFacts(
+  { judged }: NewAction,
+  { ruling }: PlanStep,
+  planId: string,
+  { callLog }: Store,
+): Promise<string | undefined> {
+  const { contextDigest, shownFacts = [] } = ruling ?? {};
+  // Other facts can select another rule, which shows more.
+  const notShown = (judged?.ruling.shownFacts ?? []).filter((path) => !shownFacts.includes(path));
+  const isStored = contextDigest !== undefined && shownFacts.length > 0;
+  const seen = isStored ? await callLog.findFacts(planId, contextDigest) : undefined;
+  const current = judged?.context ?? {};
+  const changes = [...compareFacts(seen ?? {}, current, shownFacts), ...compareFacts({}, current, notShown)];
+  return changes.length === 0 ? undefined : `These facts differ from those in the plan: ${listChangedPaths(changes)}.`;
+}

@@ -1,0 +1,78 @@
+import type { PlanStep, StepWarning } from '../../contract/agent/exact-plan.ts';
+import { canonicalize } from '../../contract/canonical.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { ownValue } from '../../values/own-value.ts';
+import type { RecordedStep } from './state.ts';
+
+/** Warns of a step that resembles one of those before it. */
+export function warnOfSimilarStep(own: RecordedStep, before: readonly RecordedStep[]): StepWarning | undefined {
+  // Different keys already say that two steps are different things.
+  if (own.key !== undefined) return undefined;
+  const findNumber = (matches: (other: RecordedStep) => boolean): number => before.findIndex(matches) + 1;
+
+  const identical = findNumber(({ step }) => step.digest === own.step.digest);
+  if (identical > 0) return { code: 'possible_duplicate', text: `Repeats step ${identical}.` };
+  const reworded = findNumber(({ gists }) => gists.some((gist) => own.gists.includes(gist)));
+  if (reworded > 0) {
+    const text = `Possible duplicate of step ${reworded}. If you approve both, both run.`;
+    return { code: 'possible_duplicate', text };
+  }
+
+  // All actions of a kind without a target would match. They only do if the model may have started over.
+  const hasTarget = Object.keys(own.step.action.target).length > 0;
+  const alike = findNumber(({ step, sender }) => hasSameTarget(step, own.step) && (hasTarget || sender !== own.sender));
+  return alike > 0 ? { code: 'same_target', text: `Similar to step ${alike}.` } : undefined;
+}
+
+function hasSameTarget({ action: one }: PlanStep, { action: other }: PlanStep): boolean {
+  return one.kind === other.kind && canonicalize(one.target) === canonicalize(other.target);
+}
+
+type Change = Pick<PlanStep, 'change' | 'was'>;
+
+/** Compares a revised list with the one that was sent back. Returns a change for each step, and the lost titles. */
+export function compareLists(
+  before: readonly PlanStep[],
+  after: readonly PlanStep[],
+): { readonly changes: Change[]; readonly removed: string[] } {
+  const unmatched = [...before];
+  const take = (matches: (old: PlanStep) => boolean): PlanStep | undefined => {
+    const index = unmatched.findIndex(matches);
+    return index === -1 ? undefined : unmatched.splice(index, 1)[0];
+  };
+  const kept = after.map((step) => take(({ digest }) => digest === step.digest));
+  const inPlace = findLongestRise(kept.flatMap((old) => (old === undefined ? [] : before.indexOf(old))));
+
+  const changes = after.map((step, index): Change => {
+    const same = kept[index];
+    if (same !== undefined) return inPlace.includes(before.indexOf(same)) ? {} : { change: 'moved' };
+    const old = take((each) => each.title === step.title && hasSameTarget(each, step)) ?? takeOnlyMatch(step);
+    return old === undefined ? { change: 'added' } : { change: 'changed', was: listOldValues(old, step) };
+  });
+  return { changes, removed: unmatched.map(({ title }) => title) };
+
+  /** With several candidates, a guess could show the wrong old values. */
+  function takeOnlyMatch(step: PlanStep): PlanStep | undefined {
+    const isAlike = (other: PlanStep): boolean => hasSameTarget(other, step);
+    const rivals = after.filter((other, index) => kept[index] === undefined && isAlike(other));
+    return rivals.length === 1 && unmatched.filter(isAlike).length === 1 ? take(isAlike) : undefined;
+  }
+}
+
+/** If one step moves to the end, only that one is marked. */
+function findLongestRise(positions: readonly number[]): number[] {
+  const selectLongest = (lists: number[][]): number[] => lists.reduce((a, b) => (b.length > a.length ? b : a), []);
+  const rises: number[][] = [];
+  for (const position of positions)
+    rises.push([...selectLongest(rises.filter((rise) => Math.max(...rise) < position)), position]);
+  return selectLongest(rises);
+}
+
+function listOldValues({ action: old }: PlanStep, { action: current }: PlanStep): JsonObject {
+  const names = Object.keys({ ...old.payload, ...current.payload });
+  return Object.fromEntries(
+    names
+      .map((name) => [name, ownValue(old.payload, name) ?? null] as const)
+      .filter(([name, value]) => canonicalize(value) !== canonicalize(ownValue(current.payload, name) ?? null)),
+  );
+}
