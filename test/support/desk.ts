@@ -31,6 +31,7 @@ export interface Desk {
   readonly file: string;
   /** The executor's dependencies, which a call can override. */
   readonly deps: ExecutorDeps;
+  readonly workerDeps: RequestDeps;
   /** Replaces dependencies of both the worker and the executor. */
   configure(deps: Partial<ExecutorDeps & RequestDeps>): void;
   propose(request: DispatchRequest, how?: { readonly trustNamespace?: boolean }): Promise<RequestProgress>;
@@ -111,6 +112,7 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
     folder,
     file,
     deps,
+    workerDeps: requests,
     configure(replaced) {
       Object.assign(deps, replaced);
       Object.assign(requests, replaced);

@@ -9,11 +9,14 @@ import { until } from '../until.ts';
 import type { Path } from './path.ts';
 
 const taskQueue = 'ops';
-const items = ['first', 'second', 'third', 'fourth', 'planned', 'withdrawn'];
+const items = ['first', 'second', 'third', 'fourth', 'planned', 'listed', 'withdrawn'];
 const ANA = { approvers: [{ id: 'ana' }] };
 
 export const AGENTS_PATH = fileURLToPath(new URL('fixtures/agents.ts', import.meta.url));
-export const AGENT_WORKFLOWS = ['callEverything', 'closeItem', 'withdraw'].map((name) => ({ name, taskQueue }));
+export const AGENT_WORKFLOWS = ['callEverything', 'closeItem', 'planItems', 'withdraw'].map((name) => ({
+  name,
+  taskQueue,
+}));
 
 export const WORKFLOW_AGENTS: Record<string, Path> = {
   'workflow-agent-calls': withWorker(async ({ mandate }) => {
@@ -37,6 +40,12 @@ export const WORKFLOW_AGENTS: Record<string, Path> = {
     await run.approve();
     await run.agent.result();
     return [{ workflowId: run.agent.workflowId }, await run.findEvent(2, 0)];
+  }),
+  'workflow-agent-exact-plan': withWorker(async ({ mandate }) => {
+    const run = await start(mandate, 'planItems', { plan: { agent: true, exact: true, approval: ANA } }, 120);
+    await run.approve();
+    await run.agent.result();
+    return [{ workflowId: run.agent.workflowId }];
   }),
   'workflow-agent-stopped': withWorker(async ({ mandate }) => {
     const run = await start(mandate, 'withdraw', {}, 120);

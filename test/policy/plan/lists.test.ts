@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { digestOf } from '../../../src/contract/canonical.ts';
+import { compareLists } from '../../../src/policy/plan/compare-steps.ts';
+import { validateExactPlan } from '../../../src/policy/run/workflow-agents.ts';
+import { anAgentInput } from '../../support/agent-record.ts';
+
+function scale(service: string, add = 1) {
+  const action = { kind: 'scale', target: { service }, payload: { add, why: 'slow' } };
+  return { title: `Add ${add} to ${service}`, action, digest: digestOf(action), irreversible: false, warnings: [] };
+}
+
+it('a revised list marks what is new, changed, moved and gone', () => {
+  const before = ['api', 'web', 'mail', 'search', 'cache'].map((service) => scale(service));
+  const after = [scale('web'), scale('mail'), scale('api'), scale('search', 9), scale('queue')];
+
+  expect(compareLists(before, after)).toEqual({
+    changes: [{}, {}, { change: 'moved' }, { change: 'changed', was: { add: 1 } }, { change: 'added' }],
+    removed: ['Add 1 to cache'],
+  });
+});
+
+it("a revised list doesn't guess which of two steps has changed", () => {
+  expect(compareLists([scale('web', 1), scale('web', 2)], [scale('web', 3)]).changes).toEqual([{ change: 'added' }]);
+});
+
+const approval = { approvers: [{ id: 'ana' }] };
+const plan = { agent: true, exact: true, approval } as const;
+
+it.each([
+  [/workflow agent/, { agent: { id: 'a', objective: 'o', command: ['true'] } }],
+  [/workflow agent/, { agent: { id: 'a', objective: 'o', adapter: 'claude' } }],
+  [/needs approvers/, { plan: { agent: true, exact: true } }],
+  [/timeout/, { plan: { ...plan, approval: { ...approval, onTimeout: 'approve' } } }],
+  [/kinds/, { actions: [] }],
+])('an exact plan is refused with the cause: %s', (cause, change: object) => {
+  const { stage } = anAgentInput({ agent: { id: 'a', objective: 'o', workflow: 'w' }, plan, ...change });
+
+  expect(validateExactPlan(stage, [])).toMatchObject([{ message: expect.stringMatching(cause) }]);
+});
