@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { z } from 'zod';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
 import { openGap } from '../../support/gap.ts';
@@ -14,7 +15,8 @@ describe("a step that the list can't vouch for asks, as the list says", () => {
     { cause: /files/, values: { artifact: 'scan.pdf', digest: `sha256:${'a'.repeat(64)}` } },
     { cause: /secrets/, values: { memo: TOKEN } },
   ])('$cause', async ({ cause, values }) => {
-    const { plan, approve } = await openPaymentRuns();
+    const payload = z.looseObject({ invoice: z.string(), amount: z.number() });
+    const { plan, approve } = await openPaymentRuns({ kind: { payload } });
     const run = await plan([invoice(1, values as never)]);
     await run.vote('lea');
     const step = (await run.apply())!;

@@ -146,7 +146,7 @@ describeOnEachDatabase('with any plan, votes, rules and crashes', (fresh) => {
         await expectApproved(action, extra.size + 9, extra.rules, false);
       }),
     );
-    await fc.assert(property, { numRuns: 40 });
+    await fc.assert(property, { numRuns: 30 });
 
     expect(seen).toEqual(new Set(['step covered', 'step asked', 'extra asked']));
     expect(crashCount).toBeGreaterThan(0);

@@ -22,17 +22,12 @@ const readList = async (run: Run) => readExactPlan((await readRequest(run)).acti
 const readStops = async (run: Run) =>
   (await run.entries('agent.event')).filter(({ event }) => event === 'plan_stopped');
 
-/** Returns once the second of three steps waits for Ana and Fay. */
+/** Returns once the second of three steps waits for Fay. */
 async function stopHalfway(claim: string, setup?: Parameters<Offboarding['plan']>[1]) {
   const { run } = await world.plan([revoke('Slack'), payExpenses(claim, 5_000), revoke('Jira')], setup);
   await run.decide('approve');
   await run.request();
   return run;
-}
-
-async function approveTogether(run: Run) {
-  await run.decide('approve');
-  await run.decide('approve', { by: 'fay' });
 }
 
 describe.concurrent('an exact plan', () => {
@@ -205,7 +200,7 @@ describe.concurrent('an exact plan', () => {
   it('stops after the open step on a redirect, and completes if the agent makes up for the rest', async () => {
     const run = await stopHalfway('redirected');
     await world.client.operate(run.id, { order: 'redirect', by: 'olga', adjustments: 'Check Jira first.' });
-    await approveTogether(run);
+    await run.decide('approve', { by: 'fay' });
     const closing = await run.next();
     expect(await readStops(run)).toMatchObject([{ step: 3, cause: 'redirected' }]);
     expect(await run.effects()).toHaveLength(2);
@@ -219,7 +214,7 @@ describe.concurrent('an exact plan', () => {
   it('continues after a reset of its agent, without repeating a step', async () => {
     const run = await stopHalfway('reset');
     await run.reset({ workflowId: run.agentId });
-    await approveTogether(run);
+    await run.decide('approve', { by: 'fay' });
     await run.next();
 
     expect(await run.effects()).toEqual(revoked('Slack', 'Jira').toSpliced(1, 0, 'Pay expense claim reset'));
