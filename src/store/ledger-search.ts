@@ -16,13 +16,13 @@ export interface LedgerSearchQuery {
   readonly run?: string | undefined;
   readonly agent?: string | undefined;
   readonly type?: LedgerEntryType | undefined;
-  /** Types to leave out. */
+  /** Types to leave out. The stop of a plan always stays, although it's one of an agent's events. */
   readonly except?: readonly LedgerEntryType[] | undefined;
   /** Whether to leave out entries that only repeat the event of another one. */
   readonly omitsEchoes?: boolean | undefined;
   /** Occurs in a field or in the run, in any case. */
   readonly text?: string | undefined;
-  /** Has acted or asked, has approved the call that ran, or is the account that changed. */
+  /** Has acted or asked, has approved the call or step that ran, or is the account that changed. */
   readonly person?: string | undefined;
   /** Finds the calls of sessions and of stages. */
   readonly calls?: CallResult | undefined;
@@ -70,7 +70,9 @@ export function createLedgerSearch(database: Database): SearchLedger {
       run !== undefined && sql`run = ${run}`,
       agent !== undefined && !inSessions && sql`agent = ${agent}`,
       type !== undefined && sql`type = ${type}`,
-      query.except !== undefined && query.except.length > 0 && sql`type not in (${sql.join(query.except)})`,
+      query.except !== undefined &&
+        query.except.length > 0 &&
+        sql`(type not in (${sql.join(query.except)}) or ${sqlIsPlanStop()})`,
       from !== undefined && sql`${time} >= ${from}`,
       to !== undefined && sql`${time} < ${to}`,
       after !== undefined &&
@@ -96,10 +98,11 @@ function listUnindexed(
   kind: DatabaseKind,
 ): Condition[] {
   const ofPerson = PERSON_FIELDS.map((field) => sqlHas(`"${field}":${JSON.stringify(person)}`));
+  if (person !== undefined) ofPerson.push(sqlRanWithApprovalOf(person, kind), sqlRanInPlanOf(person, kind));
   return [
     // The entries of calls name their agent only in their run.
     inSessions && sql`(agent = ${agent} or ${sqlIsInSessionOf(agent ?? '')})`,
-    person !== undefined && sql`(${sql.join(ofPerson, sql` or `)} or ${sqlRanWithApprovalOf(person, kind)})`,
+    person !== undefined && sql`(${sql.join(ofPerson, sql` or `)})`,
     calls !== undefined && sqlIsCall(calls),
     text !== undefined && sqlMentions(JSON.stringify(text).slice(1, -1)),
   ].filter((condition) => condition !== false);
@@ -114,6 +117,20 @@ function sqlRanWithApprovalOf(person: string, kind: DatabaseKind): Condition {
   return sql`case when type in ('call.approved', 'call.allowed') then (
     select (select ${counts} from requests where id = request_keys.request_id) from request_keys
     where request_id = ${requestId} and key = ${toKey('person', person)}) end`;
+}
+
+function sqlRanInPlanOf(person: string, kind: DatabaseKind): Condition {
+  // The entry's ID is action/REQUEST/VERSION/INDEX.
+  const dropNumber = (id: Condition): Condition => sql`rtrim(rtrim(${id}, '0123456789'), '/')`;
+  const requestId = dropNumber(dropNumber(sql`substr(ledger.entry_id, length('action/') + 1)`));
+  const isCovered = sql`${readStateField(kind, ['draft', 'planApproval'])} is not null`;
+  return sql`case when type in ('effect.claimed', 'effect.settled') and not (${sqlHas('"kind":"tool_call"')}) then (
+    select (select ${isCovered} from requests where id = request_keys.request_id) from request_keys
+    where request_id = ${requestId} and key = ${toKey('person', person)}) end`;
+}
+
+function sqlIsPlanStop(): Condition {
+  return sql`(type || '' = 'agent.event' and ${sqlHas('"event":"plan_stopped"')})`;
 }
 
 export function sqlIsInSessionOf(agent: string): Condition {

@@ -10,6 +10,7 @@ import {
   type ActionTrail,
   type TrailFault,
 } from '../../policy/audit/action-trail.ts';
+import { PlanLinks } from '../../policy/audit/plan-links.ts';
 import { isContentErased, toShownEntry } from '../../policy/ledger-content.ts';
 import { NO_REASON } from '../../policy/pause.ts';
 import type { Lookup } from '../../policy/verify-ledger.ts';
@@ -45,7 +46,8 @@ type Judgement = { readonly is: 'valid' | 'unsigned' | UncheckedReason } | { rea
 
 /**
  * Verifies the signatures of decisions with the public keys in the ledger, entry by entry. A signature must be its
- * approver's, and must be for the action that the request's entries show and that was then started.
+ * approver's, and must be for the action that the request's entries show and that was then started. For an exact plan,
+ * that means its ticked steps.
  */
 export class LedgerProofs {
   readonly counts: SignatureCounts = { valid: 0, unsigned: 0, unchecked: {} };
@@ -53,11 +55,13 @@ export class LedgerProofs {
   private readonly trails: Lookup<ActionTrail>;
   /** The IDs of each request's decisions that count as valid. */
   private readonly signed: Lookup<readonly string[]>;
+  private readonly planLinks: PlanLinks;
 
   constructor(createLookup: <Value>(name: string) => Lookup<Value> = () => new Map()) {
     this.tokens = createLookup('tokens');
     this.trails = createLookup('trails');
     this.signed = createLookup('signed');
+    this.planLinks = new PlanLinks(createLookup);
   }
 
   get verified(): number {
@@ -76,13 +80,17 @@ export class LedgerProofs {
     const before = this.trails.get(id);
     const trail = this.findInheritedTrail(entry) ?? followTrail(before, entry);
     if (trail !== undefined) this.trails.set(id, trail);
-    const error = entry.type === 'approval.decision' ? this.checkDecision(id, entry, before) : undefined;
+    const error =
+      entry.type === 'approval.decision'
+        ? this.checkDecision(id, entry, before)
+        : this.planLinks.checkEntry(id, entry, before);
     return error ?? (trail?.fault === undefined ? undefined : this.applyFault(trail.approvedIn ?? id, trail.fault));
   }
 
   private findInheritedTrail(entry: LedgerEntry): ActionTrail | undefined {
     const approvedIn = entry.type === 'draft.created' ? asText(entry.body['approvedIn']) : undefined;
-    if (approvedIn === undefined) return undefined;
+    // A plan's step is another action than its plan, and may get signatures of its own.
+    if (approvedIn === undefined || entry.body['step'] !== undefined) return undefined;
     const approved = this.trails.get(approvedIn);
     return approved && inheritTrail(approved.approvedIn ?? approvedIn, approved, entry);
   }

@@ -1,7 +1,8 @@
-import { isMarkedExact } from '../../contract/agent/exact-plan.ts';
 import type { ActionError } from '../../contract/dispatch/error-cause.ts';
 import type { RequestState } from './request-state.ts';
 import { isEnded, findTakeBack, toRejectionError, type ApprovalState, type Vote } from './state.ts';
+
+export const UNTICKED_REASON = 'removed from the plan';
 
 /** Rejects a request with the votes of an earlier one about the same action in the same run. */
 export function rejectLikeEarlierRequest(earlier: RequestState, approval: ApprovalState, nowMs: number): ApprovalState {
@@ -43,12 +44,12 @@ export function listRejecters(request: RequestState): string[] {
   return listRejections(request).map(({ by }) => by);
 }
 
-/** Whoever approves an exact plan rejects its unticked steps. */
+/** Whoever approves an exact plan rejects its unticked steps, even once retention has erased the list. */
 function listRejections({ question }: RequestState): readonly Vote[] {
   if (question === undefined) return [];
   const { status, action, approvals, rejections } = question.approval;
-  if (status !== 'approved' || !isMarkedExact(action)) return rejections;
-  return approvals.map((vote) => ({ ...vote, reason: 'removed from the plan' }));
+  if (status !== 'approved' || action.kind !== 'plan') return rejections;
+  return approvals.map((vote) => ({ ...vote, reason: UNTICKED_REASON }));
 }
 
 function addRequestToRejectionReasons(earlier: RequestState): Vote[] {

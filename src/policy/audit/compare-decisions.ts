@@ -5,7 +5,7 @@ import type { RowDecision } from '../../contract/request-table.ts';
 import type { UncheckedReason } from '../../contract/verification.ts';
 import { ownValue } from '../../values/own-value.ts';
 import { isRedacted } from '../../values/secrets.ts';
-import { citeRejection } from '../approval/earlier-rejection.ts';
+import { citeRejection, UNTICKED_REASON } from '../approval/earlier-rejection.ts';
 import { TAKEN_BACK } from '../approval/state.ts';
 import { isLegacyTakeBack } from '../legacy-sentences.ts';
 import { describeTakeBack, describeVerdict } from '../request-decisions.ts';
@@ -69,8 +69,7 @@ export function listRecordedDecisions(request: RecordedRequest, earlier?: Record
 }
 
 function copyRejections(earlier: RecordedRequest): RecordedDecision[] {
-  const rejections = listRecordedDecisions(earlier).filter(({ verdict, counts }) => verdict !== 'approve' && counts);
-  return rejections.map((rejection) => {
+  return listRejections(earlier).map((rejection) => {
     const { verdict, reason } = rejection;
     const stored =
       verdict === 'take_back' ? [TAKEN_BACK, reason].filter((each) => each !== undefined).join(': ') : reason;
@@ -78,6 +77,15 @@ function copyRejections(earlier: RecordedRequest): RecordedDecision[] {
     const copy = verdict === 'take_back' ? describeTakeBack(cited) : describeVerdict(verdict, cited);
     return { ...rejection, ...copy, isCopied: true, erasedCopy: citeRejection(REMOVED, earlier.id) };
   });
+}
+
+/** Whoever approves an exact plan rejects its unticked steps. */
+function listRejections(request: RecordedRequest): RecordedDecision[] {
+  const votes = listRecordedDecisions(request).filter(({ counts }) => counts);
+  if (!request.isApprovedPlan) return votes.filter(({ verdict }) => verdict !== 'approve');
+  return votes
+    .filter(({ verdict }) => verdict === 'approve')
+    .map((vote) => ({ ...vote, verdict: 'reject', reason: UNTICKED_REASON, edits: undefined }));
 }
 
 function listEdits(before: JsonObject, edits: JsonObject): RowEdits {

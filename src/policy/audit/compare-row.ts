@@ -8,6 +8,7 @@ import { nameAction } from '../request-row.ts';
 import { compareAnswer, isPartlyLost, type RecordedWithSource } from './compare-answer.ts';
 import { compareContent } from './compare-content.ts';
 import { compareOutcome } from './compare-outcome.ts';
+import { compareStep } from './compare-step.ts';
 import type { RowComparison, ReportedRequest } from './comparison.ts';
 import type { RecordedRequest } from './recorded-request.ts';
 import type { RowCheck } from './row-check.ts';
@@ -31,6 +32,7 @@ export function compareRow(check: RowCheck, reported: ReportedRequest, recorded:
   compareOutcome(check, row.outcome, request);
   compareRule(comparison);
   compareContent(comparison);
+  compareStep(comparison);
 }
 
 function compareOrigin({ check, row, request, asking, lost, isErased }: RowComparison): void {

@@ -1,4 +1,5 @@
 import type { FactChange } from '../../contract/approval/request.ts';
+import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
@@ -49,3 +50,7 @@ export interface ActionFacts {
 
 /** What is stored beside the state of an action. */
 export type CallRecord = { readonly call: LoggedCall } | { readonly facts: ActionFacts };
+
+export function digestFacts({ context, salt }: { readonly context: unknown; readonly salt?: unknown }): string {
+  return digestOf(salt === undefined ? context : [salt, context]);
+}

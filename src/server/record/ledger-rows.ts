@@ -3,6 +3,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { REMOVED } from '../../policy/retention.ts';
 import { CALL_RESULTS, type LedgerSearchQuery } from '../../store/ledger-search.ts';
 import type { Store } from '../../store/open.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import type { Clock } from '../frame/clock.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import { findRequestId } from './entry-approval.ts';
@@ -98,7 +99,8 @@ export async function loadEntryNames(
   const titles = new Map(findTitles(entries.filter(({ type }) => type === 'approval.ended')));
   const states = [...listed.map(({ state }) => state), ...others];
   for (const { requestId, question, draft } of states) {
-    const title = question?.subject.title ?? draft?.call?.question.title;
+    const title =
+      question?.subject.title ?? draft?.call?.question.title ?? (draft?.step && redactSecrets(draft.step.title));
     if (title !== undefined && !titles.has(requestId)) titles.set(requestId, title);
   }
   const runs = await store.runs.readNames(entries.map(({ run }) => run));

@@ -51,11 +51,17 @@ export async function tallyActions(from: string, findLine: FindLine, store: Stor
   const tallies = new LineTallies();
   const actions = await store.overview.mapJudgedActions(from);
   for (const citation of actions.values()) tallies.add(await findLine(citation), { count: 1 });
-  for await (const row of store.requestTable.stream({ since: from })) {
-    const citation = actions.get(row.requestId);
-    const key = citation && (await findLine(citation));
-    tallies.add(key, { asked: 1 });
-    tallies.addAnswer(key, row);
-  }
+  for await (const page of store.requestTable.streamPages({ since: from }))
+    for (const {
+      row,
+      state: { draft },
+    } of page) {
+      // A plan's step has a row even if its rule needed no approval.
+      if (draft?.planApproval && (draft.planApproval.terms ?? draft.mandate) === undefined) continue;
+      const citation = actions.get(row.requestId);
+      const key = citation && (await findLine(citation));
+      tallies.add(key, { asked: 1 });
+      tallies.addAnswer(key, row);
+    }
   return tallies;
 }

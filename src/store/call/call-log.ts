@@ -201,7 +201,7 @@ export async function readStoredFacts(
 ): Promise<(id: string) => StoredFacts> {
   const rows = await db
     .selectFrom('call_facts')
-    .select(['requestId', 'seenBy', 'content'])
+    .select(['requestId', 'digest', 'seenBy', 'content'])
     .where('requestId', 'in', ids)
     .orderBy('time', 'desc')
     .execute();
@@ -209,6 +209,7 @@ export async function readStoredFacts(
     const own = rows.filter(({ requestId }) => requestId === id);
     return {
       versions: own.filter(({ seenBy }) => seenBy === null).map(({ content }) => content),
+      byDigest: new Map(own.map(({ digest, content }) => [digest, content])),
       seen: own.filter(({ seenBy }) => seenBy !== null && seenBy !== CHANGES).map(({ content }) => content),
       hasChanges: own.some(({ seenBy }) => seenBy === CHANGES),
     };

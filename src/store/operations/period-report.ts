@@ -6,6 +6,7 @@ import { eligibleApproversWithoutVote } from '../../policy/approval/deadline.ts'
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { DecisionCounter } from '../../policy/period-report.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import type { Database } from '../database/database.ts';
 import { createPauses } from '../run/pauses.ts';
 import { createStandingApprovals } from '../standing-approvals.ts';
@@ -73,7 +74,8 @@ function kindOf({ question, draft }: RequestState): string {
 
 function describeRequest(state: RequestState): OpenItem {
   const { requestId: id, question, draft, createdAtMs } = state;
-  const title = question?.subject.title ?? draft?.request.title ?? '';
+  const title =
+    question?.subject.title ?? (draft?.step && redactSecrets(draft.step.title)) ?? draft?.request.title ?? '';
   const item = { id, kind: kindOf(state), title, since: new Date(createdAtMs).toISOString() };
   if (question !== undefined && !isEnded(question.approval)) {
     const { approval } = question;
