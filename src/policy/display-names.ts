@@ -7,8 +7,10 @@ import { redactSecrets } from '../values/secrets.ts';
 
 /** What people call a run. */
 export interface RunName {
-  /** The first line of its task, or else the name of its pipeline. */
+  /** Its pipeline's filled-in `title`, the first line of its task, or else the name of its pipeline. */
   readonly title: string;
+  /** Tells runs apart if `title` is only their pipeline's name. */
+  readonly objective?: string | undefined;
   readonly isTask: boolean;
   /** The folder in which a task was given. */
   readonly project?: string | undefined;
@@ -40,6 +42,11 @@ export function nameSession(session: NamedSession): string {
 /** Returns the task, pipeline or project of a session, or else the name that its application gave it. */
 export function nameWorkplace(session: NamedSession): string {
   return session.runName?.title ?? sessionPlaceText(session);
+}
+
+/** Returns one line that tells a run from the others: `Offboard Jonas`, or `offboarding: Remove Jonas's access.` */
+export function formatRunName({ title, objective }: Pick<RunName, 'title' | 'objective'>): string {
+  return objective === undefined ? title : `${title}: ${objective}`;
 }
 
 /** Names a run. The pipeline of a task has only three of its words as a name, which many tasks share. */

@@ -189,7 +189,10 @@ export function emptyProposalAnswer(answer: ProposalAnswer): ProposalAnswer {
 }
 
 /** Removes the inputs of a run, and the stages of its pipeline with their objectives. */
-export function emptyRunInput({ pipeline: { description: _description, ...pipeline }, ...input }: RunInput): RunInput {
+export function emptyRunInput({
+  pipeline: { title: _title, description: _description, ...pipeline },
+  ...input
+}: RunInput): RunInput {
   return { ...input, inputs: {}, pipeline: { ...pipeline, inputs: {}, variables: {}, stages: [] } };
 }
 

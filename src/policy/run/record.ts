@@ -3,7 +3,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { findClosestName } from '../../values/closest-name.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
-import type { RunInput, RunStatus, RunWarning, StageResult } from '../../contract/run/run.ts';
+import type { RunInput, RunStatus, RunSubject, RunWarning, StageResult } from '../../contract/run/run.ts';
 import type { Pause } from '../pause.ts';
 import {
   listAllStages,
@@ -28,6 +28,7 @@ export interface RunRecord {
   readonly isRequesterProven: boolean;
   /** The values of the pipeline's variables, evaluated at the start of the run. */
   readonly variables: JsonObject;
+  readonly label?: RunLabel;
   /** A paused run keeps this status and has `pause`. */
   readonly status: Exclude<RunStatus, 'paused'>;
   readonly startedAt: string;
@@ -43,6 +44,12 @@ export interface RunRecord {
   readonly restoredFrom?: string;
   /** Number of refused messages. */
   readonly refused: number;
+}
+
+/** What tells a run from others of its pipeline. It's redacted, and stays out of the ledger so that it can be pruned. */
+export interface RunLabel extends RunSubject {
+  /** The title and the objective in lower case, because SQLite only ignores the case of ASCII letters. */
+  readonly searchText: string;
 }
 
 export interface StageRecord extends StageResult {

@@ -8,6 +8,7 @@ import type { RefusedMessage } from '../approval/refused-signal.ts';
 import type { Fact } from '../approval/request-state.ts';
 import { appendNewReasonWithinLimit, type Pause } from '../pause.ts';
 import { evaluateStageBeforeStart } from './stage-start.ts';
+import { createRunLabel } from './label.ts';
 import { findNextRunChange, type StageChange } from './next-move.ts';
 import { describeInstructionDelivery, findStageForNewInstructions } from './redirect.ts';
 import { followsStage, isInsideStage, isTopLevelStage, findStageByPath } from './stage-paths.ts';
@@ -44,6 +45,7 @@ export class RunLifecycle {
 
   /** `continues` names the earlier run whose first stages were copied. */
   recordStart(continues?: { readonly from: string; readonly of: string }): void {
+    this.run = { ...this.run, ...omitUndefined({ label: createRunLabel(this.run) }) };
     const { request, workflowId, stages } = this.run;
     const { pipeline, requester, inputs } = request;
     const planned = stages.map(toPlannedStage);

@@ -16,16 +16,18 @@ import { hasOwnWorkflow, listRunWarnings, type RunRecord, type StageRecord } fro
 /** Names for templates and conditions: `inputs.NAME`, `variables.NAME`, `run.id`, `stages.NAME.status` and so on. */
 export type TemplateContext = JsonObject;
 
+/** Returns the names that are known when a run starts. */
+export function createStartContext({ runId, request: { inputs, requester }, variables }: RunRecord): TemplateContext {
+  return { inputs, variables, run: { id: runId, requester } };
+}
+
 /** Returns the names that a stage can use when it starts. Only stages that always end before it are included. */
 export function createTemplateContext(run: RunRecord, path: string): TemplateContext {
-  const { inputs, requester } = run.request;
   const earlier = run.stages.filter((stage) => endsBeforeStart(stage.path, path));
   // Artifacts of list entries have no fixed number. They are available in the results of their stages.
   const single = listEarlierArtifacts(run, path).filter(({ name }) => !name.endsWith(']'));
   return {
-    inputs,
-    variables: run.variables,
-    run: { id: run.runId, requester },
+    ...createStartContext(run),
     artifacts: Object.fromEntries(single.map((artifact) => [artifact.name, artifact.path])),
     stages: groupResultsByStageName(earlier, run, path),
     ...readForEachVariables(run, path),

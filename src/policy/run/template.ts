@@ -26,6 +26,17 @@ export function renderTemplate(template: string, names: TemplateContext): string
   return template.replaceAll(PLACEHOLDER, (_, name: string) => formatPlaceholderValue(names, name));
 }
 
+/** Fills in a template for display. `…` stands for unknown names, and for all once `maxInserted` characters are in. */
+export function previewTemplate(template: string, names: TemplateContext, maxInserted: number): string {
+  let inserted = 0;
+  return template.replaceAll(PLACEHOLDER, (_, name: string) => {
+    if (inserted > maxInserted || readValueByName(names, name) === undefined) return '…';
+    const value = formatPlaceholderValue(names, name);
+    inserted += value.length;
+    return value;
+  });
+}
+
 function formatPlaceholderValue(names: TemplateContext, name: string): string {
   const value = readValueByName(names, name);
   if (value === ANYTHING) return name;

@@ -119,7 +119,7 @@ export async function emptyRequests(tx: Transaction<Tables>, ids: readonly strin
 /** Releases the artifacts of the runs. A process that can write their folder deletes the files later. */
 export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[], prunedAt: string): Promise<void> {
   for (const row of await tx.selectFrom('runs').select(['id', 'request', 'state']).where('id', 'in', ids).execute()) {
-    const kept = JSON.parse(row.state) as Pick<RunRecord, 'stages'>;
+    const { label: _label, ...kept } = JSON.parse(row.state) as Pick<RunRecord, 'stages' | 'label'>;
     const request = JSON.stringify(emptyRunInput(JSON.parse(row.request) as RunInput));
     const state = JSON.stringify({ ...kept, variables: {}, stages: kept.stages.map(emptyStage) });
     await tx

@@ -1,6 +1,9 @@
 import { sql, type Kysely, type RawBuilder } from 'kysely';
 import { nameRun, type RunName } from '../../policy/display-names.ts';
+import type { RunLabel } from '../../policy/run/record.ts';
+import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
+import { omitNull } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
 
 /** Returns what people call each run, by its id. */
@@ -13,13 +16,17 @@ export async function readRunNames(
   const rows = await db
     .selectFrom('runs')
     .select(['id', 'pipeline'])
-    .select([sqlObjectiveOfTask(database).as('objective'), sqlOfTask(database, 'repository', 'path').as('folder')])
+    .select([sqlObjectiveOfTask(database).as('task'), sqlOfTask(database, 'repository', 'path').as('folder')])
+    .select([sqlOfLabel(database, 'title').as('title'), sqlOfLabel(database, 'objective').as('objective')])
     .where('id', 'in', [...new Set(ids)])
     .execute();
   return new Map(
-    rows.map(({ id, pipeline, objective, folder }) => [
+    rows.map(({ id, pipeline, task, folder, ...subject }) => [
       id,
-      nameRun(pipeline, objective === null ? undefined : { objective, folder: folder ?? '' }),
+      {
+        ...nameRun(pipeline, task === null ? undefined : { objective: task, folder: folder ?? '' }),
+        ...omitNull(subject),
+      },
     ]),
   );
 }
@@ -30,15 +37,41 @@ export function sqlObjectiveOfTask(database: Database): RawBuilder<string | null
 }
 
 /** A task is a pipeline whose only stage is named `task`. */
-function sqlOfTask({ kind }: Database, ...field: readonly string[]): RawBuilder<string | null> {
+function sqlOfTask(database: Database, ...field: readonly string[]): RawBuilder<string | null> {
   const read = (stage: number, ...path: readonly string[]): RawBuilder<unknown> =>
-    kind === 'sqlite'
-      ? sql.raw(`json_extract(runs.request, '$.pipeline.stages[${stage}].${path.join('.')}')`)
-      : // PostgreSQL refuses JSON with NUL or half a surrogate pair.
-        sql.raw(
-          String.raw`(regexp_replace(runs.request, '\\u(0000|d[89a-f]..)', '\\u003f', 'g')::json #>> '{pipeline,stages,${stage},${path.join(',')}}')`,
-        );
+    sqlReadJson(database, 'runs.request', ['pipeline', 'stages', stage, ...path]);
   // The first condition spares parsing the requests of other pipelines.
   return sql`case when runs.request not like '%"name":"task"%' then null
     when ${read(0, 'name')} = 'task' and ${read(1, 'name')} is null then ${read(0, ...field)} end`;
+}
+
+/** SQL for whether the title or the objective of a row of `runs` contains a text. */
+export function sqlLabelContains(database: Database, search: string): RawBuilder<boolean> {
+  // The first condition spares parsing most states.
+  return sql`case when ${sqlContainsIgnoringCase(sql`runs.state`, JSON.stringify(search).slice(1, -1))}
+    then ${sqlContainsIgnoringCase(sqlOfLabel(database, 'searchText'), search)} else false end`;
+}
+
+/** The same for the run whose ID is in a column of another table. */
+export function sqlRunMatches(database: Database, runColumn: string, search: string): RawBuilder<boolean> {
+  return sql`(select ${sqlLabelContains(database, search)} from runs where runs.id = ${sql.ref(runColumn)})`;
+}
+
+function sqlOfLabel(database: Database, field: keyof RunLabel): RawBuilder<string | null> {
+  return sqlReadJson(database, 'runs.state', ['label', field]);
+}
+
+function sqlReadJson(
+  { kind }: Database,
+  column: string,
+  path: readonly (string | number)[],
+): RawBuilder<string | null> {
+  if (kind === 'sqlite') {
+    const parts = path.map((part) => (typeof part === 'number' ? `[${part}]` : `.${part}`));
+    return sql.raw(`json_extract(${column}, '$${parts.join('')}')`);
+  }
+  // PostgreSQL refuses JSON with NUL or half a surrogate pair.
+  return sql.raw(
+    String.raw`(regexp_replace(${column}, '\\u(0000|d[89a-f]..)', '\\u003f', 'g')::json #>> '{${path.join(',')}}')`,
+  );
 }

@@ -8,7 +8,7 @@ import { listRunWarnings, type RunRecord } from '../../policy/run/record.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
-import { readRunNames, sqlObjectiveOfTask } from './run-names.ts';
+import { readRunNames, sqlLabelContains, sqlObjectiveOfTask } from './run-names.ts';
 import { findBlockingRequests, WITH_FINDING } from './stops.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
@@ -101,7 +101,7 @@ const ALL = sql<boolean>`1 = 1`;
 function matchesSearch(database: Database, search: string): RawBuilder<boolean> {
   const texts = [sql`runs.pipeline`, sql`runs.id`, sqlObjectiveOfTask(database)];
   const matches = texts.map((text) => sqlContainsIgnoringCase(text, search));
-  return sql`(${sql.join(matches, sql` or `)})`;
+  return sql`(${sql.join([...matches, sqlLabelContains(database, search)], sql` or `)})`;
 }
 
 /** Selects runs with their pause and the number of their agents that wait for a decision about a finding. */
@@ -141,7 +141,7 @@ async function toRunStates(db: Kysely<Tables>, rows: readonly Row[]): Promise<Ru
 
 function toRunState(row: Row, phases: ReadonlyMap<string, string>, overdue: string | undefined): RunState {
   const { id, pipeline, status, startedAt, endedAt, by, reason, since, findings, waits } = row;
-  const kept = JSON.parse(row.state) as Pick<RunRecord, 'stages' | 'stopping'>;
+  const kept = JSON.parse(row.state) as Pick<RunRecord, 'stages' | 'stopping' | 'label'>;
   // Parsing drops the fields that only the run's workflow needs.
   const stages = kept.stages.map((stage) =>
     StageResult.parse({ ...stage, ...omitUndefined({ phase: phases.get(stage.name) }) }),
@@ -155,6 +155,7 @@ function toRunState(row: Row, phases: ReadonlyMap<string, string>, overdue: stri
   return {
     runId: id,
     pipeline,
+    ...omitUndefined({ title: kept.label?.title, objective: kept.label?.objective }),
     status: isPaused ? 'paused' : status,
     ...(warnings.length > 0 && { warnings }),
     ...(row.hasFailedAction === 1 && { hasFailedAction: true }),
