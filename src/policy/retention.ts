@@ -129,6 +129,7 @@ function emptyDraft({
     ...(draft.status === 'rejected' && REMOVED_ERROR),
     ...(edited && { edited: emptyAction(edited) }),
     ...(call && { call: emptyCall(call) }),
+    ...(draft.step && { step: { ...draft.step, title: REMOVED } }),
     ...(draft.ruling && { ruling: emptyRuling(draft.ruling) }),
     ...(draft.finalRuling && { finalRuling: emptyRuling(draft.finalRuling) }),
     ...(request.action.kind === TOOL_CALL && emptyOutcome(draft)),

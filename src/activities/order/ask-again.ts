@@ -3,7 +3,6 @@ import type { OrderAnswer } from '../../contract/orders.ts';
 import { newId } from '../../lib/new-id.ts';
 import { earlierRejectionText, listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import { markCall } from '../../policy/ledger-content.ts';
-import { listUntickedDigests } from '../../policy/plan/unticked.ts';
 import type { Store } from '../../store/open.ts';
 import type { Verified } from './handler.ts';
 
@@ -18,7 +17,9 @@ export async function askAgain(
   }
   const { question, draft } = state;
   const run = question?.subject.run ?? draft?.request.run;
-  const unticked = question === undefined ? [] : listUntickedDigests(question.approval);
+  // A plan's unticked steps still bind a restart after retention has erased its list.
+  const isApproved = run !== undefined && question?.approval.status === 'approved';
+  const unticked = isApproved ? await rejections.listDigests(run, requestId) : [];
   const digests = [...(question?.approval.digests ?? draft?.digests ?? []), ...unticked];
   const rejected = run === undefined ? [] : await rejections.findRejections(run, digests);
   if (run === undefined || rejected.length === 0) {

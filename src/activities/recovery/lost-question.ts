@@ -46,15 +46,21 @@ function rebuildRejectedQuestion(
   return data && rebuildQuestion(data, createdAtMs).question;
 }
 
-/** Rebuilds the question. The members that its groups had are unknown. */
-export function rebuildQuestion(request: ApprovalRequest, startedMs: number): Pick<RequestState, 'question'> {
+/** Rebuilds the question. The members that its groups had are unknown, apart from the `voters`. */
+export function rebuildQuestion(request: ApprovalRequest, startedMs: number, voters: readonly string[] = []): Pick<RequestState, 'question'> {
   const { title, context, priority, run, stage, reminders, requester, rule, timeoutSeconds, onTimeout, action } =
     request;
   const terms = { requester, rule, timeoutSeconds, onTimeout, action };
   const approvers = request.approvers.map((each) =>
     'group' in each ? { id: each.group, groups: [each.group] } : each,
   );
-  const opened = openApproval({ ...terms, digest: digestOf(action), approvers }, startedMs);
+  const digest = digestOf(action);
+  let opened = openApproval({ ...terms, digest, approvers }, startedMs);
+  if (!opened.ok) {
+    // Terms such as "two of a group" can't be rebuilt, but a rejection or an unticked step must still bind its run.
+    const known = { approvers: [...new Set(voters)].map((id) => ({ id })), rule: { requesterMayDecide: true } };
+    opened = openApproval({ requester, timeoutSeconds, action, digest, ...known }, startedMs);
+  }
   if (!opened.ok) return {};
   const subject = { title, context, priority, reminders, ...(run && { run }), ...(stage && { stage }) };
   return { question: { subject, approval: opened.state, remindedAtMs: startedMs, refused: 0 } };

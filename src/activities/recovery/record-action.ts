@@ -11,16 +11,18 @@ import {
   type DraftState,
 } from '../../policy/dispatch/draft-state.ts';
 import { digestDispatchInput } from '../../policy/dispatch/ttl.ts';
+import { restoreProposal } from '../../store/agent/earlier-actions.ts';
 import { NO_ANSWER } from '../../store/approval/requests.ts';
 import type { PastEffect } from '../../store/dispatch/claims.ts';
 import { closeQuestion } from './lost-question.ts';
+import { rebuildStep } from './lost-step.ts';
 import type { CompletedWorkflow, RecoveryDeps } from './recovery-deps.ts';
 import type { WorkflowBeginning } from './workflow-history.ts';
 
 /** A step of an action that Temporal has recorded, and that a restored database may lack. */
 interface LostStep {
   readonly call: string;
-  readonly outcome: DispatchOutcome;
+  readonly outcome: RecoverableOutcome;
   readonly atMs: number;
   readonly version?: number;
   readonly isNeeded: (stored: DraftState) => boolean;
@@ -76,7 +78,8 @@ async function recordStep(
   const { execution, startedMs } = workflow;
   const { draftId, kind, agent, status, mandate } = outcome;
   const request = (await store.agents.findAcceptedDispatchRequest(draftId)) ?? workflow.input;
-  const input = DispatchInput.safeParse(request).data ?? createPlaceholderInput(outcome);
+  const planned = await rebuildStep(outcome, store);
+  const input = DispatchInput.safeParse(request).data ?? { ...createPlaceholderInput(outcome), ...planned?.input };
   const effect = { draftId, kind, target: input.action.target, agent, time: new Date(atMs).toISOString(), mandate };
   const counted = EFFECTS[status];
   const identity = { requestId: draftId, workflowId: actionWorkflowId(draftId), createdAtMs: startedMs };
@@ -85,14 +88,16 @@ async function recordStep(
     counted && { ...effect, outcome: counted },
     limits,
     (existing) => {
-      const state = existing?.state ?? { ...identity, draft: createDraft(input, startedMs) };
+      const state = existing?.state ?? { ...identity, draft: { ...createDraft(input, startedMs), ...planned?.draft } };
       if (state.draft === undefined || !isNeeded(state.draft)) return NO_ANSWER;
       const changes = createEmptyChanges();
       const draft = new DraftLifecycle(state.draft, changes);
-      if (existing === undefined) draft.recordCreation(startedMs);
+      if (existing === undefined && outcome.step) draft.recordCreation(startedMs, true, outcome.step.planId, 'workflow');
+      else if (existing === undefined) draft.recordCreation(startedMs);
       const question = closeQuestion(state, outcome, changes, atMs);
       apply(draft);
-      return { ...NO_ANSWER, state: { ...state, ...question, draft: draft.draft }, changes, versionFrom: version };
+      const proposal = planned?.proposal;
+      return { ...NO_ANSWER, state: { ...state, ...question, draft: draft.draft }, changes, versionFrom: version, saveRelated: proposal && ((tx) => restoreProposal(tx, proposal, draftId)) };
     },
   );
 }

@@ -42,6 +42,8 @@ export interface ActionFacts {
   readonly context: JsonObject;
   /** The paths that the lines of the tool read, such as `order.status`. */
   readonly read: readonly string[];
+  /** Set for a plan's step. Its digest stays in the ledger, and must not confirm a guess of erased facts. */
+  readonly salt?: string;
   /** Set for the copy that is kept of the facts on which a person has decided. */
   readonly seenBy?: string;
   /** The changes of facts that have made the action ask. */

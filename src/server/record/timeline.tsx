@@ -1,5 +1,5 @@
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
-import type { RunName } from '../../policy/display-names.ts';
+import { formatRunName, type RunName } from '../../policy/display-names.ts';
 import { CallTitle } from '../frame/call-name.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -50,7 +50,7 @@ function EventRow({ event, clock, runs }: Omit<TimelineProps, 'events'> & { even
         )}{' '}
         {run !== undefined && (
           <a href={runPath(runId)}>
-            {run.isTask ? 'Task:' : 'Run:'} {escapeMisleadingCharacters(run.title)}
+            {run.isTask ? 'Task:' : 'Run:'} {escapeMisleadingCharacters(formatRunName(run))}
           </a>
         )}{' '}
         {runs !== undefined && sessionId !== undefined && (

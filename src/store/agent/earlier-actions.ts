@@ -18,6 +18,18 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import type { Tables } from '../database/tables.ts';
 
+export type LostProposal = Pick<Tables['proposals'], 'agentId' | 'name' | 'digest'>;
+
+/** Without its proposal, a recovered action would be unknown to its agent, and to a restart of its stage. */
+export async function restoreProposal(db: Kysely<Tables>, lost: LostProposal, draftId: string): Promise<void> {
+  const answer: AcceptedAnswer = { outcome: 'accepted', draftId };
+  await db
+    .insertInto('proposals')
+    .values({ ...lost, draftId, answer: JSON.stringify(answer), request: null })
+    .onConflict((conflict) => conflict.doNothing())
+    .execute();
+}
+
 /** Answers a proposal whose ID belongs to another one. `draftId` is null if that one was refused. */
 export async function refuseTakenId(db: Kysely<Tables>, draftId: string | null): Promise<ProposalAnswer> {
   const [earlier] = draftId === null ? [] : await readEarlierActions(db, [draftId]);

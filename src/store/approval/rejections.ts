@@ -31,6 +31,13 @@ export function createRejectionStore(database: Database) {
       return rows.map(({ digest, state }) => ({ digest, request: JSON.parse(state) as RequestState }));
     },
 
+    async listDigests(run: string, requestId: string): Promise<string[]> {
+      const rows = await database.read((db) =>
+        db.selectFrom('rejections').select('digest').where('run', '=', run).where('requestId', '=', requestId).execute(),
+      );
+      return rows.map(({ digest }) => digest);
+    },
+
     /** Copies the rejections of a run to the run that continues it. */
     copyToRun: ({ from, to }: { from: string; to: string }): Promise<void> =>
       database.write(async (tx) => {

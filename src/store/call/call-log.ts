@@ -3,7 +3,7 @@ import type { FactChange, SeenFacts } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { StoredFacts } from '../../policy/audit/compare-facts.ts';
-import type { ActionFacts, CallRecord, LoggedCall } from '../../policy/call/logged-call.ts';
+import { digestFacts, type ActionFacts, type CallRecord, type LoggedCall } from '../../policy/call/logged-call.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
@@ -234,23 +234,24 @@ export async function saveCallRecord(tx: Transaction<Tables>, record: CallRecord
 }
 
 async function saveFacts(tx: Transaction<Tables>, { changes, ...facts }: ActionFacts): Promise<void> {
-  const { context, read } = facts;
-  await saveFactsRow(tx, facts, { context, read });
+  const { context, read, salt } = facts;
+  await saveFactsRow(tx, facts, { context, read, salt });
   // Version 0.3.0 reads this row as facts that a person saw, so it has their fields.
   if (changes !== undefined) await saveFactsRow(tx, { ...facts, seenBy: CHANGES }, { context: {}, read: [], changes });
 }
 
 async function saveFactsRow(
   tx: Transaction<Tables>,
-  { requestId, time, context, seenBy }: ActionFacts,
+  { requestId, time, context, salt, seenBy }: ActionFacts,
   content: object,
 ): Promise<void> {
+  const digest = seenBy === undefined ? digestFacts({ context, salt }) : digestOf(seenBy);
   const latest = { time, content: JSON.stringify(content) };
   await send(
     tx,
     tx
       .insertInto('call_facts')
-      .values({ requestId, digest: digestOf(seenBy ?? context), seenBy: seenBy ?? null, ...latest })
+      .values({ requestId, digest, seenBy: seenBy ?? null, ...latest })
       .onConflict((conflict) => conflict.columns(['requestId', 'digest']).doUpdateSet(latest)),
   );
 }

@@ -1,6 +1,7 @@
 import { sql, type Kysely, type Transaction } from 'kysely';
 import { CHANGE_OUTPUTS } from '../../contract/agent/change.ts';
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
+import { approvalWorkflowId } from '../../contract/ids.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
@@ -41,6 +42,16 @@ export async function listDueRequests(
       and coalesce((select coalesce(ended_at, ${before}) from runs where id = requests.run), '') < ${before}
     order by created_at, id limit ${PAGE}`.execute(db);
   return rows;
+}
+
+/** Returns the plans among these requests that have a step that isn't due, such as one that was reconciled late. */
+export async function findPlansInUse(db: Kysely<Tables>, ids: readonly string[], { before }: RetentionPeriod): Promise<Set<string>> {
+  const { rows } = await sql<{ state: string }>`
+    select state from requests
+    where run in (select run from requests where id in (${sql.join(ids)}) and workflow_id = ${approvalWorkflowId('')} || id)
+      and (ended = 0 or created_at >= ${before} or decided_at >= ${before}
+        or (select settled_at from effect_claims where draft_id = requests.id) >= ${before})`.execute(db);
+  return new Set(rows.flatMap(({ state }) => (JSON.parse(state) as RequestState).draft?.step?.planId ?? []));
 }
 
 export async function listDueRuns(
@@ -129,8 +140,12 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
       .execute();
   }
   for (const row of await tx.selectFrom('agents').select(['id', 'state']).where('run', 'in', ids).execute()) {
-    const state = JSON.stringify(emptyAgent(JSON.parse(row.state) as AgentRecord));
+    const agent = JSON.parse(row.state) as AgentRecord;
+    const state = JSON.stringify(emptyAgent(agent));
     await tx.updateTable('agents').set({ state }).where('id', '=', row.id).execute();
+    // An agent that ends in PLAN leaves its steps' facts under the ID of a request that was never opened.
+    await sql`delete from call_facts where request_id = ${agent.requestId}
+      and not exists (select 1 from requests where id = call_facts.request_id)`.execute(tx);
   }
   await emptyProposals(tx, ids);
   const agents = tx.selectFrom('agents').select('id').where('run', 'in', ids);

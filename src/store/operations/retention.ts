@@ -8,6 +8,7 @@ import { eraseContents, HAS_NO_ACTION, listDueContents, type ContentPlace } from
 import {
   emptyRequests,
   emptyRuns,
+  findPlansInUse,
   findUnfinishedRuns,
   listDueRequests,
   listDueRuns,
@@ -185,7 +186,10 @@ export function createPruning(database: Database) {
         signal?.throwIfAborted();
         const runs = page.flatMap(({ run }) => (run === null ? [] : [run]));
         const kept = await database.read((db) => findUnfinishedRuns(db, runs));
-        const ids = page.filter(({ run }) => run === null || !kept.has(run)).map(({ id }) => id);
+        const due = page.filter(({ run }) => run === null || !kept.has(run)).map(({ id }) => id);
+        if (due.length === 0) continue;
+        const inUse = await database.read((db) => findPlansInUse(db, due, period));
+        const ids = due.filter((id) => !inUse.has(id));
         if (ids.length === 0) continue;
         if (!isDryRun) await database.write((tx) => emptyRequests(tx, ids, new Date(nowMs).toISOString()));
         count += ids.length;

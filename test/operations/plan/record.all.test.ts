@@ -22,7 +22,7 @@ let plan: Awaited<ReturnType<typeof world.plan>>;
 let stepId: string;
 
 beforeAll(async () => {
-  await world.openAt();
+  await world.openWithProofs();
   plan = await world.plan([transfer(), revoke('Payroll'), deleteMailbox(), revoke('Broken')]);
   await world.approve(plan.planId, { edits: { skip: [2] }, reason: 'Payroll stays' });
   await finish(plan.run);

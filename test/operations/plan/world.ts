@@ -10,7 +10,7 @@ import type { Run } from '../../workflows/workflow-agent/world.ts';
 
 /** An offboarding in which every decision needs a proof. */
 export class AuditedOffboarding extends Offboarding {
-  async openAt(location?: StoreLocation): Promise<void> {
+  async openWithProofs(location?: StoreLocation): Promise<void> {
     const database = location !== undefined && 'url' in location ? { DATABASE_URL: location.url } : {};
     await this.open({ config: { operators: [{ id: 'gus' }] }, env: { MANDATE_TRUST_NAMESPACE: 'no', ...database } });
     for (const person of ['ana', 'fay']) await tokenFor(this.mandate.store, person);
