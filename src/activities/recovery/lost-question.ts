@@ -47,7 +47,11 @@ function rebuildRejectedQuestion(
 }
 
 /** Rebuilds the question. The members that its groups had are unknown, apart from the `voters`. */
-export function rebuildQuestion(request: ApprovalRequest, startedMs: number, voters: readonly string[] = []): Pick<RequestState, 'question'> {
+export function rebuildQuestion(
+  request: ApprovalRequest,
+  startedMs: number,
+  voters: readonly string[] = [],
+): Pick<RequestState, 'question'> {
   const { title, context, priority, run, stage, reminders, requester, rule, timeoutSeconds, onTimeout, action } =
     request;
   const terms = { requester, rule, timeoutSeconds, onTimeout, action };

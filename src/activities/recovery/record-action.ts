@@ -92,12 +92,19 @@ async function recordStep(
       if (state.draft === undefined || !isNeeded(state.draft)) return NO_ANSWER;
       const changes = createEmptyChanges();
       const draft = new DraftLifecycle(state.draft, changes);
-      if (existing === undefined && outcome.step) draft.recordCreation(startedMs, true, outcome.step.planId, 'workflow');
+      if (existing === undefined && outcome.step)
+        draft.recordCreation(startedMs, true, outcome.step.planId, 'workflow');
       else if (existing === undefined) draft.recordCreation(startedMs);
       const question = closeQuestion(state, outcome, changes, atMs);
       apply(draft);
       const proposal = planned?.proposal;
-      return { ...NO_ANSWER, state: { ...state, ...question, draft: draft.draft }, changes, versionFrom: version, saveRelated: proposal && ((tx) => restoreProposal(tx, proposal, draftId)) };
+      return {
+        ...NO_ANSWER,
+        state: { ...state, ...question, draft: draft.draft },
+        changes,
+        versionFrom: version,
+        saveRelated: proposal && ((tx) => restoreProposal(tx, proposal, draftId)),
+      };
     },
   );
 }

@@ -46,7 +46,12 @@ async function tryRecordingApprovalEnd(workflow: CompletedWorkflow, { store, lim
     requestId,
     workflowId,
     createdAtMs: startedMs,
-    ...(request && rebuildQuestion(request, startedMs, result.decisions.map(({ by }) => by))),
+    ...(request &&
+      rebuildQuestion(
+        request,
+        startedMs,
+        result.decisions.map(({ by }) => by),
+      )),
   };
   let isWritten = true;
   await store.requests.restoreRequestEnd(

@@ -23,10 +23,17 @@ export const ActionUsage = z.object({
 export type ActionUsage = Readonly<z.infer<typeof ActionUsage>>;
 
 /** Says which step of an exact plan an action is. `approvers` is set if it needed no request of its own. */
-const StepCopy = z.object({ planId: z.string(), number: z.int(), approvers: z.array(z.string()).readonly().exactOptional() });
+const StepCopy = z.object({
+  planId: z.string(),
+  number: z.int(),
+  approvers: z.array(z.string()).readonly().exactOptional(),
+});
 
 /** The result of the workflow `action`. Only a restore reads `usage` and `step`. */
-export const RecoverableOutcome = DispatchOutcome.extend({ usage: ActionUsage.exactOptional(), step: StepCopy.exactOptional() });
+export const RecoverableOutcome = DispatchOutcome.extend({
+  usage: ActionUsage.exactOptional(),
+  step: StepCopy.exactOptional(),
+});
 export type RecoverableOutcome = Readonly<z.infer<typeof RecoverableOutcome>>;
 
 /** Temporal's copy of an action's claim. It stands in for the result if the database is lost before there is one. */

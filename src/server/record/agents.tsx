@@ -160,7 +160,9 @@ export function CurrentWork({ row: { activity, revocation }, runs, waitingCalls,
         <p class={look}>
           <b>{label}</b>{' '}
           <a href={runPath(stage.runId)}>
-            {escapeMisleadingCharacters(run?.isTask === true ? run.title : `${run?.title ?? stage.pipeline}: ${stage.name}`)}
+            {escapeMisleadingCharacters(
+              run?.isTask === true ? run.title : `${run?.title ?? stage.pipeline}: ${stage.name}`,
+            )}
           </a>
         </p>
       )}

@@ -33,7 +33,12 @@ export function createRejectionStore(database: Database) {
 
     async listDigests(run: string, requestId: string): Promise<string[]> {
       const rows = await database.read((db) =>
-        db.selectFrom('rejections').select('digest').where('run', '=', run).where('requestId', '=', requestId).execute(),
+        db
+          .selectFrom('rejections')
+          .select('digest')
+          .where('run', '=', run)
+          .where('requestId', '=', requestId)
+          .execute(),
       );
       return rows.map(({ digest }) => digest);
     },

@@ -45,7 +45,11 @@ export async function listDueRequests(
 }
 
 /** Returns the plans among these requests that have a step that isn't due, such as one that was reconciled late. */
-export async function findPlansInUse(db: Kysely<Tables>, ids: readonly string[], { before }: RetentionPeriod): Promise<Set<string>> {
+export async function findPlansInUse(
+  db: Kysely<Tables>,
+  ids: readonly string[],
+  { before }: RetentionPeriod,
+): Promise<Set<string>> {
   const { rows } = await sql<{ state: string }>`
     select state from requests
     where run in (select run from requests where id in (${sql.join(ids)}) and workflow_id = ${approvalWorkflowId('')} || id)

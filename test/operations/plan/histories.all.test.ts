@@ -90,9 +90,14 @@ describeOnEachDatabase("the record of a plan's step", (fresh) => {
     const { state, version } = (await desk.store.requests.get(draftId))!;
     const action = toRecoverableOutcome({ ...state.draft!, status: 'executing' }, false);
     const store = await openFresh(fresh);
-    await recordActionStart({ action, summary: 'Pay', version }, undefined, { store, limits: {} } as unknown as RecoveryDeps);
+    await recordActionStart({ action, summary: 'Pay', version }, undefined, {
+      store,
+      limits: {},
+    } as unknown as RecoveryDeps);
 
     await expectVerified(store, ['earlier_approval']);
-    expect(await store.requestTable.list({ person: 'lea', limit: 9 })).toMatchObject([{ row: { approvedIn: run.planId, outcome: 'unknown' } }]);
+    expect(await store.requestTable.list({ person: 'lea', limit: 9 })).toMatchObject([
+      { row: { approvedIn: run.planId, outcome: 'unknown' } },
+    ]);
   });
 });

@@ -75,7 +75,10 @@ async function runWithBackups(lastSystem: string) {
 async function listSteps(run: Run) {
   const rows = (await listRows(world, run)).filter(({ tool }) => tool !== 'plan');
   return Object.fromEntries(
-    rows.map(({ requestId, title, requester, answer, approvedIn, decisions, outcome }) => [requestId, { title, requester, answer, approvedIn, decisions, outcome }]),
+    rows.map(({ requestId, title, requester, answer, approvedIn, decisions, outcome }) => [
+      requestId,
+      { title, requester, answer, approvedIn, decisions, outcome },
+    ]),
   );
 }
 
@@ -165,7 +168,12 @@ describe('a plan that continues after a restore', () => {
   });
 
   it.each([false, true])('catches up with the steps that ran since the backup, gap: %s', async (hasGap) => {
-    const { run, planId } = await world.plan([revoke('Slack'), revoke('Payroll'), revoke('Jira'), revoke('Unreachable')]);
+    const { run, planId } = await world.plan([
+      revoke('Slack'),
+      revoke('Payroll'),
+      revoke('Jira'),
+      revoke('Unreachable'),
+    ]);
     const backup = backUp(getFile());
     await run.decide('approve', { edits: { skip: [2] } });
     const { draftId } = await run.action('needs_reconciliation');
@@ -178,8 +186,9 @@ describe('a plan that continues after a restore', () => {
     await world.mandate.work(['worker', 'executor']);
     await finish(run);
 
-    console.log(await run.result());
-    expect(await run.entries('agent.event')).toContainEqual(expect.objectContaining({ event: 'plan_stopped', step: 4 }));
+    expect(await run.entries('agent.event')).toContainEqual(
+      expect.objectContaining({ event: 'plan_stopped', step: 4 }),
+    );
     expect(await run.effects()).toEqual(effects);
   });
 });

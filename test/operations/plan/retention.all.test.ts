@@ -29,7 +29,9 @@ describeOnEachDatabase('a signed exact plan', (fresh) => {
       await abandoned.result();
 
       const run = await world.start();
-      const planned = await (await run.next()).step(payExpenses('dentist', 40), payExpenses('optician', 50), revoke('Broken'));
+      const planned = await (
+        await run.next()
+      ).step(payExpenses('dentist', 40), payExpenses('optician', 50), revoke('Broken'));
       await pruneContent(mandate);
       planned.finish();
       const planId = await run.request();
