@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
+import { getStoreLocation } from '../../../src/config/config.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import { REMOVED } from '../../../src/policy/retention.ts';
+import { openDatabase } from '../../../src/store/open.ts';
 import { describeOnEachDatabase } from '../../support/databases.ts';
 import { findColumns, pruneContent } from '../../support/erasure.ts';
 import { tokenFor } from '../../support/tokens.ts';
@@ -12,9 +14,9 @@ const IBAN = 'DE02 1203 0000 0000 2020 51';
 
 describeOnEachDatabase('a signed exact plan', (fresh) => {
   it('keeps its content as long as its steps, and passes verification before and after', async () => {
-    const database = await fresh();
     const world = new AuditedOffboarding();
-    await world.openWithProofs(database.location);
+    await world.openWithProofs((await fresh()).location);
+    const database = await openDatabase(getStoreLocation(world.mandate.config));
     try {
       const { mandate } = world;
       const find = async (text: string) =>
@@ -42,8 +44,9 @@ describeOnEachDatabase('a signed exact plan', (fresh) => {
       expect(await mandate.verifyLedger()).toMatchObject({ ...verified, report: { unchecked: [] } });
       expect(await mandate.store.searchLedger({ person: 'ana', type: 'effect.claimed', limit: 9 })).toHaveLength(2);
 
-      const reconciledAt = new Date(Date.now() + 30 * 86_400_000).toISOString();
-      await database.execute(`update effect_claims set settled_at = '${reconciledAt}' where kind = 'pay_expenses'`);
+      // As if an operator had reconciled the payment a month after the run.
+      const settledAt = new Date(Date.now() + 30 * 86_400_000).toISOString();
+      await database.write((tx) => tx.updateTable('effect_claims').set({ settledAt }).where('kind', '=', 'pay_expenses').execute());
       await pruneContent(mandate);
       expect((await listRows(world, run)).map(({ title }) => title === REMOVED)).toEqual([false, false, true]);
       expect(await mandate.verifyLedger()).toMatchObject(verified);
@@ -56,6 +59,7 @@ describeOnEachDatabase('a signed exact plan', (fresh) => {
       const ana = createMandate(mandate.client, { token: await tokenFor(mandate.store, 'ana') });
       expect(await ana.askAgain(planId, {})).toMatchObject({ outcome: 'accepted' });
     } finally {
+      await database.close();
       await world.close();
     }
   });
