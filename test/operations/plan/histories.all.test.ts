@@ -67,11 +67,12 @@ describeOnEachDatabase("the record of a plan's step", (fresh) => {
     await run.vote('lea');
     await run.apply();
 
+    expect(await desk.recorded(run.runId)).toContain('mandate.used');
     await expectVerified(desk.store, ['earlier_approval']);
   });
 
   it('tells identical steps apart, and shows a vote that unticking has removed', async () => {
-    const { plan, desk } = await open({ key: undefined, repeatable: true });
+    const { plan, desk, bank } = await open({ key: undefined, repeatable: true });
     const same = invoice(1);
     const run = await plan([same, same, same], { plan: { ...by('lea', 'fay'), rule: { quorum: 2 } } });
     await run.vote('lea');
@@ -79,6 +80,7 @@ describeOnEachDatabase("the record of a plan's step", (fresh) => {
     await run.vote('lea');
     await run.apply();
 
+    expect(bank.paid).toEqual([1, 1]);
     await expectVerified(desk.store, ['earlier_approval', 'earlier_approval']);
   });
 

@@ -170,11 +170,11 @@ describe('verification fails', () => {
 describe('verification passes', () => {
   const BY_FAY = { approval: { approvers: [{ id: 'fay' }], editable: ['reason'] } };
 
-  async function expectVerified(run: Run, answers: string[]): Promise<void> {
+  async function listVerifiedAnswers(run: Run): Promise<string[]> {
     await finish(run);
-    expect((await listRows(world, run)).map(({ answer }) => answer)).toEqual(answers);
     const { report, ...audit } = await world.mandate.verifyLedger();
     expect({ ...report, ...audit }).toMatchObject({ ok: true, differences: [], unchecked: [] });
+    return (await listRows(world, run)).map(({ answer }) => answer);
   }
 
   it('for steps with their own request, edit or redacted value', async () => {
@@ -190,7 +190,7 @@ describe('verification passes', () => {
     await world.approve(await run.request(), { edits: { reason: 'has left' } }, 'fay');
     await world.approve(await run.request(), {}, 'fay');
 
-    await expectVerified(run, ['approved', 'approved', 'edited', 'approved']);
+    expect(await listVerifiedAnswers(run)).toEqual(['approved', 'approved', 'edited', 'approved']);
   });
 
   it('for an unticked step that is refused, and approved after ask-again', async () => {
@@ -204,6 +204,6 @@ describe('verification passes', () => {
     refused.call(revoke('Payroll'));
     await world.approve(await run.request());
 
-    await expectVerified(run, ['edited', 'earlier_rejection', 'approved']);
+    expect(await listVerifiedAnswers(run)).toEqual(['edited', 'earlier_rejection', 'approved']);
   });
 });

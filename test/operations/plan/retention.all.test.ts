@@ -46,7 +46,9 @@ describeOnEachDatabase('a signed exact plan', (fresh) => {
 
       // As if an operator had reconciled the payment a month after the run.
       const settledAt = new Date(Date.now() + 30 * 86_400_000).toISOString();
-      await database.write((tx) => tx.updateTable('effect_claims').set({ settledAt }).where('kind', '=', 'pay_expenses').execute());
+      await database.write((tx) =>
+        tx.updateTable('effect_claims').set({ settledAt }).where('kind', '=', 'pay_expenses').execute(),
+      );
       await pruneContent(mandate);
       expect((await listRows(world, run)).map(({ title }) => title === REMOVED)).toEqual([false, false, true]);
       expect(await mandate.verifyLedger()).toMatchObject(verified);
