@@ -129,6 +129,7 @@ function emptyDraft({
     ...(draft.status === 'rejected' && REMOVED_ERROR),
     ...(edited && { edited: emptyAction(edited) }),
     ...(call && { call: emptyCall(call) }),
+    ...(draft.step && { step: { ...draft.step, title: REMOVED } }),
     ...(draft.ruling && { ruling: emptyRuling(draft.ruling) }),
     ...(draft.finalRuling && { finalRuling: emptyRuling(draft.finalRuling) }),
     ...(request.action.kind === TOOL_CALL && emptyOutcome(draft)),
@@ -189,7 +190,10 @@ export function emptyProposalAnswer(answer: ProposalAnswer): ProposalAnswer {
 }
 
 /** Removes the inputs of a run, and the stages of its pipeline with their objectives. */
-export function emptyRunInput({ pipeline: { description: _description, ...pipeline }, ...input }: RunInput): RunInput {
+export function emptyRunInput({
+  pipeline: { title: _title, description: _description, ...pipeline },
+  ...input
+}: RunInput): RunInput {
   return { ...input, inputs: {}, pipeline: { ...pipeline, inputs: {}, variables: {}, stages: [] } };
 }
 
