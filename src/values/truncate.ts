@@ -7,6 +7,13 @@ export function truncate(text: string, maxLength: number): string {
   return start.replace(/\p{Surrogate}$/u, '');
 }
 
+/** Like `truncate`, but leaves out a number that doesn't fit, because 24900 must not read as 249. */
+export function truncateBeforeNumber(text: string, maxLength: number): string {
+  const start = truncate(text, maxLength);
+  if (!/^(?:\d[.,]?|[.,])\d/.test(text.slice(start.length - 1))) return start;
+  return start.replace(/\d[\d.,]*$/, '') || start;
+}
+
 function cut(text: string, maxLength: number): string {
   characters ??= new Intl.Segmenter();
   const { index = 0 } = characters.segment(text.slice(0, maxLength + 2)).containing(maxLength) ?? {};
