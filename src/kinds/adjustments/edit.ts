@@ -1,6 +1,7 @@
 import { canonicalize } from '../../contract/canonical.ts';
 import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { Json } from '../../contract/json.ts';
+import { createPathTracer } from '../../policy/approval/pair-rows.ts';
 import {
   listAddedValues,
   nestAddedValues,
@@ -37,7 +38,8 @@ export function adjustEdit(
   const fresh = parse(edited);
   if (!fresh.ok) return fresh;
 
-  const { unaffected, others } = listValuesToKeep(shown, unedited.value, findAdjustments(edited, fresh.value));
+  const current = findAdjustments(edited, fresh.value);
+  const { unaffected, others } = listValuesToKeep(shown, unedited.value, current, createPathTracer(before, edited));
   const parsed = parseWithDefaults(parse, edited, [...unaffected, ...others], fresh.value);
   if (!parsed.ok) return parsed;
   const adjustments = findAdjustments(edited, restoreValue(parsed.value, nestAddedValues(unaffected)));
@@ -69,6 +71,7 @@ function listValuesToKeep(
   shown: Adjustments,
   unedited: Adjustments,
   edited: Adjustments,
+  findOldPath: ReturnType<typeof createPathTracer>,
 ): Record<'unaffected' | 'others', AddedValue[]> {
   const outdated = listDifferingValues(listAddedValues(shown.added), unedited);
   const byPath = new Map(outdated.map(({ path, value }) => [canonicalize(path), value]));
@@ -81,9 +84,12 @@ function listValuesToKeep(
   const others: AddedValue[] = [];
   for (const each of listAddedValues(edited.added)) {
     const { path } = each;
-    const [matching, samePlace] = [byCurrentValue.get(toValueKey(each)), byPath.get(canonicalize(path))];
+    const matching = byCurrentValue.get(toValueKey(each));
+    // A row that moves up must not get the generated ID of the one that was removed.
+    const oldPath = findOldPath(path);
+    const own = oldPath && byPath.get(canonicalize(oldPath));
     if (matching !== undefined) unaffected.push({ path, value: matching });
-    else if (samePlace !== undefined) others.push({ path, value: samePlace });
+    else if (own !== undefined) others.push({ path, value: own });
   }
   return { unaffected, others };
 }

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { Ajv } from 'ajv';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { digestOf } from '../../../src/contract/canonical.ts';
@@ -226,6 +227,25 @@ describe('an edit of an action with defaults', () => {
 
     expect(received).toEqual([{ count: 2, size: 'small' }]);
     expect((await readItem()).context).not.toHaveProperty('schemaAdjustments');
+  });
+
+  it("keeps each row's stored defaults when rows are removed and a cell is edited", async () => {
+    const line = (size: string) => sized(size).extend({ id, name: z.string() });
+    const row = fc.record({ count: fc.nat(2), isKept: fc.boolean() });
+    const property = fc.asyncProperty(fc.array(row, { minLength: 2 }), fc.nat(), async (rows, place) => {
+      deploy(z.object({ lines: z.array(line('small')) }));
+      const lines = rows.map((each, index) => ({ count: each.count, name: `server ${index}` }));
+      const { approve, added } = await propose({ lines });
+      const received = deploy(z.object({ lines: z.array(line('gpu-xlarge')) }));
+      const edited = lines.map((each, index) => (index === place % lines.length ? { ...each, count: 1 } : each));
+      const isKept = (_: unknown, index: number) => rows[index]?.isKept;
+
+      await approve({ lines: edited.filter(isKept) });
+
+      const expected = edited.map((each, index) => Object.assign({}, each, added['lines']?.[index]));
+      expect(received).toEqual([{ lines: expected.filter(isKept) }]);
+    });
+    await fc.assert(property, { numRuns: 25 });
   });
 
   it('gives a new entry of a list the shown default', async () => {
