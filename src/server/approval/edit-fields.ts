@@ -3,14 +3,22 @@ import { coversPath, readAtPath } from '../../contract/value-path.ts';
 import { formatForReader, shortenValue, toValueText } from '../../judge/display/shown-values.ts';
 import { findCurrency } from '../../judge/show.ts';
 import { isWithinPath, resolveEditPath, type EditPath } from '../../policy/approval/edit-paths.ts';
+import { isRecordList } from '../../policy/approval/pair-rows.ts';
 import { mayBeConverted } from '../../policy/approval/ruled-request.ts';
 import { toRuleInput } from '../../policy/dispatch/ruling.ts';
-import { toLabel } from '../../values/label.ts';
 import { isRecord } from '../../values/own-value.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { explainCents } from '../../values/typed-money.ts';
 import { isSimpleList } from '../../values/typed-value.ts';
-import { readValues, toPlainEditor, toShownEditor, type EditSetting, type ValueEditor } from './value-editors.ts';
+import { isShownInPlace, labelEditPath } from './edit-rows.ts';
+import {
+  readValues,
+  toPlainEditor,
+  toRowEditor,
+  toShownEditor,
+  type EditSetting,
+  type ValueEditor,
+} from './value-editors.ts';
 
 /** A field in which an approver changes a value, in the form in which the page shows it. */
 export interface EditField extends ValueEditor {
@@ -24,20 +32,23 @@ export interface EditField extends ValueEditor {
 
 const INPUT = 'input.';
 // Anything beyond these can only be edited as JSON.
-const MAX_PARTS = 100;
-const MAX_DEPTH = 4;
+const MAX_PARTS = 500;
+const MAX_DEPTH = 5;
 // The form sends a record both as JSON and as fields, and has a size limit.
 const MAX_CHARACTERS = 50_000;
 
-/** Returns a field for each editable value, each value in an editable record, and each amount and date in `show`. */
+/** Returns a field for each editable value, each row and value inside it, and each amount and date in `show`. */
 export function listEditFields(setting: EditSetting): EditField[] {
-  const { action, editable } = setting.item;
+  const { action, editable, converted } = setting.item;
   const paths = [...new Set(editable)].flatMap((name) => {
     const found = resolveEditPath(action.payload, name);
     return 'path' in found ? [found.path] : [];
   });
   const isNested = (path: EditPath): boolean => paths.some((outer) => outer !== path && isWithinPath(path, outer));
-  return paths.filter((path) => !isNested(path)).flatMap((path) => listFieldsAt(path, setting));
+  const fields = paths.filter((path) => !isNested(path)).flatMap((path) => listFieldsAt(path, setting));
+  const shown = toRuleInput(action, converted);
+  const movedRows = fields.filter(({ kind, path }) => kind === 'row' && !isShownInPlace(path, action.payload, shown));
+  return fields.filter(({ path }) => !movedRows.some((row) => isWithinPath(path, row.path)));
 }
 
 /** Returns the field for a value, followed by those for its parts. */
@@ -51,7 +62,7 @@ export function listFieldsAt(path: EditPath, setting: EditSetting): [EditField, 
     hasUsableName(each, setting),
   );
   const unique = new Map(usable.map((each) => [each.join('.'), each]));
-  const parts = [...unique.values()].map((each) => ({ ...toField(each, setting), isPart: true }));
+  const parts = [...unique.values()].map((each) => toPart(each, setting));
   return [toField(path, setting), ...parts];
 }
 
@@ -70,6 +81,13 @@ export function digestUnits(setting: Pick<EditSetting, 'item' | 'show'>): string
   return units.length === 0 ? '' : digestOf(units);
 }
 
+function toPart(path: EditPath, setting: EditSetting): EditField {
+  const { payload } = setting.item.action;
+  const value = readAtPath(payload, path);
+  if (!isRecord(value)) return { ...toField(path, setting), isPart: true };
+  return { ...toRowEditor(value), name: path.join('.'), path, isPart: true, label: labelEditPath(payload, path) };
+}
+
 function toField(path: EditPath, setting: EditSetting): EditField {
   const name = path.join('.');
   // `show` can't refer to a name that contains a dot.
@@ -77,12 +95,15 @@ function toField(path: EditPath, setting: EditSetting): EditField {
   const entries = show.filter((field) => field.path === INPUT + name);
   const named = entries.find(({ format }) => format !== 'text') ?? entries[0];
   const editor = (named && toShownEditor(named, setting)) ?? toPlainEditor(path, named, setting);
-  const inCents = show.find((field) => field.isInCents && coversPath([INPUT + name], field.path ?? ''));
+  // If the first row's price is in cents, so are the others.
+  const toColumn = (each = ''): string => each.replaceAll(/\.\d+(?=\.|$)/g, '.0');
+  const inCents = show.find((field) => field.isInCents && coversPath([toColumn(INPUT + name)], toColumn(field.path)));
   const hint =
     inCents && editor.kind !== 'money'
       ? explainCents(findCurrency(inCents, readValues(setting)))
       : (editor.hint ?? explainConversion(path, setting));
-  return { ...editor, name, path, isPart: false, label: named?.label ?? path.map(toLabel).join(': '), hint };
+  const label = named?.label ?? labelEditPath(setting.item.action.payload, path);
+  return { ...editor, name, path, isPart: false, label, hint };
 }
 
 function explainConversion(path: EditPath, setting: EditSetting): string | undefined {
@@ -98,10 +119,13 @@ function explainConversion(path: EditPath, setting: EditSetting): string | undef
 
 function listMemberPaths(path: EditPath, setting: EditSetting): EditPath[] {
   const value = readAtPath(setting.item.action.payload, path);
-  if (!isRecord(value) || path.length >= MAX_DEPTH || JSON.stringify(value).length > MAX_CHARACTERS) return [];
+  if (!isRecord(value) && !isRecordList(value)) return [];
+  if (path.length >= MAX_DEPTH || JSON.stringify(value).length > MAX_CHARACTERS) return [];
   return Object.entries(value).flatMap(([name, member]) => {
-    if (isRecord(member)) return listMemberPaths([...path, name], setting);
-    return Array.isArray(member) && !isSimpleList(member) ? [] : [[...path, name]];
+    const inner = [...path, name];
+    if (Array.isArray(value)) return [inner, ...listMemberPaths(inner, setting)];
+    const hasMembers = isRecord(member) || (Array.isArray(member) && !isSimpleList(member));
+    return hasMembers ? listMemberPaths(inner, setting) : [inner];
   });
 }
 

@@ -4,12 +4,15 @@ import type { JsonObject } from '../../contract/json.ts';
 import { readAtPath } from '../../contract/value-path.ts';
 import type { OldValue } from '../../judge/display/shown-values.ts';
 import { isWithinPath, type EditPath } from '../../policy/approval/edit-paths.ts';
+import { isRecordList } from '../../policy/approval/pair-rows.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { FieldError } from '../frame/field-error.tsx';
 import type { Html } from '../frame/icon.tsx';
 import type { EditField } from './edit-fields.ts';
-import type { FormEdits } from './form-edits.ts';
+import { REMOVE_ROW } from './edit-rows.ts';
+import { isRemoval, type FieldNote, type FormEdits } from './form-edits.ts';
 import { findOldMember } from './old-values.ts';
+import { RecordList } from './record-list.tsx';
 import { FormattedValue, ValueRows } from './value-rows.tsx';
 import { labelMember, type Pair } from './values.tsx';
 
@@ -36,25 +39,40 @@ export function EditableValue({ path, edits, was, children }: PropsWithChildren<
   if (edits === undefined || within.length === 0) return <>{children}</>;
   const own = within.find((field) => field.path.length === path.length);
   const parts = within.filter((field) => field !== own);
-  if (own !== undefined && parts.length === 0)
+  const members = parts.length > 0 && <EditableMembers path={path} edits={{ ...edits, fields: parts }} was={was} />;
+  if (own === undefined) return <>{members}</>;
+  if (own.kind === 'row')
     return (
-      <FieldEditor field={own} edits={edits}>
-        {children}
-      </FieldEditor>
+      <RemovableRow field={own} edits={edits}>
+        {members || children}
+      </RemovableRow>
     );
-
-  const value = readAtPath(edits.payload, path) ?? {};
-  const names = new Set([...Object.keys(value), ...parts.flatMap((field) => field.path[path.length] ?? [])]);
-  const pairs = [...names].map((name): Pair => [
-    labelMember(value, name),
-    <EditableMember path={[...path, name]} edits={edits} was={findOldMember(was, value, name)} />,
-  ]);
   return (
     <>
-      <ValueRows pairs={pairs} />
-      {own && <FieldEditor field={own} edits={edits} />}
+      {members}
+      <FieldEditor field={own} edits={edits}>
+        {parts.length === 0 && children}
+      </FieldEditor>
     </>
   );
+}
+
+function EditableMembers({ path, edits, was }: EditableProps & { edits: EditableFields }): Html {
+  const value = readAtPath(edits.payload, path) ?? {};
+  if (isRecordList(value))
+    return (
+      <RecordList
+        rows={value}
+        was={was}
+        showRow={(_row, old, index) => <EditableMember path={[...path, String(index)]} edits={edits} was={old} />}
+      />
+    );
+  const names = new Set([...Object.keys(value), ...edits.fields.flatMap((field) => field.path[path.length] ?? [])]);
+  const pairs = [...names].map((name): Pair => [
+    labelMember(value, name),
+    <EditableMember path={[...path, name]} edits={edits} was={findOldMember(was, name)} />,
+  ]);
+  return <ValueRows pairs={pairs} />;
 }
 
 /** Shows the editable arguments that the agent has left out. */
@@ -75,13 +93,35 @@ function EditableMember({ path, edits, was }: EditableProps & { edits: EditableF
   );
 }
 
-function FieldEditor({ field, edits, children }: PropsWithChildren<{ field: EditField; edits: EditableFields }>): Html {
+interface FieldProps {
+  readonly field: EditField;
+  readonly edits: EditableFields;
+}
+
+function RemovableRow({ field, edits, children }: PropsWithChildren<FieldProps>): Html {
+  return (
+    <div class="removable">
+      <label class="check">
+        <input
+          type="checkbox"
+          {...toControlAttributes({ field, edits })}
+          aria-label={`Remove ${field.label}`}
+          value={REMOVE_ROW}
+          checked={isRemoval(field, edits.typed)}
+        />
+        Remove
+      </label>
+      <div class="removable-values">{children}</div>
+      <EditNote field={field} edits={edits} />
+    </div>
+  );
+}
+
+function FieldEditor({ field, edits, children }: PropsWithChildren<FieldProps>): Html {
   const { name, before, kind, unit, hint } = field;
   const text = edits.typed.get(name) ?? before;
-  const error = edits.error?.field === `edit.${name}` ? edits.error : undefined;
-  const note = error === undefined ? edits.notes.get(name) : { text: error.text, isProblem: true };
+  const note = findNote({ field, edits });
   const isShort = ['money', 'date', 'word'].includes(kind);
-  const noteId = `note-${Buffer.from(name).toString('base64url')}`;
   return (
     <div class="editable">
       <div class="editable-shown">{children}</div>
@@ -91,17 +131,11 @@ function FieldEditor({ field, edits, children }: PropsWithChildren<{ field: Edit
           <div class="editable-field">
             {/* In an input, Enter would approve. */}
             <textarea
-              form={DECIDE_FORM}
-              name={`edit.${name}`}
+              {...toControlAttributes({ field, edits })}
               aria-label={field.label}
-              autofocus={error !== undefined}
-              aria-describedby={noteId}
-              aria-invalid={note?.isProblem === true ? 'true' : undefined}
               rows={Math.min(Math.max(text.split('\n').length, isShort ? 1 : 2), 16)}
               inputmode={kind === 'money' && !before.startsWith('-') ? 'decimal' : undefined}
-              autocomplete="off"
               data-before={before}
-              data-kind={kind}
             >
               {/* Browsers drop one line break at the beginning. */}
               {`\n${text}`}
@@ -110,9 +144,7 @@ function FieldEditor({ field, edits, children }: PropsWithChildren<{ field: Edit
           {unit !== undefined && <span>{unit}</span>}
         </div>
         {hint !== undefined && <p class="small">{hint}</p>}
-        <p class={note?.isProblem === true ? 'edit-note danger' : 'edit-note'} id={noteId} aria-live="polite">
-          {escapeMisleadingCharacters(note?.text ?? '')}
-        </p>
+        <EditNote field={field} edits={edits} />
         {kind !== 'text' && (
           <noscript>
             <button class="link" form={DECIDE_FORM} formaction={edits.previewPath} formnovalidate>
@@ -126,4 +158,34 @@ function FieldEditor({ field, edits, children }: PropsWithChildren<{ field: Edit
       </details>
     </div>
   );
+}
+
+function toControlAttributes({ field, edits }: FieldProps): Record<string, string | boolean | undefined> {
+  const name = `edit.${field.name}`;
+  return {
+    form: DECIDE_FORM,
+    name,
+    autofocus: edits.error?.field === name,
+    autocomplete: 'off',
+    'aria-describedby': toNoteId(field),
+    'aria-invalid': findNote({ field, edits })?.isProblem === true ? 'true' : undefined,
+    'data-kind': field.kind,
+  };
+}
+
+function EditNote({ field, edits }: FieldProps): Html {
+  const note = findNote({ field, edits });
+  return (
+    <p class={note?.isProblem === true ? 'edit-note danger' : 'edit-note'} id={toNoteId(field)} aria-live="polite">
+      {escapeMisleadingCharacters(note?.text ?? '')}
+    </p>
+  );
+}
+
+function findNote({ field: { name }, edits: { error, notes } }: FieldProps): FieldNote | undefined {
+  return error?.field === `edit.${name}` ? { text: error.text, isProblem: true } : notes.get(name);
+}
+
+function toNoteId({ name }: EditField): string {
+  return `note-${Buffer.from(name).toString('base64url')}`;
 }

@@ -6,10 +6,13 @@ import { coversPath, readAtPath, writePath } from '../../contract/value-path.ts'
 import { explainEditRefusal } from '../../judge/display/refused-edit.ts';
 import { refuseEditedValues } from '../../judge/edited-values.ts';
 import { findCurrency, formatField, type CallValues } from '../../judge/show.ts';
+import { isWithinPath } from '../../policy/approval/edit-paths.ts';
+import { createPathTracer } from '../../policy/approval/pair-rows.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { countDecimals, isKnownCurrency } from '../../values/money.ts';
 import type { FieldError } from '../frame/field-error.tsx';
 import { digestUnits, listEditFields, type EditField } from './edit-fields.ts';
+import { REMOVE_ROW, removeRows } from './edit-rows.ts';
 import { readValues, type EditSetting } from './value-editors.ts';
 
 export type Form = Readonly<Record<string, unknown>>;
@@ -33,41 +36,81 @@ export interface FormEdits {
 }
 
 const CHANGED_TWICE = { problem: 'You also changed this value in the JSON. Undo one of the two changes.' };
+const REMOVED = { text: 'This row will be removed', isProblem: false };
 const OTHER_UNITS =
   'Not approved: the unit or currency of a value has changed. Check the values below and decide again.';
 
 /** Reads the fields of a form. The preview and the decision both use this, so that they cannot differ. */
 export function readFormEdits(form: Form, setting: EditSetting): FormEdits {
   const fields = listEditFields(setting);
-  const typed = new Map<string, string>();
-  for (const { name } of fields) {
-    const text = form[`edit.${name}`];
-    if (typeof text === 'string') typed.set(name, normalizeLineBreaks(text));
-  }
+  const typed = readTypedTexts(form, fields, setting);
   const notes = new Map<string, FieldNote>();
   if (typed.size > 0 && (form['units'] ?? '') !== digestUnits(setting))
     return { fields, typed: new Map(), notes, edits: {}, problem: OTHER_UNITS };
 
   const before = readValues(setting);
   let after: CallValues = before;
-  for (const field of fields.toSorted((a, b) => rankField(a) - rankField(b))) {
+  // The values as the JSON fields leave them.
+  let whole: CallValues = before;
+  const remaining = omitRemovedFields({ fields, typed });
+  for (const field of remaining.toSorted((a, b) => rankField(a) - rankField(b))) {
     const text = typed.get(field.name);
     if (text === undefined || !needsReading(field, text, before, after)) continue;
-    const isChangedTwice = !isDeepStrictEqual(readField(field, before), readField(field, after));
+    const isChangedTwice =
+      !isDeepStrictEqual(readField(field, before), readField(field, after)) || isMovedInJson(field, before, whole);
     const parsed = isChangedTwice
       ? CHANGED_TWICE
       : field.parse(isTouched(field, text) ? text : toPlainAmount(text), after);
     if ('problem' in parsed) notes.set(field.name, { text: parsed.problem, isProblem: true });
     else after = { ...after, input: writePath(after.input, field.path, parsed.value) as JsonObject };
+    if (field.kind === 'json') whole = after;
   }
-  for (const field of fields) {
+  for (const field of remaining) {
     const note = notes.get(field.name) ?? describeResult(field, { before, after, typed, notes }, setting);
     if (note !== undefined) notes.set(field.name, note);
   }
+  const removed = remaining.filter((field) => isRemoval(field, typed) && !notes.has(field.name));
+  // An amount that `show` names has its field outside of its row.
+  for (const field of fields)
+    if (removed.includes(field) || (field.shown && !remaining.includes(field))) notes.set(field.name, REMOVED);
+  const removedPaths = removed.map(({ path }) => path);
+  after = { ...after, input: removeRows(after.input, removedPaths) };
+
   const wrong = fields.find(({ name }) => notes.get(name)?.isProblem);
   const problem = wrong && { field: `edit.${wrong.name}`, text: `Not approved. ${notes.get(wrong.name)?.text}` };
   const edits = findChanges(readRoots(fields, before), readRoots(fields, after)) ?? {};
   return { fields, typed, notes, edits, problem };
+}
+
+function readTypedTexts(form: Form, fields: readonly EditField[], { item }: EditSetting): Map<string, string> {
+  // After someone has removed a row, the fields of an older page belong to other rows.
+  const isOutdated = form['digest'] !== undefined && form['digest'] !== item.digest;
+  const mayHaveMoved = ({ kind, isPart, before }: EditField): boolean =>
+    isPart || kind === 'json' || (kind === 'list' && before === '');
+  const typed = new Map<string, string>();
+  for (const field of fields) {
+    const text = form[`edit.${field.name}`];
+    if (typeof text === 'string' && !(isOutdated && mayHaveMoved(field)))
+      typed.set(field.name, normalizeLineBreaks(text));
+  }
+  return typed;
+}
+
+export function isRemoval({ kind, name }: EditField, typed: FormEdits['typed']): boolean {
+  return kind === 'row' && typed.get(name) === REMOVE_ROW;
+}
+
+/** What was typed into a row no longer matters once it's removed. */
+function omitRemovedFields({ fields, typed }: Pick<FormEdits, 'fields' | 'typed'>): EditField[] {
+  const removed = fields.filter((field) => isRemoval(field, typed));
+  return fields.filter((field) => !removed.some((row) => row !== field && isWithinPath(field.path, row.path)));
+}
+
+/** The JSON may have put another row in this place, with the same value in this field. */
+function isMovedInJson(field: EditField, before: CallValues, whole: CallValues): boolean {
+  if (!field.isPart || whole === before) return false;
+  const isListLost = field.kind === 'row' && !Array.isArray(readAtPath(whole.input, field.path.slice(0, -1)));
+  return isListLost || !isDeepStrictEqual(createPathTracer(before.input, whole.input)(field.path), field.path);
 }
 
 /** Places a refusal at the field that it starts with, as in `amount: …`, or else at the first edited one. */
@@ -75,7 +118,9 @@ export function placeEditRefusal(
   { because: reason, grounds }: CodedReason,
   { fields, typed }: FormEdits,
 ): FieldError | string {
-  const edited = fields.filter((field) => field.name !== ALLOWED_FOR && isTouched(field, typed.get(field.name)));
+  const edited = omitRemovedFields({ fields, typed }).filter(
+    (field) => field.name !== ALLOWED_FOR && isTouched(field, typed.get(field.name)),
+  );
   const named = edited.find(({ name }) => reason.startsWith(`${name}: `));
   const because = named === undefined ? reason : reason.slice(`${named.name}: `.length);
   const text = explainEditRefusal({ because, grounds });
@@ -112,6 +157,7 @@ function describeResult(
   { before, after, typed, notes }: Pick<FormEdits, 'typed' | 'notes'> & Record<'before' | 'after', CallValues>,
   setting: EditSetting,
 ): FieldNote | undefined {
+  if (field.kind === 'row') return undefined;
   const [was, is] = [readField(field, before), readField(field, after)];
   if (field.kind === 'money' || field.kind === 'date') {
     if (was === undefined || is === undefined) return undefined;

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { PropsWithChildren } from 'hono/jsx';
 import type { Json } from '../../contract/json.ts';
+import { isRecordList } from '../../policy/approval/pair-rows.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
@@ -9,6 +10,7 @@ import { toValueText, type ShownValue } from '../../judge/display/shown-values.t
 import { ChangedText, OldAndNew, type TextChange } from './changed-text.tsx';
 import { classifyWidth, isLongValue, ShowAll } from './long-text.tsx';
 import { findOldMember, hasPairedMembers } from './old-values.ts';
+import { RecordList } from './record-list.tsx';
 import { labelMember, Values, type Pair } from './values.tsx';
 
 /** Shows labels and values, aligned with the other such lists of the page. */
@@ -32,9 +34,17 @@ export function FormattedValue({ shown }: { shown: ShownValue }): Html {
   const now = <CurrentValue shown={shown} />;
   if (was === undefined || value === undefined) return now;
   if (hasPairedMembers(value, was.value)) {
+    if (isRecordList(value))
+      return (
+        <RecordList
+          rows={value}
+          was={was}
+          showRow={(row, old) => <FormattedValue shown={{ label: '', value: row, was: old }} />}
+        />
+      );
     const pairs = Object.entries(value ?? {}).map(([name, member]): Pair => [
       labelMember(value, name),
-      <FormattedValue shown={{ label: '', value: member, was: findOldMember(was, value, name) }} />,
+      <FormattedValue shown={{ label: '', value: member, was: findOldMember(was, name) }} />,
     ]);
     return <ValueRows pairs={pairs} />;
   }

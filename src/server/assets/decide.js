@@ -89,6 +89,22 @@ for (const field of edited) {
   });
 }
 
+const removers = [...document.querySelectorAll('[data-kind=row]')];
+for (const box of removers) {
+  box.addEventListener('input', () => {
+    showEdits();
+    schedulePreview(box);
+  });
+}
+
+function isFieldChanged(field) {
+  return field.type === 'checkbox' ? field.checked : field.value !== field.dataset.before;
+}
+
+function isInRemovedRow(field) {
+  return field.closest('.check:has(:checked) + .removable-values') !== null;
+}
+
 const PREVIEW_DELAY_MS = 150;
 let previewTimer;
 let latestPreview = 0;
@@ -121,14 +137,14 @@ async function fetchNotes() {
 const NO_PREVIEW = { text: 'The result cannot be shown. Check your connection, or reload the page.', isProblem: true };
 
 function showNotes(notes) {
-  for (const field of edited.filter(({ dataset }) => dataset.kind !== 'text')) {
-    const isChanged = field.value !== field.dataset.before;
+  for (const field of [...edited, ...removers].filter(({ dataset }) => dataset.kind !== 'text')) {
+    const isChanged = isFieldChanged(field);
     const note = notes === undefined && isChanged ? NO_PREVIEW : notes?.get(field.name.slice('edit.'.length));
     noteOf(field).textContent = note?.text ?? '';
     noteOf(field).className = note?.isProblem ? 'edit-note danger' : 'edit-note';
     field.ariaInvalid = note?.isProblem ? 'true' : null;
     // A new currency can make an untouched amount invalid.
-    if (note?.isProblem) field.closest('details').open = true;
+    if (note?.isProblem && edited.includes(field)) field.closest('details').open = true;
   }
 }
 
@@ -159,20 +175,18 @@ function restore(draft) {
     if (field.matches('textarea')) field.value = draft.get(field.name) ?? field.value;
     if (field.type === 'checkbox') field.checked = draft.has(field.name);
   }
-  for (const field of edited) {
-    const isChanged = field.value !== field.dataset.before;
-    field.closest('details').open = isChanged;
-    if (isChanged) schedulePreview(field);
-  }
+  for (const field of edited) field.closest('details').open = isFieldChanged(field);
+  for (const field of [...edited, ...removers].filter(isFieldChanged)) schedulePreview(field);
 }
 
 function showEdits() {
-  let count = 0;
+  let count = removers.filter((box) => box.checked && !isInRemovedRow(box)).length;
   for (const field of edited) {
     const emptyLine = field.dataset.kind === 'list' && field.value.endsWith('\n') ? '\n' : '';
     const parts = compare(field.dataset.before + emptyLine, field.value);
     const changes = parts.filter(({ isChange }) => isChange).length;
-    count += SHORT_KINDS.includes(field.dataset.kind) ? Math.min(changes, 1) : changes;
+    if (changes > 0 && !isInRemovedRow(field))
+      count += SHORT_KINDS.includes(field.dataset.kind) ? Math.min(changes, 1) : changes;
     field.previousSibling.replaceChildren(
       ...parts.map(({ text, isChange }) => {
         if (!isChange) return text;

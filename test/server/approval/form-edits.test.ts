@@ -49,6 +49,7 @@ it('starts each field with the value as it is shown', () => {
     { name: 'amount', before: '120.00', unit: 'EUR' },
     { name: 'items', hint: expect.stringContaining('smallest unit') },
     { name: 'items.0.price', before: '1.500', unit: 'KWD' },
+    { name: 'items.0', kind: 'row' },
     { name: 'due', before: '5 Jan 2021, 10:00', unit: 'Europe/Berlin' },
     { name: 'fee', before: '1.50' },
   ]);

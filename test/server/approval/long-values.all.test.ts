@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import type { Json, JsonObject } from '../../../src/contract/json.ts';
-import { listArgumentRows, toBriefText } from '../../../src/judge/display/shown-values.ts';
+import { listArgumentRows, shortenValue, toBriefText } from '../../../src/judge/display/shown-values.ts';
 import { listFactsInFields } from '../../../src/judge/show.ts';
 import { parseShow } from '../../../src/rules/show.ts';
 import { FormattedValue } from '../../../src/server/approval/value-rows.tsx';
@@ -24,6 +24,15 @@ const FILE = createHash('shake256', { outputLength: 3_000 }).digest('base64');
 const PROSE = 'We value your business. '.repeat(80);
 
 describe('a value', () => {
+  it.each([
+    ['Pay 24900 EUR', 'Pay …'],
+    ['Pay 249,000 EUR', 'Pay …'],
+    ['Pay 24.90 EUR', 'Pay …'],
+    ['Pay 249 EUR', 'Pay 249…'],
+  ])('is never shortened inside the number of %j', (text, short) => {
+    expect(shortenValue(text, 8)).toBe(short);
+  });
+
   it.each<[string, Json, string]>([
     ['a file', FILE, 'Encoded data (4,000 characters)'],
     ['a wrapped file', FILE.replaceAll(/.{76}/g, '$&\r\n'), 'Encoded data (4,104 characters)'],
@@ -102,6 +111,8 @@ describe('"was" in show', () => {
       ],
       'N: [-6-] → [+7+]',
     ],
+    ['only a removed record', [{ n: 5 }, { n: 6 }], [{ n: 6 }], 'N: 6 unchanged; Removed[-N: 5; -]'],
+    ['a replaced record', [{ id: 1 }], [{ id: 2 }], 'ID: [+2+] no old value found; Removed[-ID: 1; -]'],
     ['a new field', {}, { a: 1 }, 'A: [+1+] no old value found'],
     ['a cleared field', 'x', '', '[-x-] → [+empty+]'],
     ['another type', false, 'false', '[-false-] → [+&quot;false&quot;+]'],
