@@ -3,7 +3,10 @@ import type { RequestResult, RequestRow } from '../../contract/request-table.ts'
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { nameTool } from '../../policy/display-names.ts';
 import { findAllowedProject, isAllowed } from '../../policy/request-row.ts';
+import { sqlContainsIgnoringCase } from '../database/contains.ts';
+import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
+import { sqlRunMatches } from '../run/run-names.ts';
 import { listMatchingKeys, toKey, toStorableName } from './request-keys.ts';
 import { type SummaryFilter, listSummaryConditions } from './request-lists.ts';
 import { listSearchSpellings } from './request-search.ts';
@@ -60,7 +63,11 @@ export function matchesAllowed(row: RequestRow, state: RequestState, filter: Row
 }
 
 /** Returns the conditions on `request_keys as listed`, apart from the period. */
-export async function listKeyConditions(db: Kysely<Tables>, filter: RowFilter): Promise<RawBuilder<unknown>[]> {
+export async function listKeyConditions(
+  database: Database,
+  db: Kysely<Tables>,
+  filter: RowFilter,
+): Promise<RawBuilder<unknown>[]> {
   const { ids, isClosed, search, project } = filter;
   const [first = toKey('all'), ...others] = await sortByRarity(db, listFilterKeys(filter));
   return [
@@ -72,12 +79,19 @@ export async function listKeyConditions(db: Kysely<Tables>, filter: RowFilter): 
         sql`(select 1 from request_keys as also 
           where also.key = ${key} and also.time = listed.time and also.request_id || '' = listed.request_id) = 1`,
     ),
-    ...listSummaryConditions(sql`summary`, { search, project }).map(
+    ...listSummaryConditions(sql`summary`, { project }).map(
       (condition) => sql`(select ${condition} from requests where id = listed.request_id)`,
     ),
+    ...(search === undefined ? [] : [sqlListedMatches(database, search)]),
     ...(ids === undefined ? [] : [sqlIsAmong('request_id', ids)]),
     ...(isClosed === true ? [sql`is_open = 0`] : []),
   ];
+}
+
+function sqlListedMatches(database: Database, search: string): RawBuilder<unknown> {
+  const inSummary = listSearchSpellings(search).map((spelling) => sqlContainsIgnoringCase(sql`summary`, spelling));
+  const matches = [...inSummary, sqlRunMatches(database, 'requests.run', search)];
+  return sql`(select ${sql.join(matches, sql` or `)} from requests where id = listed.request_id)`;
 }
 
 function sqlIsAmong(column: string, ids: readonly string[]): RawBuilder<unknown> {

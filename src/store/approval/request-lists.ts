@@ -8,7 +8,8 @@ import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { readPages } from '../operations/pages.ts';
-import { listCandidateConditions, listSearchSpellings, matchesOpenRequest } from './request-search.ts';
+import { sqlRunMatches } from '../run/run-names.ts';
+import { listCandidateConditions, matchesOpenRequest } from './request-search.ts';
 
 /** Filters. A request must match all of them. */
 export interface StatesQuery {
@@ -46,13 +47,11 @@ export type SummaryFilter = Pick<InboxQuery, 'search' | 'project' | 'agent'>;
 /** Returns conditions on the summary of a request. In JSON, no text can imitate a field. */
 export function listSummaryConditions(
   summary: RawBuilder<unknown>,
-  { search, project, agent }: SummaryFilter,
+  { project, agent }: Omit<SummaryFilter, 'search'>,
 ): RawBuilder<boolean>[] {
   const contains = (text: string): RawBuilder<boolean> => sqlContainsIgnoringCase(summary, text);
   const fields = Object.entries(omitUndefined({ project, agent }));
-  const conditions = fields.map(([name, value]) => contains(`"${name}":${JSON.stringify(value)}`));
-  if (search === undefined) return conditions;
-  return [sql<boolean>`(${sql.join(listSearchSpellings(search).map(contains), sql` or `)})`, ...conditions];
+  return fields.map(([name, value]) => contains(`"${name}":${JSON.stringify(value)}`));
 }
 
 // Literal conditions, because databases do not use a partial index for parameters.
@@ -86,6 +85,8 @@ interface Candidate extends InboxPosition {
   readonly summary: string | null;
   /** Only read for a search. */
   readonly state?: string | undefined;
+  /** SQLite returns a number. */
+  readonly runMatches?: boolean | number | null | undefined;
 }
 
 function sqlIsAfter({ priority, deadline, requestId }: InboxPosition): RawBuilder<boolean> {
@@ -93,9 +94,10 @@ function sqlIsAfter({ priority, deadline, requestId }: InboxPosition): RawBuilde
 }
 
 function selectMatches(candidates: readonly Candidate[], search: string): InboxRow[] {
-  return candidates.flatMap(({ summary, state }) => {
+  return candidates.flatMap(({ summary, state, runMatches }) => {
     const row = JSON.parse(summary ?? '') as InboxRow;
-    return state === undefined || matchesOpenRequest(row, JSON.parse(state) as RequestState, search) ? [row] : [];
+    if (state === undefined || runMatches) return [row];
+    return matchesOpenRequest(row, JSON.parse(state) as RequestState, search) ? [row] : [];
   });
 }
 
@@ -122,7 +124,9 @@ export function createRequestListQueries(database: Database) {
           .selectFrom('asked')
           .innerJoin('requests', 'requests.id', 'asked.requestId')
           .select(['asked.priority', 'asked.deadline', 'asked.requestId', 'requests.summary'])
-          .$if(search !== '', (all) => all.select('requests.state'))
+          .$if(search !== '', (all) =>
+            all.select(['requests.state', sqlRunMatches(database, 'requests.run', search).as('runMatches')]),
+          )
           .where('asked.who', '=', whom);
         if (also !== undefined) {
           // PostgreSQL checks this subquery row by row until the page is full. With `exists`, it would join and sort
@@ -147,10 +151,10 @@ export function createRequestListQueries(database: Database) {
         }
         if (ids !== undefined) query = query.where('asked.requestId', 'in', ids);
         if (priority !== undefined) query = query.where('asked.priority', '=', priority);
-        const conditions = [
-          ...listSummaryConditions(sql`found.summary`, names),
-          ...listCandidateConditions(sql`found.state`, search),
-        ];
+        const conditions = listSummaryConditions(sql`found.summary`, names);
+        const inState = listCandidateConditions(sql`found.state`, search);
+        if (inState.length > 0)
+          conditions.push(sql`(${sql.join(inState, sql` and `)}) or ${sqlRunMatches(database, 'found.run', search)}`);
         for (const condition of conditions) {
           // A subquery for each row, as above. Otherwise PostgreSQL would sort all matching rows.
           query = query.where(
