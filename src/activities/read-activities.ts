@@ -9,6 +9,8 @@ import { toInboxItem } from '../policy/approval/inbox-item.ts';
 import type { RequestState } from '../policy/approval/request-state.ts';
 import { isEnded } from '../policy/approval/state.ts';
 import { toDispatchOutcome } from '../policy/dispatch/draft-state.ts';
+import { findActionTitle } from './run/action-titles.ts';
+import { readAppliedPlans } from './run/read-plans.ts';
 import { readAgentResult, readRunReport } from './run/read-report.ts';
 import type { Store } from '../store/open.ts';
 import { viewCodingAgentSession } from '../agent-runtime/view-agent-session.ts';
@@ -90,9 +92,11 @@ export function createReadActivities({
       if (state === undefined) return null;
       const requests = await store.requests.listStates({ run: runId, limit: MAX_EFFECTS });
       const open = requests.filter(({ question }) => question !== undefined && !isEnded(question.approval));
-      const effects = requests.flatMap(({ draft, question }) =>
-        draft === undefined ? [] : [toDispatchOutcome(draft, question !== undefined)],
-      );
+      const effects = requests.flatMap((request) => {
+        const outcome = request.draft && toDispatchOutcome(request.draft, request.question !== undefined);
+        return outcome === undefined ? [] : { ...outcome, ...omitUndefined({ title: findActionTitle(request) }) };
+      });
+      const plans = await readAppliedPlans(runId, store, MAX_PAGE_CHARACTERS);
       const undelivered = await Promise.all(
         open.map(
           async ({ requestId }) =>
@@ -103,7 +107,7 @@ export function createReadActivities({
       return {
         ...state,
         ...(known.length === 0 ? {} : { undelivered: Object.fromEntries(known) }),
-        ...omitUndefined({ activity: await readActivity(state, store) }),
+        ...omitUndefined({ activity: await readActivity(state, store), plans }),
         waitingForRequests: open.map(({ requestId }) => requestId).reverse(),
         effects: [...limitToAnswerSize(effects)].reverse(),
       };

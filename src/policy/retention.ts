@@ -115,6 +115,7 @@ function emptyReason(approval: ApprovalState, vote: Omit<Vote, 'atMs'>): Pick<Vo
 }
 
 function emptyDraft({
+  summary: _summary,
   request,
   edited,
   call,

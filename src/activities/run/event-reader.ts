@@ -2,6 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RunEvent, RunEvents } from '../../contract/run/event.ts';
 import type { Store } from '../../store/open.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { asText } from '../../values/own-value.ts';
+import { readActionTitles } from './action-titles.ts';
 
 const WAIT_MS = 20_000;
 // Each poll reads one row of an index. Events tend to follow each other, and people do not notice a delay of 250 ms.
@@ -11,7 +14,7 @@ const PAGE = 100;
 const MOST_WAITING = 30;
 
 export interface EventsDeps {
-  readonly store: Pick<Store, 'ledger' | 'runs'>;
+  readonly store: Pick<Store, 'ledger' | 'requests' | 'runs'>;
   readonly isEnding: () => boolean;
 }
 
@@ -20,7 +23,7 @@ export function createRunEventPoller({ store, isEnding: isWorkerStopping }: Even
   let waiting = 0;
   return async ({ runId, after }: { readonly runId: string; readonly after: number }): Promise<RunEvents> => {
     const readEventsAfterPosition = async (): Promise<RunEvent[]> =>
-      (await store.ledger.listEntries({ run: runId, afterPosition: after, limit: PAGE })).map(toRunEvent);
+      toRunEvents(await store.ledger.listEntries({ run: runId, afterPosition: after, limit: PAGE }), store);
     let events = await readEventsAfterPosition();
     if (events.length > 0) return { events, isOver: false };
     if ((await store.runs.getState(runId))?.endedAt !== undefined) {
@@ -43,6 +46,15 @@ export function createRunEventPoller({ store, isEnding: isWorkerStopping }: Even
   };
 }
 
-function toRunEvent({ type, position, time, agent, body }: LedgerEntry): RunEvent {
-  return { type, position, time, agent, body } as unknown as RunEvent;
+async function toRunEvents(entries: readonly LedgerEntry[], store: EventsDeps['store']): Promise<RunEvent[]> {
+  const titles = await readActionTitles([...new Set(entries.flatMap((entry) => findActionId(entry) ?? []))], store);
+  return entries.map((entry) => {
+    const { type, position, time, agent, body } = entry;
+    const actionTitle = titles.get(findActionId(entry) ?? '');
+    return { type, position, time, agent, body, ...omitUndefined({ actionTitle }) } as unknown as RunEvent;
+  });
+}
+
+function findActionId({ type, body }: LedgerEntry): string | undefined {
+  return type.startsWith('draft.') || type.startsWith('effect.') ? asText(body['draftId']) : undefined;
 }

@@ -6,17 +6,22 @@ import { findContinuation, listCopiedStages } from '../../policy/run/continuatio
 import { buildReport, shortenReport } from '../../policy/run/report.ts';
 import { DAMAGED_RESULT, ERASED_RESULT, mapResultChecksums, omitLargeResult } from '../../policy/run/stage-results.ts';
 import type { Store } from '../../store/open.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
+import { readActionTitles } from './action-titles.ts';
+import { readAppliedPlans } from './read-plans.ts';
 
-type ReportStore = Pick<Store, 'ledger' | 'outputs' | 'runs'>;
+type ReportStore = Pick<Store, 'ledger' | 'outputs' | 'requests' | 'runs'>;
 
 // Results are only added while the report stays below the size at which Temporal warns of a payload.
 const MAX_REPORT_BYTES = 500_000;
+// More actions don't fit into a report.
+const MAX_TITLES = 1_000;
 
 /** Returns a report that fits into one of Temporal's payloads. An unknown run has an empty `runId`. */
 export async function readRunReport(runId: string, store: ReportStore): Promise<RunReport> {
   const entries = await store.ledger.listEntries({ run: runId });
-  const report = shortenReport(buildReport(entries));
+  const report = shortenReport(await addTitles(buildReport(entries), store));
   const checksums = await readResultChecksums(runId, entries, store);
   const stages: StageResult[] = [];
   let freeBytes = MAX_REPORT_BYTES - countBytes(report);
@@ -27,7 +32,16 @@ export async function readRunReport(runId: string, store: ReportStore): Promise<
     freeBytes -= countBytes(shown);
     stages.push({ ...stage, ...shown });
   }
-  return { ...report, stages };
+  return { ...report, stages, ...omitUndefined({ plans: await readAppliedPlans(runId, store, freeBytes) }) };
+}
+
+/** The titles aren't in the ledger, so that retention can remove them. */
+async function addTitles(report: RunReport, store: ReportStore): Promise<RunReport> {
+  const { title, objective } = (await store.runs.get(report.runId))?.label ?? {};
+  const ids = report.effects.slice(0, MAX_TITLES).map(({ draftId }) => draftId);
+  const titles = await readActionTitles(ids, store);
+  const effects = report.effects.map((each) => ({ ...each, ...omitUndefined({ title: titles.get(each.draftId) }) }));
+  return { ...report, ...omitUndefined({ title, objective }), effects };
 }
 
 /** Returns one stage's result, whatever its size. */

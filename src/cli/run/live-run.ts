@@ -2,6 +2,7 @@ import type { RunEvent } from '../../client.ts';
 import type { StageActivity } from '../../contract/run/evidence.ts';
 import type { StageResult } from '../../contract/run/run.ts';
 import { updateActivity } from '../../policy/review/activity.ts';
+import { trackPlans, type RecordedPlan } from '../../policy/run/recorded-plans.ts';
 
 /** The state of a run according to its events. */
 export interface LiveRun {
@@ -10,6 +11,21 @@ export interface LiveRun {
   readonly pausedBy?: string | undefined;
   readonly stages: readonly LiveStage[];
   readonly waits: readonly ShownWait[];
+  readonly plans: readonly RecordedPlan[];
+  readonly steps: readonly ReachedStep[];
+}
+
+interface ReachedStep {
+  /** The ID of its action. */
+  readonly id: string;
+  readonly number: number;
+  readonly plan: RecordedPlan;
+  /** Its name, while it's running. */
+  readonly runningAs?: string | undefined;
+}
+
+interface ActionEvent extends Pick<RunEvent, 'actionTitle'> {
+  readonly body: { readonly draftId: string; readonly kind: string };
 }
 
 export interface LiveStage extends StageResult {
@@ -31,10 +47,47 @@ export interface ShownWait {
   readonly isOverdue?: boolean;
 }
 
-export const UNSTARTED_RUN: LiveRun = { startedAt: '', pipeline: '', stages: [], waits: [] };
+export const UNSTARTED_RUN: LiveRun = { startedAt: '', pipeline: '', stages: [], waits: [], plans: [], steps: [] };
 
 /** Returns the state of a run after an event. */
 export function applyEvent(run: LiveRun, event: RunEvent): LiveRun {
+  return trackStages(trackSteps(run, event), event);
+}
+
+/** Names the action that an event is about. Earlier servers only send its kind. */
+export function nameEventAction({ actionTitle, body }: ActionEvent, { steps }: LiveRun): string {
+  const title = actionTitle ?? body.kind;
+  const step = steps.find(({ id }) => id === body.draftId);
+  return step === undefined ? title : nameStep(step.number, step.plan, title);
+}
+
+export function nameStep(number: number, { steps }: RecordedPlan, title = steps[number - 1]?.title): string {
+  return `step ${number} of ${steps.length}, ${title}`;
+}
+
+function trackSteps(run: LiveRun, event: RunEvent): LiveRun {
+  const setRunning = (id: string, runningAs?: string): LiveRun => ({
+    ...run,
+    steps: run.steps.map((step) => (step.id === id ? { ...step, runningAs } : step)),
+  });
+  switch (event.type) {
+    case 'draft.created': {
+      const { draftId: id, approvedIn, step: number } = event.body;
+      const plan = run.plans.find(({ requestId }) => requestId === approvedIn);
+      return plan === undefined || number === undefined ? run : { ...run, steps: [...run.steps, { id, number, plan }] };
+    }
+    case 'effect.claimed':
+      return setRunning(event.body.draftId, nameEventAction(event, run));
+    case 'effect.settled':
+    case 'effect.reconciled':
+    case 'effect.unknown':
+      return setRunning(event.body.draftId);
+    default:
+      return { ...run, plans: trackPlans(run.plans, event) };
+  }
+}
+
+function trackStages(run: LiveRun, event: RunEvent): LiveRun {
   const { type, time, body } = event;
   switch (type) {
     case 'run.started': {
@@ -84,18 +137,18 @@ export function applyEvent(run: LiveRun, event: RunEvent): LiveRun {
     case 'approval.ended':
       return removeWait(run, body.requestId);
     case 'draft.deferred': {
-      const { draftId: id, kind, reason, until } = body;
+      const { draftId: id, reason, until } = body;
       return upsertWait(run, {
         id,
         stage: findRunningStageName(run, event),
-        title: `${kind}: ${reason}`,
+        title: `${nameEventAction(event, run)}: ${reason}`,
         people: [],
         until,
       });
     }
     case 'effect.unknown': {
-      const { draftId: id, kind } = body;
-      const title = `${kind}: the outcome of the action is unknown. Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${id}`;
+      const { draftId: id } = body;
+      const title = `${nameEventAction(event, run)}: the outcome of the action is unknown. Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${id}`;
       return upsertWait(run, { id, stage: findRunningStageName(run, event), title, people: [] });
     }
     case 'effect.claimed':

@@ -1,4 +1,6 @@
 import type { Command } from 'commander';
+import { agentWorkflowId } from '../../contract/ids.ts';
+import type { StageResult } from '../../contract/run/run.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { printAnswer, printToStderr } from '../output.ts';
@@ -27,25 +29,30 @@ The log contains the last 64 KiB of the agent's standard error for each stage.`,
     )
     .action(async (given: string, stage: string | undefined, { json = false }: { json?: boolean }) => {
       const runId = await resolveId(given, 'run');
-      const logs = await withReader(async (mandate) => {
-        const readStageLog = async (name: string): Promise<StageLog> => ({
-          stage: name,
-          log: await mandate.log(runId, name),
-        });
-        if (stage !== undefined) return [await readStageLog(stage)];
+      const { logs, shown } = await withReader(async (mandate) => {
         const { stages } = await mandate.show(runId);
         const begun = stages.filter(({ agentId, startedAt }) => agentId !== undefined && startedAt !== undefined);
-        return Promise.all(begun.map(({ name }) => readStageLog(name)));
+        const names = stage === undefined ? begun.map(({ name }) => name) : [stage];
+        const read = async (name: string): Promise<StageLog> => ({ stage: name, log: await mandate.log(runId, name) });
+        return { logs: await Promise.all(names.map(read)), shown: stages.filter(({ name }) => names.includes(name)) };
       });
+      const hints = shown.flatMap((each) => explainWorkflowLog(runId, each) ?? []);
+      for (const hint of hints) printToStderr(escapeControls(hint));
       const written = logs.filter(({ log }) => log !== '');
       const place = stage === undefined ? `run ${runId}` : `stage ${stage} of run ${runId}`;
       if (json) printAnswer(json, logs, () => '');
-      else if (written.length === 0)
+      else if (written.length > 0)
+        printAnswer(json, logs, () => written.map((each) => stageLogText(each, written.length > 1)).join('\n\n'));
+      else if (hints.length === 0)
         printToStderr(
           `No agent has written a log yet in ${escapeControls(place)}. Show all stages with: mandate show ${quoteIdForShell(runId)}`,
         );
-      else printAnswer(json, logs, () => written.map((each) => stageLogText(each, written.length > 1)).join('\n\n'));
     });
+}
+
+function explainWorkflowLog(runId: string, { name, workflow }: StageResult): string | undefined {
+  if (workflow === undefined) return undefined;
+  return `The agent in stage ${name} is the workflow ${workflow}, so its log is in your own worker's output. In Temporal's web UI, its turns are children of the workflow ${agentWorkflowId(runId, name)}.`;
 }
 
 /** Returns the log of a stage. Escapes control characters except tabs. */

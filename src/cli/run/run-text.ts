@@ -5,17 +5,21 @@ import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { formatTable, formatFields } from '../output.ts';
 import { formatLocalTime, formatAge } from '../times.ts';
 import { activityText } from './activity-text.ts';
+import { appliedPlanLines } from './progress-text.ts';
+import { omitPlanSteps } from '../../policy/run/step-text.ts';
 import { statusWithWarnings } from '../../policy/run/status-text.ts';
 
 /** Formats a run with its stages, and last the links of its results. */
 export function runText(run: RunView): string {
-  const { runId, pipeline, status, phase, pause, overdue, startedAt, endedAt, stages, effects } = run;
+  const { runId, pipeline, status, phase, pause, overdue, startedAt, endedAt, stages, effects, plans = [] } = run;
   const isWaiting = run.isWaiting === true && status === 'running';
   const isIdle = isWaiting && stages.filter((stage) => stage.status === 'running').length === 1;
   const result = statusWithWarnings(status, run.warnings, run.hasFailedAction);
   const summary = formatFields([
     ['run', escapeControls(runId)],
+    ['title', run.title && escapeControls(run.title)],
     ['pipeline', escapeControls(pipeline)],
+    ['objective', run.objective && escapeControls(run.objective)],
     ['status', isWaiting ? 'waiting for a decision' : phase === undefined ? result : `${status} (${phase})`],
     ...(run.warnings ?? []).map(({ text }) => ['warning', escapeControls(text)] as const),
     [
@@ -39,11 +43,11 @@ export function runText(run: RunView): string {
     ...Object.entries(run.undelivered ?? {}).map(
       ([id, text]) => ['not notified', `${escapeControls(id)}: ${escapeControls(text)}`] as const,
     ),
-    ...effects.map(
+    ...omitPlanSteps(effects, plans).map(
       (effect) =>
         [
           'action',
-          `${escapeControls(effect.kind)} ${actionStatusText(effect.status, effect)}: mandate show ${effect.draftId}`,
+          `${escapeControls(effect.title ?? effect.kind)}: ${actionStatusText(effect.status, effect)} (mandate show ${effect.draftId})`,
         ] as const,
     ),
   ]);
@@ -53,9 +57,10 @@ export function runText(run: RunView): string {
     isIdle && stageStatus === 'running' ? 'waiting' : stageStatus,
     error,
   ]);
-  const links = effects.flatMap(({ kind, receipt: { url } = {} }) =>
-    typeof url === 'string' ? [escapeControls(`${kind}: ${url}`)] : [],
+  const links = effects.flatMap(({ kind, title = kind, receipt: { url } = {} }) =>
+    typeof url === 'string' ? [escapeControls(`${title}: ${url}`)] : [],
   );
   const table = formatTable(['stage', 'kind', 'status', 'message'], rows, 'no stages');
-  return [summary, table, links.join('\n')].filter(Boolean).join('\n\n');
+  const steps = plans.map((plan) => appliedPlanLines(plan).join('\n'));
+  return [summary, ...steps, table, links.join('\n')].filter(Boolean).join('\n\n');
 }

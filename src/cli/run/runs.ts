@@ -37,6 +37,7 @@ export function addRunsCommand(program: Command): void {
         sessions: json ? [] : await mandate.agentSessions({ limit }),
       }));
       const tasks = json ? undefined : await readTaskNames(runs.map(({ runId }) => runId));
+      const hasSubjects = runs.some(({ title, objective }) => (title ?? objective) !== undefined);
       const rows = runs.map(({ runId, pipeline, status, warnings, isWaiting, phase = '', startedAt, ...run }) => [
         toIdCell(runId),
         tasks?.get(runId) ?? pipeline,
@@ -45,10 +46,19 @@ export function addRunsCommand(program: Command): void {
           : [statusWithWarnings(status, warnings, run.hasFailedAction), phase]),
         toTimeCell(startedAt),
         formatDuration((run.endedAt === undefined ? Date.now() : Date.parse(run.endedAt)) - Date.parse(startedAt)),
+        ...(hasSubjects ? [run.title ?? run.objective ?? ''] : []),
       ]);
       printAnswer(json, runs, () => {
         const runsTable = formatTable(
-          ['run', tasks?.size ? 'task or pipeline' : 'pipeline', 'status', 'phase', 'started', 'duration'],
+          [
+            'run',
+            tasks?.size ? 'task or pipeline' : 'pipeline',
+            'status',
+            'phase',
+            'started',
+            'duration',
+            ...(hasSubjects ? ['about'] : []),
+          ],
           rows,
           'No runs. Start one with: mandate run PIPELINE',
         );

@@ -11,7 +11,9 @@ export function runTreeLines(run: LiveRun, nowMs: number, height: number): strin
   const lines = [...stages].sort(compareStagePaths).flatMap((stage) => {
     const indent = '  '.repeat(stage.path.split('.').length);
     const its = stage.status === 'running' ? waits.filter((wait) => wait.stage === stage.name) : [];
-    const doing = stage.status === 'running' && its.length === 0 ? escapeControls(activityText(stage)) : '';
+    const step = run.steps.findLast(({ plan }) => plan.stage === stage.name)?.runningAs;
+    const work = step === undefined ? activityText(stage) : `${step}: running`;
+    const doing = stage.status === 'running' && its.length === 0 ? escapeControls(work) : '';
     return [
       { text: `${indent}${stageLine(stage, nowMs)}`, isQuiet: stage.status !== 'running' },
       ...(doing === '' ? [] : [{ text: `${indent}  ${colors.dim(doing)}`, isQuiet: false }]),

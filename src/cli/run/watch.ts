@@ -118,8 +118,10 @@ export class Watcher {
     const run = applyEvent(this.run, event);
     const isPrompted = type === 'approval.requested' && isBrief && decider !== undefined;
     const text = isPrompted ? undefined : eventText(event, run, isBrief);
+    const isAboutStep = 'draftId' in body && run.steps.some(({ id }) => id === body.draftId);
     // The tree shows the rest.
-    if (text !== undefined && (!screen.isTerminal || TOLD_BESIDE_THE_TREE.has(type))) screen.printLine(text);
+    if (text !== undefined && (!screen.isTerminal || isAboutStep || TOLD_BESIDE_THE_TREE.has(type)))
+      screen.printLine(text);
     this.trackProposal(event);
     // Each of these can change who may decide.
     if (type === 'approval.requested' || type === 'approval.edited' || type === 'approval.escalated')
@@ -361,6 +363,7 @@ const CORRECTABLE_OUTCOMES: ReadonlySet<DecisionOutcome['outcome']> = new Set(['
 
 const TOLD_BESIDE_THE_TREE: ReadonlySet<RunEvent['type']> = new Set([
   'agent.event',
+  'plan.accepted',
   'violation',
   'proposal.refused',
   'run.revoked',

@@ -36,14 +36,19 @@ export function listActionWarnings(
   const areDeliveries = stage.agent.adapter !== 'command';
 
   const findEnding = (action: ProposedAction): Ending | undefined => {
-    const { status, flaw } = action;
+    const { status, flaw, timesPlanned = 0 } = action;
+    // A plan such as "restart, migrate, restart" needs both restarts, and no third.
+    const plannedRuns = timesPlanned > 1 ? listIdenticalRuns(action, own).slice(0, timesPlanned) : undefined;
     if (status === 'completed') {
       const first = firstRuns.get(action.digest) ?? action;
       if (areDeliveries || first === action || !isSame('digest', first, action)) return undefined;
+      if (plannedRuns?.includes(action) && plannedRuns.includes(first)) return undefined;
       return ['action_repeated', `is identical to action ${first.actionId}, and both ran`];
     }
     // A retry doesn't make this harmless, because both may have run.
     if (status !== 'refused' && !isFinalStatus(status)) return UNFINISHED;
+    if (action.isUnticked === true && (status === 'refused' || status === 'rejected')) return undefined;
+    if (plannedRuns !== undefined && plannedRuns.length < timesPlanned) return ENDINGS[flaw ?? status];
     const later = own.filter((other) => other.kind === action.kind && isProposedAfter(other, action));
     if (areDeliveries && later.length > 0) return undefined;
     // A refused proposal has no ID, so only the last of several identical tries is worth naming.
@@ -60,6 +65,10 @@ export function listActionWarnings(
 /** Any other kind is a text that the agent made up, which must not outlive retention. */
 export function findDeclaredKind({ actions }: AgentStage, { kind }: ProposedAction): string | undefined {
   return actions.find((rule) => rule.kind === kind)?.kind;
+}
+
+function listIdenticalRuns(action: ProposedAction, actions: readonly ProposedAction[]): ProposedAction[] {
+  return actions.filter((other) => other.status === 'completed' && isSame('digest', other, action));
 }
 
 function makesUpFor(ran: ProposedAction, missed: ProposedAction, all: readonly ProposedAction[]): boolean {

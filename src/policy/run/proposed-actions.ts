@@ -1,11 +1,14 @@
 import { Action } from '../../contract/action.ts';
+import { selectTicked, type PlanStep } from '../../contract/agent/exact-plan.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
+import type { RunEvent } from '../../contract/run/event.ts';
 import { asText } from '../../values/own-value.ts';
 import { REDACTED } from '../../values/secrets.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
+import { trackPlans, type RecordedPlan } from './recorded-plans.ts';
 import { buildReport } from './report.ts';
 
 /** An action that an agent proposed, and what became of it. */
@@ -23,6 +26,10 @@ export interface ProposedAction {
   /** These describe the action as it was proposed, and are missing if that part can't be compared. */
   readonly targetDigest?: string | undefined;
   readonly payloadDigest?: string | undefined;
+  /** How many ticked steps of its stage's exact plan are identical to it. */
+  readonly timesPlanned?: number;
+  /** Set if it's a step that approvers left out of a plan, or the refused first version of one. */
+  readonly isUnticked?: boolean;
   /** Positions in the ledger. `started` is that of the claim, if there was one. */
   readonly positions: Readonly<Record<'proposed' | 'started' | 'ended', number>>;
 }
@@ -64,11 +71,39 @@ export function listProposedActions(
     };
   };
 
-  return entries.flatMap((entry) => {
+  const actions = entries.flatMap((entry) => {
     if (entry.type === 'proposal.accepted') return readAccepted(entry);
     const isUnreadable = entry.type === 'message.refused' && entry.body['actionKind'] !== undefined;
     return entry.type === 'proposal.refused' || isUnreadable ? readRefused(entry) : [];
   });
+  const plans = (entries as readonly (LedgerEntry & RunEvent)[]).reduce(trackPlans, []);
+  const approved = plans.filter(({ isApproved }) => isApproved);
+  return approved.length === 0 ? actions : actions.map((action) => compareWithPlans(action, approved));
+}
+
+function compareWithPlans(action: ProposedAction, plans: readonly RecordedPlan[]): ProposedAction {
+  const own = plans.findLast(({ stage }) => stage === action.stage);
+  const isIdentical = ({ digest }: PlanStep): boolean => digest === action.digest;
+  const timesPlanned = selectTicked(own?.steps ?? [], own?.skip ?? []).filter(isIdentical).length;
+  if (timesPlanned > 0) return { ...action, timesPlanned };
+
+  // An unticked step is refused in later stages too.
+  const isRepeat = plans.flatMap(selectUnticked).some(isIdentical);
+  const isFirstVersion = own !== undefined && selectUnticked(own).some((step) => correctsProposal(step, action));
+  return { ...action, isUnticked: isRepeat || isFirstVersion };
+}
+
+function selectUnticked({ steps, skip }: RecordedPlan): PlanStep[] {
+  return steps.filter((_, index) => skip.includes(index + 1));
+}
+
+function correctsProposal({ action }: PlanStep, { status, kind, flaw, ...refused }: ProposedAction): boolean {
+  if (status !== 'refused' || action.kind !== kind) return false;
+  const matches = (part: JsonObject, digest: string | undefined): boolean =>
+    Object.keys(part).length > 0 && digestOf(part) === digest;
+  // The target is often the mistake in an invalid or withheld action.
+  const hasSamePayload = flaw !== undefined && matches(action.payload, refused.payloadDigest);
+  return hasSamePayload || matches(action.target, refused.targetDigest);
 }
 
 const FLAWS = new Map<unknown, ProposedAction['flaw']>([

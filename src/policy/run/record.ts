@@ -112,7 +112,7 @@ export function createStageRecord({ path, stage }: PlacedStage): StageRecord {
     name: stage.name + entryIndexSuffix(path),
     kind: stage.kind,
     status: 'pending',
-    ...omitUndefined({ agentId: stage.kind === 'agent' ? stage.agent.id : undefined }),
+    ...(stage.kind === 'agent' && omitUndefined({ agentId: stage.agent.id, workflow: stage.agent.workflow })),
     artifacts: [],
     outputs: {},
   };

@@ -3,7 +3,7 @@ import pLimit from 'p-limit';
 import { GlobalStopStep, type RunStopProgress, type GlobalStopView } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
-import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
@@ -185,7 +185,9 @@ export function EverythingStoppedPage({ viewer, view, names, titles, pauses, not
                 {stopped.map(({ runId, pipeline }) => (
                   <li>
                     <ResultIcon kind="done" />{' '}
-                    <a href={runPath(runId)}>{escapeMisleadingCharacters(names.get(runId)?.title ?? pipeline)}</a>
+                    <a href={runPath(runId)}>
+                      {escapeMisleadingCharacters(formatRunName(names.get(runId) ?? { title: pipeline }))}
+                    </a>
                   </li>
                 ))}
               </ul>
@@ -235,7 +237,9 @@ function NotStopped({
   return (
     <li>
       <h3>
-        <a href={runPath(runId)}>{escapeMisleadingCharacters(names.get(runId)?.title ?? pipeline)}</a>
+        <a href={runPath(runId)}>
+          {escapeMisleadingCharacters(formatRunName(names.get(runId) ?? { title: pipeline }))}
+        </a>
       </h3>
       {working.map(({ agent, where }) => (
         <p>

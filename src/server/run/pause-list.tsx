@@ -1,6 +1,6 @@
 import type { PauseView } from '../../contract/pause.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
-import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
 import { describeOverdueHold, describePausedScope, isOverdueHold } from '../../policy/pause.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import { FoldIf } from '../frame/fold.tsx';
@@ -65,7 +65,7 @@ export function namePausedScope(
     case 'executors':
       return 'Approved actions';
     case 'run':
-      return names.get(run)?.title ?? 'A run';
+      return formatRunName(names.get(run) ?? { title: 'A run' });
     case 'agent':
       return nameAgent(agent);
     case 'tool': {

@@ -1,9 +1,9 @@
-import type { DecisionRecord, RunReport } from '../../contract/run/run.ts';
+import type { DecisionRecord, EffectRecord, RunReport } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
-import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
-import { createReportTables } from '../../policy/run/report-tables.ts';
+import { createReportTables, formatEffectApprovers, OTHER_STEPS } from '../../policy/run/report-tables.ts';
 import { Values } from '../approval/values.tsx';
 import { requestPath } from '../approval/request-summary.ts';
 import { formatRoughDuration, type Clock } from '../frame/clock.ts';
@@ -45,7 +45,7 @@ export function ReportPage({ viewer, report, hasFailedAction, name, titles }: Re
   const took = formatRoughDuration(Date.parse(endedAt) - Date.parse(startedAt));
   return (
     <Frame
-      title={`Report: ${name.title}`}
+      title={`Report: ${formatRunName(name)}`}
       place="Runs"
       viewer={viewer}
       top={
@@ -59,6 +59,7 @@ export function ReportPage({ viewer, report, hasFailedAction, name, titles }: Re
     >
       <header class="head">
         <h1>{escapeMisleadingCharacters(name.title)}</h1>
+        {name.objective !== undefined && <p class="run-objective">{escapeMisleadingCharacters(name.objective)}</p>}
         <p class="byline">
           <ResultBadge kind={result.kind}>{result.label}</ResultBadge> Started by {escapeNonAscii(requester)},{' '}
           {clock.formatDateTime(startedAt)} to {clock.formatDateTime(endedAt)} ({took}).
@@ -149,7 +150,7 @@ function createReportSections(report: RunReport, titles: ReportProps['titles'], 
     },
     {
       title: 'Actions',
-      head: ['Action', 'Result', 'Link'],
+      head: ['Action', 'Result', 'Approved by', 'Link'],
       rows: effects.map(({ kind, receipt, mandate, ...draft }) => [
         <>
           {escapeMisleadingCharacters(titles.get(draft.draftId) ?? nameToolInWords(kind))}
@@ -158,12 +159,13 @@ function createReportSections(report: RunReport, titles: ReportProps['titles'], 
           )}
         </>,
         outcomeHtml(getDraftOutcome(draft), viewer),
+        approversHtml(draft),
         optionalLink(receipt?.['url']),
       ]),
     },
     ...others.map(({ title, head, rows }) => ({
       title,
-      isTechnical: title !== 'Cost',
+      isTechnical: title !== 'Cost' && title !== OTHER_STEPS,
       head: head.map(capitalizeFirstLetter),
       rows: rows.map((cells) => cells.map(escapeMisleadingCharacters)),
     })),
@@ -178,6 +180,12 @@ function outcomeHtml(outcome: ShownOutcome, viewer: Viewer): Html {
       <ActionErrorDetail outcome={outcome} viewer={viewer} />
     </div>
   );
+}
+
+function approversHtml(effect: Omit<EffectRecord, 'kind'>): Html {
+  const approvers = formatEffectApprovers(effect);
+  if (approvers === undefined) return <></>;
+  return <a href={requestPath(effect.approvedIn ?? effect.draftId)}>{escapeNonAscii(approvers)}</a>;
 }
 
 function decisionHtml(decision: DecisionRecord, clock: Clock): Html {

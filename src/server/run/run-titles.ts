@@ -1,3 +1,4 @@
+import { findActionTitle } from '../../activities/run/action-titles.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { showStoredCalls } from '../../rules/display/show-calls.ts';
@@ -16,7 +17,7 @@ export async function loadRunTitles(
   const calls = await showStoredCalls(states, store, toAudience(clock));
   const findTitle = (state: RequestState): string => {
     const call = calls.get(state.requestId);
-    if (state.question === undefined) return call?.name ?? actionTitle(state);
+    if (state.question === undefined) return call?.name ?? findActionTitle(state) ?? actionTitle(state);
     return summarizeRequest({ ...toInboxItem(state, state.question), call }).sentence;
   };
   return new Map(states.map((state) => [state.requestId, findTitle(state)]));

@@ -38,13 +38,20 @@ export function StagePage({ viewer, run, runName, stage, outputs, events, names,
   const all = new URLSearchParams({ run: run.runId, agent: agentId });
   return (
     <Frame
-      title={runName.isTask ? runName.title : `${name} of ${run.pipeline}`}
+      title={runName.isTask ? runName.title : `${name} of ${runName.title}`}
       place="Runs"
       viewer={viewer}
-      top={<BackLink href={runPath(run.runId)}>{runName.isTask ? 'Task' : run.pipeline}</BackLink>}
+      top={
+        <BackLink href={runPath(run.runId)}>
+          {runName.isTask ? 'Task' : run.title === undefined ? run.pipeline : 'Run'}
+        </BackLink>
+      }
     >
       <header class="head">
         <h1>{runName.isTask ? escapeMisleadingCharacters(runName.title) : name}</h1>
+        {!runName.isTask && (run.title ?? run.objective) !== undefined && (
+          <p class="run-objective">{escapeMisleadingCharacters(runName.objective ?? runName.title)}</p>
+        )}
         <p class="byline">
           <ResultBadge kind={STAGE_KINDS[status]}>{capitalizeFirstLetter(status)}</ResultBadge>{' '}
           {agentId !== '' && (
@@ -55,6 +62,11 @@ export function StagePage({ viewer, run, runName, stage, outputs, events, names,
         </p>
         <StageError stage={stage} viewer={viewer} />
       </header>
+      {log === '' && stage.workflow !== undefined && (
+        <p class="hint" id="log">
+          This agent runs in your own application, which also keeps its log.
+        </p>
+      )}
       {log !== '' && (
         <section class="group" id="log" data-live="log">
           <h2>Log</h2>

@@ -2,7 +2,7 @@ import type { ShownCall } from '../../contract/call/shown-call.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
-import { nameAgent, type RunName, nameSession } from '../../policy/display-names.ts';
+import { formatRunName, nameAgent, type RunName, nameSession } from '../../policy/display-names.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -120,7 +120,7 @@ function UnknownOutcomeForm({
         {call === undefined ? (
           <>
             {escapeNonAscii(nameAgent(agent))} in{' '}
-            <a href={runPath(run)}>{escapeMisleadingCharacters(runs.get(run)?.title ?? 'a run')}</a>
+            <a href={runPath(run)}>{escapeMisleadingCharacters(formatRunName(runs.get(run) ?? { title: 'a run' }))}</a>
           </>
         ) : (
           <a href={sessionPagePath(call.sessionId)}>

@@ -9,6 +9,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import { readRunNames, sqlLabelContains, sqlObjectiveOfTask } from './run-names.ts';
+import { readPlanningAgents, type PlanningAgent } from './run-plans.ts';
 import { findBlockingRequests, WITH_FINDING } from './stops.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
@@ -90,6 +91,8 @@ export function createRunStateQueries(database: Database) {
 
     readNames: (ids: readonly string[]): Promise<ReadonlyMap<string, RunName>> =>
       database.read((db) => readRunNames(database, db, ids)),
+
+    listPlanningAgents: (id: string): Promise<PlanningAgent[]> => database.read((db) => readPlanningAgents(db, id)),
 
     getState: (id: string): Promise<RunState | undefined> =>
       database.read(async (db) => (await toRunStates(db, await selectRuns(db).where('runs.id', '=', id).execute()))[0]),

@@ -137,3 +137,28 @@ it.each(templates)('accepts the template %s', async (folder) => {
 
   expect({ exitCode, stderr, name: stdout.split('\n')[0] }).toEqual({ exitCode: 0, stderr: '', name });
 });
+
+it('says what the approval settings mean in a stage with an exact plan', async () => {
+  const approvers = [{ id: 'ana' }];
+  const stage = {
+    kind: 'agent',
+    name: 'work',
+    agent: { id: 'closer', workflow: 'closer', objective: 'Close it.' },
+    plan: { agent: true, exact: true, approval: { approvers } },
+    actions: [
+      { kind: 'webhook', approval: 'none', ttlSeconds: 600 },
+      { kind: 'ledger_done', approval: { approvers, onTimeout: 'approve' } },
+    ],
+  };
+  const [file, config] = [join(cli.folder, 'exact.json'), join(cli.folder, 'workflows.json')];
+  await writeFile(file, JSON.stringify({ name: 'exact', items: ['one'], stages: [stage] }));
+  await writeFile(config, JSON.stringify({ workflows: [{ name: 'closer', taskQueue: 'ops' }] }));
+
+  const { stdout, stderr } = await cli.run(['check', file], { env: { MANDATE_CONFIG: config } });
+
+  expect(stderr).toContain('"onTimeout: approve" for ledger_done acts as "reject"');
+  expect(stdout).toContain('makes an exact plan');
+  expect(stdout).toContain(
+    "webhook, needs approval from the plan's approvers, asks again once the plan's approval is 600 seconds old",
+  );
+});

@@ -65,7 +65,7 @@ describe('mandate run', () => {
     expect(stderr).toContain(`folder: ${join(process.cwd(), 'docs')}`);
     expect(stderr.match(/approved? by gus.*|: approved$/gm)).toEqual(['approved by gus: I read it']);
     expect(stdout).toMatch(/^Run piped of notify completed/);
-    expect(stdout.split('\n').at(-1)).toBe(`webhook: completed at ${receiver.url}/ok`);
+    expect(stdout.split('\n').at(-1)).toBe(`POST to ${receiver.url}/ok: completed at ${receiver.url}/ok`);
     expect(stdout).not.toMatch(/sha256|draft|\dT\d/);
     expect(receiver.count(requestIn(stderr))).toBe(1);
     expect((await cli.run(['report', 'piped'])).stdout).toMatch(
@@ -163,7 +163,7 @@ describe('mandate run with a running server', () => {
 
     expect({ exitCode, stderr }).toMatchObject({ exitCode: 3 });
     expect(stderr).toContain('rejected by gus: it is Friday');
-    expect(stdout).toMatch(/^webhook: rejected$/m);
+    expect(stdout).toMatch(/^POST to \S+: rejected$/m);
     expect(receiver.count(requestIn(stderr))).toBe(0);
   });
 

@@ -91,7 +91,7 @@ describe('with mandate dev in another terminal', () => {
     expect(JSON.parse(approved.stdout)).toEqual({ requestId, outcome: 'accepted', status: 'approved' });
 
     const followed = await cli.run(['run', '--resume', 'detached']);
-    expect(followed).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^webhook: completed/m) });
+    expect(followed).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^POST to \S+: completed/m) });
     expect((await cli.run(['report', 'detached'])).stdout).toMatch(/approved +ana: fine/);
     const late = await cli.run(['reject', requestId, '--as', 'ana', '--reason', 'changed my mind', '--json']);
     expect(JSON.parse(late.stdout)).toMatchObject({ outcome: 'AlreadyDecided', status: 'approved' });

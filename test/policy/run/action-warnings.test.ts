@@ -6,13 +6,14 @@ import type { ProposedAction } from '../../../src/policy/run/proposed-actions.ts
 
 type Step = [status: ProposedAction['status'], to: string, text: string, flaw?: ProposedAction['flaw']];
 
-function warn(steps: Step[], { adapter = 'command', kind = 'email' } = {}) {
+function warn(steps: Step[], { adapter = 'command', kind = 'email', timesPlanned = 0 } = {}) {
   const actions = steps.map(([status, to, text, flaw], index) => ({
     run: 'run-1',
     stage: 'work',
     kind,
     status,
     flaw,
+    timesPlanned,
     digest: to + text,
     targetDigest: to || digestOf({}),
     payloadDigest: text,
@@ -36,6 +37,15 @@ it.each<[string, Step[], string[]]>([
   ['identical actions', [sent('ben', 'Hi'), sent('ben', 'Hi')], ['action_repeated']],
 ])('the warnings after %s', (_, steps, codes) => {
   expect(warn(steps).map(({ code }) => code)).toEqual(codes);
+});
+
+it.each<[string, Step[], string[]]>([
+  ['both ran', [sent('ben', 'Hi'), sent('ben', 'Hi')], []],
+  ['a third ran', [sent('ben', 'Hi'), sent('ben', 'Hi'), sent('ben', 'Hi')], ['action_repeated']],
+  ['the second failed', [sent('ben', 'Hi'), ['completed_with_error', 'ben', 'Hi']], ['action_failed']],
+  ['the second was made up for', [sent('ben', 'Hi'), ['completed_with_error', 'ben', 'Hi'], sent('ben', 'Hi')], []],
+])('the warnings if a plan lists an action twice and %s', (_, steps, codes) => {
+  expect(warn(steps, { timesPlanned: 2 }).map(({ code }) => code)).toEqual(codes);
 });
 
 it("only warns of a coding agent's last delivery", () => {

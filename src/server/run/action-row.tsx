@@ -1,0 +1,41 @@
+import { requestPath } from '../approval/request-summary.ts';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { Viewer } from '../frame/frame.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { ResultIcon, type ResultKind } from '../frame/result.tsx';
+import type { OutcomeReason } from '../record/outcome-reason.ts';
+import { needsAttention, outcomeText, type ShownOutcome } from '../record/outcome.ts';
+import { ActionErrorDetail } from './action-error.tsx';
+
+export interface ActionResult extends Pick<OutcomeReason, 'detail'> {
+  readonly kind: ResultKind;
+  readonly text: string;
+}
+
+interface RowProps {
+  readonly title: string;
+  /** Undefined if the action has no page. */
+  readonly requestId: string | undefined;
+  readonly result: ActionResult;
+  readonly viewer: Viewer;
+}
+
+export function toActionResult(outcome: ShownOutcome): ActionResult {
+  return { ...outcome, kind: outcome.group, text: outcomeText(outcome) };
+}
+
+export function ActionRow({ title, requestId, result, viewer }: RowProps): Html {
+  const { kind, text } = result;
+  const name = escapeMisleadingCharacters(title);
+  return (
+    <li>
+      <ResultIcon kind={kind} />
+      <span>{requestId === undefined ? name : <a href={requestPath(requestId)}>{name}</a>}</span>
+      <div class={kind !== 'running' && needsAttention(kind) ? 'danger' : ''}>
+        {escapeMisleadingCharacters(text)}{' '}
+        {kind === 'unknown' && viewer.isOperator && <a href="/unknown">Did it happen?</a>}
+        <ActionErrorDetail outcome={result} viewer={viewer} />
+      </div>
+    </li>
+  );
+}
