@@ -85,6 +85,7 @@ describe.concurrent('the progress of an exact plan', () => {
     expect(await readStatuses(run)).toEqual(['failed', 'done', 'not_started']);
     const text = await readPage(run);
     expect(text).toContain('The plan stopped at step 1. It failed: The system is read-only.');
+    expect(text).not.toContain('Warning');
     expect(text.match(/Jira.{28}/g)).toEqual(['Jira Done after the plan stopped']);
     expect(await follow(run)).toContain('The plan stopped at step 1');
   });
