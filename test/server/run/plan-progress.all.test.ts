@@ -155,7 +155,7 @@ it('reads the store as often for fourteen steps as for two', async () => {
     await run.decide('approve');
     await finish(run);
     // The workers use the original, so only the page's reads count. A sign-in is renewed from time to time.
-    const onRead = vi.fn((part: object, name: string) => Reflect.get(part, name));
+    const onRead = vi.fn<(part: object, name: string) => unknown>((part, name) => Reflect.get(part, name));
     const parts = Object.entries(world.mandate.store).map(([name, part]) => [
       name,
       typeof part === 'object' && name !== 'sessions' && name !== 'tokens' ? new Proxy(part, { get: onRead }) : part,
