@@ -1,4 +1,4 @@
-import type { ShownArgument, ShownCall } from '../../contract/call/shown-call.ts';
+import type { LabelledText, ShownArgument, ShownCall } from '../../contract/call/shown-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { CallToShow } from '../../policy/call/call-to-show.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
@@ -45,8 +45,12 @@ export function showCall(record: CallToShow, rules: RuleSet | undefined, { zone,
 }
 
 function toArgument(row: ShownValue): ShownArgument {
-  const { label, path = '', value } = row;
-  return { label: quoteOddLabel(label), text: toValueText(row), path: path.slice('input.'.length), value };
+  const { path = '', value } = row;
+  return { ...toLabelledText(row), path: path.slice('input.'.length), value };
+}
+
+export function toLabelledText(row: ShownValue): LabelledText {
+  return { label: quoteOddLabel(row.label), text: toValueText(row) };
 }
 
 /** An argument named `Amount: 1.00 EUR` would otherwise look like the real amount. */

@@ -24,10 +24,14 @@ export interface LabelledAdjustments {
 
 /** Returns a request's adjustments with labels for people, such as `Lines, entry 2, Quantity`. */
 export function labelAdjustments(request: ShownRequest): LabelledAdjustments {
-  const { added = {}, dropped = [] } = findShownAdjustments(request) ?? {};
+  return labelActionAdjustments(request.action, findShownAdjustments(request));
+}
+
+export function labelActionAdjustments(action: Action, adjustments: Adjustments | undefined): LabelledAdjustments {
+  const { added = {}, dropped = [] } = adjustments ?? {};
   return {
-    added: listAddedValues(added).map(({ path, value }) => [labelPath(path, request.action), value]),
-    dropped: dropped.map((path) => labelPath(path, request.action)),
+    added: listAddedValues(added).map(({ path, value }) => [labelPath(path, action), value]),
+    dropped: dropped.map((path) => labelPath(path, action)),
   };
 }
 

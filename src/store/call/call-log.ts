@@ -148,6 +148,19 @@ export function createCallLog(database: Database) {
       return row && (JSON.parse(row.content) as Pick<ActionFacts, 'context'>).context;
     },
 
+    /** Returns all facts that were looked up for a request, by their digest. A plan has some for each step. */
+    async mapFacts(requestId: string): Promise<ReadonlyMap<string, JsonObject>> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('call_facts')
+          .select(['digest', 'content'])
+          .where('requestId', '=', requestId)
+          .where('seenBy', 'is', null)
+          .execute(),
+      );
+      return new Map(rows.map(({ digest, content }) => [digest, (JSON.parse(content) as ActionFacts).context]));
+    },
+
     /** Stores facts for `findFacts`. They get the oldest time, so that a late lookup can't replace what approvers see. */
     async offerFacts(requestId: string, context: JsonObject): Promise<void> {
       const content = JSON.stringify({ context, read: [] });

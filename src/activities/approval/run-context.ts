@@ -1,0 +1,84 @@
+import { findLatestPlanForAgent, readClarifiedPlans } from '../../agent-runtime/clarified-plans.ts';
+import { readPlanText } from '../../contract/agent/plan.ts';
+import { agentWorkflowId } from '../../contract/ids.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import type { AgentRecord } from '../../policy/agent/record.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { explainTextPlan } from '../../policy/plan/text-plan.ts';
+import type { Store } from '../../store/open.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
+import { listRunActions, type RunAction } from './run-actions.ts';
+
+/**
+ * The job that a request belongs to. It's redacted and has no facts. Only people who can sign in may see a run, so a
+ * message only gets the three notices.
+ */
+export interface RunContext {
+  /** Undefined for a gate, which has no agent. */
+  readonly objective: string | undefined;
+  /** The agent's accepted plan, as Markdown or as fields. For an exact plan, that's its explanation. */
+  readonly plan: string | JsonObject | undefined;
+  /** The request in which the stage's exact plan was approved. */
+  readonly planId: string | undefined;
+  /** The run's other actions: those with a problem first, and otherwise the latest first. */
+  readonly actions: readonly RunAction[];
+  /** Says how many of them didn't run, or may not have. */
+  readonly problemNotice: string | undefined;
+  /** For a step's own request. */
+  readonly stepNotice: string | undefined;
+  /** For the open request of a plan that isn't exact. */
+  readonly textPlanNotice: string | undefined;
+}
+
+type ContextStore = Pick<Store, 'agents' | 'ledger' | 'standingApprovals'>;
+
+/** Returns undefined for tool calls and outside runs. The number of queries doesn't depend on the number of actions. */
+export async function readRunContext(state: RequestState, store: ContextStore): Promise<RunContext | undefined> {
+  const { run, stage } = state.question?.subject ?? state.draft?.request ?? {};
+  if (run === undefined || stage === undefined || state.draft?.call !== undefined) return undefined;
+  const agent = await store.agents.get(agentWorkflowId(run, stage));
+  const actions = await listRunActions(run, state, agent, store);
+  if (agent === undefined && actions.length === 0) return undefined;
+
+  const isPlan = state.draft === undefined && state.question?.approval.action.kind === 'plan';
+  const plan = isPlan ? undefined : agent?.plan;
+  return {
+    objective: agent && redactSecretsIn(await readObjective(agent, store)),
+    plan: plan && redactSecretsIn(readPlanText(plan) ?? plan),
+    planId: isPlan ? undefined : agent?.planProgress?.requestId,
+    actions,
+    problemNotice: describeProblems(actions),
+    stepNotice: describeStep(state),
+    textPlanNotice: agent?.requestId === state.requestId ? await readTextPlanNotice(agent, store) : undefined,
+  };
+}
+
+/** An operator may have redirected the agent. */
+async function readObjective({ spec: { runId, stage } }: AgentRecord, store: ContextStore): Promise<string> {
+  const instructions = findLatestPlanForAgent(await readClarifiedPlans(runId, store), stage.agent.id, stage.name);
+  return instructions?.objective.trim() || stage.agent.objective;
+}
+
+async function readTextPlanNotice({ asking, spec }: AgentRecord, store: ContextStore): Promise<string | undefined> {
+  if (asking?.about !== 'plan' || spec.stage.plan?.exact === true) return undefined;
+  const standing = await store.standingApprovals.list({ liveAt: new Date().toISOString() });
+  return explainTextPlan(asking.plan, spec, standing);
+}
+
+function describeProblems(actions: readonly RunAction[]): string | undefined {
+  const count = (problem: RunAction['problem']): number => actions.filter((each) => each.problem === problem).length;
+  const describe = (number: number, outcome: string): string[] =>
+    number === 0 ? [] : [`${number === 1 ? 'An earlier action' : `${number} earlier actions`} ${outcome}.`];
+  const sentences = [
+    ...describe(count('failed'), 'failed'),
+    ...describe(count('unknown'), 'may not have run'),
+    ...describe(count('not_run'), "didn't run"),
+  ];
+  return sentences.join(' ') || undefined;
+}
+
+function describeStep({ draft }: RequestState): string | undefined {
+  if (draft?.step === undefined) return undefined;
+  const place = `This is step ${draft.step.number} of an approved plan.`;
+  return draft.status === 'pending' ? `${place} If it's rejected, the plan stops here.` : place;
+}
