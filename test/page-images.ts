@@ -23,6 +23,7 @@ import { fillCalls, spreadAges } from './support/page-calls.ts';
 import { fillPage } from './support/page-example.ts';
 import { fillHistory } from './support/page-history.ts';
 import { fillLaptops } from './support/page-laptops.ts';
+import { aPlanRequest } from './support/page-plan.ts';
 import { CART_DIFF, RecordedStage } from './support/review.ts';
 
 interface Look extends BrowserContextOptions {
@@ -43,6 +44,7 @@ const SHOWN: readonly (readonly [screen: string, look: Look, file: string])[] = 
   ['inbox', { name: '', viewport: { width: 1280, height: 1040 } }, 'inbox.png'],
   ['titled', { name: '', viewport: { width: 1280, height: 800 } }, 'request.png'],
   ['email', { name: '', viewport: { width: 1280, height: 920 } }, 'email.png'],
+  ['plan', { name: '', viewport: { width: 1280, height: 800 } }, 'plan.png'],
   ['review', { name: '', viewport: { width: 1280, height: 920 } }, 'review.png'],
   ['run', { name: '', viewport: { width: 1280, height: 800 }, colorScheme: 'dark' }, 'run.png'],
   ['tool', { name: '', viewport: { width: 390, height: 760 }, colorScheme: 'dark' }, 'phone.png'],
@@ -100,6 +102,7 @@ try {
     ...(await makeAgentCalls()),
     ...(await fillCalls(world, folder)),
     review: await askForReview(),
+    plan: `/requests/${(await createMandate(client).ask(aPlanRequest())).requestId}`,
   };
   await spreadAges(world);
   // A corrected call must stay younger than its draft.

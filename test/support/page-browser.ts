@@ -28,11 +28,17 @@ export interface PageInBrowser {
   stop(): Promise<void>;
 }
 
+interface BrowserOptions extends MandateOptions {
+  readonly executablePath?: string;
+  /** A Mandate that the caller has started, and stops. */
+  readonly running?: Mandate;
+}
+
 export async function startPageInBrowser(
   people: readonly string[],
-  { executablePath = inject('headlessShell'), ...options }: MandateOptions & { readonly executablePath?: string } = {},
+  { executablePath = inject('headlessShell'), running, ...options }: BrowserOptions = {},
 ): Promise<PageInBrowser> {
-  const mandate = await startMandate(options);
+  const mandate = running ?? (await startMandate(options));
   const { store, client } = mandate;
   for (const id of people) {
     const person = { id, kind: 'person' as const, groups: [], email: null };
@@ -88,7 +94,7 @@ export async function startPageInBrowser(
     async stop() {
       await browser.close();
       await server.close();
-      await mandate.stop();
+      if (running === undefined) await mandate.stop();
     },
   };
 }

@@ -9,6 +9,7 @@ import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import { currentAction, currentDigest, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import { actionLabel } from '../../policy/dispatch/status-text.ts';
+import { readChangesInError } from '../../policy/review/requested-changes.ts';
 import { findContinuation } from '../../policy/run/continuation.ts';
 import type { Store } from '../../store/open.ts';
 import { toLabel } from '../../values/label.ts';
@@ -23,7 +24,7 @@ export interface RunAction {
   /** Such as `Done`, `Failed` or `Skipped`. */
   readonly label: string;
   readonly isDone?: boolean;
-  /** Unset if it's done or open, or if the same action has completed since. */
+  /** Unset if it's done or open, if the same action has completed since, or if it was sent back and corrected. */
   readonly problem?: 'failed' | 'unknown' | 'not_run' | undefined;
   readonly error?: string | undefined;
   readonly errorCause?: ErrorCause | undefined;
@@ -31,6 +32,7 @@ export interface RunAction {
 
 type ActionStore = Pick<Store, 'agents' | 'ledger'>;
 
+const SENT_BACK = 'Changes requested';
 const ORDER = ['failed', 'unknown', 'not_run', undefined];
 
 /** Lists the actions beside a request: those with a problem first, and otherwise the latest first. */
@@ -52,7 +54,7 @@ export async function listRunActions(
     ...(agent?.stepList?.steps.map(({ step }) => step.action) ?? []),
   ];
   return [
-    ...others.map((each, index) => describeAction(each, others.slice(0, index))),
+    ...others.map((each, index) => describeAction(each, [own, ...others.slice(0, index)])),
     ...listRefused(
       refusals.filter(({ time }) => Date.parse(time) <= untilMs),
       accepted,
@@ -67,19 +69,22 @@ async function listProposed(run: string, store: ActionStore): Promise<ActionRequ
   return restarted === undefined ? own : [...own, ...(await listProposed(restarted, store))];
 }
 
-function describeAction(state: ActionRequest, later: readonly ActionRequest[]): RunAction {
+function describeAction(state: ActionRequest, later: readonly RequestState[]): RunAction {
   const { requestId: id, draft } = state;
   const { status, error, errorCause } = draft;
-  const isMadeUp = later.some(
-    (each) => each.draft.status === 'completed' && currentDigest(each.draft) === currentDigest(draft),
+  const changes = error === undefined ? undefined : readChangesInError(draft);
+  const isMadeUp = later.some(({ draft: other }) =>
+    changes === undefined
+      ? other?.status === 'completed' && currentDigest(other) === currentDigest(draft)
+      : other?.request.action.kind === draft.request.action.kind,
   );
   return {
     id,
     title: redactSecrets(findTitle(state)),
-    label: actionLabel(status, draft),
+    label: changes === undefined ? actionLabel(status, draft) : SENT_BACK,
     isDone: status === 'completed',
     problem: isMadeUp ? undefined : findProblem(draft),
-    error: error && redactSecrets(error),
+    error: error && redactSecrets(changes === undefined ? error : `${SENT_BACK} ${changes}`),
     errorCause: errorCause && redactSecretsIn(errorCause),
   };
 }

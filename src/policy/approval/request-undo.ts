@@ -1,8 +1,10 @@
+import { readExactPlan, selectTicked } from '../../contract/agent/exact-plan.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { parseReversibility, getReversibility, type Reversibility } from '../../contract/dispatch/kinds.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
+import { cannotBeUndone } from '../plan/step-undo.ts';
 
 type Asked = Pick<InboxItem, 'action' | 'context' | 'irreversible' | 'requestId' | 'workflowId'>;
 
@@ -17,6 +19,7 @@ export function findActionReversibility({
   requestId,
   workflowId,
 }: Asked): Reversibility | undefined {
+  if (workflowId !== actionWorkflowId(requestId) && skipsAllIrreversible(action)) return undefined;
   // The rule that asks about a call says whether it can be undone.
   const known = action.kind === TOOL_CALL ? undefined : getReversibility(action.kind);
   const { undo } = context;
@@ -26,6 +29,12 @@ export function findActionReversibility({
   // A rule can declare an action irreversible although its kind isn't.
   if (recorded?.possible === 'no' && known?.possible !== 'no') return recorded;
   return known ?? recorded ?? (irreversible ? { possible: 'no', how: '' } : undefined);
+}
+
+/** A plan is marked as irreversible when it's requested, before anyone has unticked a step. */
+function skipsAllIrreversible(action: Asked['action']): boolean {
+  const { steps = [], skip = [] } = readExactPlan(action) ?? {};
+  return steps.some(({ irreversible }) => irreversible) && !selectTicked(steps, skip).some(cannotBeUndone);
 }
 
 /** Returns whether an action is irreversible, or is the call of a tool that no line declares reversible. */

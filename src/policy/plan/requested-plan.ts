@@ -1,6 +1,7 @@
 import { readExactPlan, type ExactPlan } from '../../contract/agent/exact-plan.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
+import type { RequestState } from '../approval/request-state.ts';
 import { countText } from '../review/phrases.ts';
 
 export type PlanRequest = Pick<InboxItem, 'requestId' | 'workflowId' | 'action' | 'editable'>;
@@ -8,6 +9,11 @@ export type PlanRequest = Pick<InboxItem, 'requestId' | 'workflowId' | 'action' 
 /** Returns the list that approvers tick. An agent's action never counts as one, whatever its kind and payload. */
 export function readRequestedPlan({ requestId, workflowId, action, editable }: PlanRequest): ExactPlan | undefined {
   return workflowId !== actionWorkflowId(requestId) && editable.join() === 'skip' ? readExactPlan(action) : undefined;
+}
+
+/** Returns whether an action's request belongs to a stage with an exact plan, as a step or outside the list. */
+export function isUnderExactPlan({ draft, question }: RequestState): boolean {
+  return draft?.step !== undefined || question?.warnings?.some(({ code }) => code === 'outside_plan') === true;
 }
 
 /** Returns `14 actions` or `13 of 14 actions`. */

@@ -5,6 +5,8 @@ import type { StandingApprovalScope } from '../../contract/standing-approval.ts'
 import { actionWorkflowId } from '../../contract/ids.ts';
 import { TargetPattern } from '../../contract/target-pattern.ts';
 import { findActionReversibility } from '../approval/request-undo.ts';
+import type { RequestState } from '../approval/request-state.ts';
+import { isUnderExactPlan } from '../plan/requested-plan.ts';
 import { matchesTarget } from './target-pattern.ts';
 
 /** The maximum uses and hours of a standing approval that follows from a single approval. */
@@ -15,10 +17,12 @@ export const REPEAT_LIMITS = { uses: 5, hours: 8 } as const;
  * people must decide each time: for irreversible and restricted actions, for actions outside an agent's run, and if one
  * approver is not enough.
  */
-export function findRepeatScope(item: InboxItem): StandingApprovalScope | undefined {
+export function findRepeatScope(item: InboxItem, state?: RequestState): StandingApprovalScope | undefined {
   const { action, context, runId, needs, votes, requestId, workflowId } = item;
   // Other programs can name any agent, and execute the approved action themselves.
   if (workflowId !== actionWorkflowId(requestId)) return undefined;
+  // Beside an exact plan, a repeat would need approval anyway.
+  if (state !== undefined && isUnderExactPlan(state)) return undefined;
   if (needs['approvals'] !== 1 || votes.length > 0) return undefined;
   const { agent, nonDelegable } = context;
   const { kind } = action;

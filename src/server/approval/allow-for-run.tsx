@@ -20,7 +20,7 @@ export async function grantStandingApprovalForRun(
   { item, state }: FoundRequest,
   { store, mandate }: ServerOptions,
 ): Promise<string | { readonly refused: Html }> {
-  const scope = findRepeatScope(item);
+  const scope = findRepeatScope(item, state);
   const { person } = context.get('viewer');
   const { approvers = [], terms } = state.question?.approval ?? {};
   // Includes the groups for which the person decides.

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import type { RunContext } from '../../activities/approval/run-context.ts';
 import type { Action } from '../../contract/action.ts';
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import { toValueText } from '../../judge/display/shown-values.ts';
@@ -15,12 +16,14 @@ import { RejectWithReasonButtons } from './reject-sheets.tsx';
 import { findAgentNamedInRequest, getRequestIcon, requestPath, summarizeRequest } from './request-summary.ts';
 import { RequestTitle } from './request-title.tsx';
 import type { ShownItem } from './requests.tsx';
-import { Age, Origin } from './row.tsx';
+import { Age, Origin, TaskLine } from './row.tsx';
+import { EarlierProblems } from './run-context.tsx';
 import { splitCommonParts, toBatchAction } from './similar-requests.ts';
 import { readAmountsInSameCurrency, formatTotal } from './total.ts';
 
 interface Props {
   readonly run: RunName | undefined;
+  readonly job: RunContext | undefined;
   /** The most urgent request. */
   readonly first: ShownItem;
   readonly items: readonly ShownItem[];
@@ -28,7 +31,7 @@ interface Props {
 }
 
 /** Shows similar requests with their common values, a line for each, and one decision for all. */
-export function BatchDecisionForm({ run, first, items, viewer }: Props): Html {
+export function BatchDecisionForm({ run, job, first, items, viewer }: Props): Html {
   const actions = items.map(toBatchAction);
   const { common, own } = splitCommonParts(actions);
   const amounts = readAmountsInSameCurrency(actions);
@@ -48,11 +51,13 @@ export function BatchDecisionForm({ run, first, items, viewer }: Props): Html {
             {isDueSoon(first, viewer.clock) && <Deadline {...first} clock={viewer.clock} />}
           </span>
           <Age since={first.createdAt} clock={viewer.clock} />
+          <TaskLine run={run} title={first.title} />
         </summary>
         {/* Without an action, the form is sent to the address of the page, which has the search. */}
         <form class="batch-form" method="post" autocomplete="off">
           <input type="hidden" name="form" value={viewer.formToken} />
           <input type="hidden" name="decision" value={randomBytes(16).toString('hex')} />
+          <EarlierProblems job={job} />
           {hasMembers(common) && (
             <ActionView
               action={{ kind: first.kind, ...common }}

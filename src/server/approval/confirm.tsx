@@ -5,6 +5,8 @@ import type { Json } from '../../contract/json.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { readCodingAgentCall, createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
 import { previewEditedAction } from '../../policy/approval/decide.ts';
+import type { RunContext } from '../../activities/approval/run-context.ts';
+import type { ShownPlan } from '../../rules/display/show-plan.ts';
 import { toLabel } from '../../values/label.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -25,6 +27,8 @@ import type { EditSetting } from './value-editors.ts';
 import { ValueRows } from './value-rows.tsx';
 import { Values } from './values.tsx';
 import { Warnings } from './warnings.tsx';
+import { approvePlanText, PlanConfirmation } from './plan-decision.tsx';
+import { EarlierProblems } from './run-context.tsx';
 
 interface ConfirmProps extends FormProps {
   readonly summary: RequestSummary;
@@ -37,6 +41,9 @@ interface ConfirmProps extends FormProps {
   readonly paused: string | undefined;
   /** With the viewer's changes. */
   readonly call: ShownCall | undefined;
+  /** With the viewer's ticks. */
+  readonly plan: ShownPlan | undefined;
+  readonly job: RunContext | undefined;
   readonly warnings: readonly ShownWarning[];
   /** The reason that the rule gives. */
   readonly because: string | undefined;
@@ -56,6 +63,8 @@ export function ConfirmIrreversibleActionPage({
   setting,
   paused,
   call,
+  plan,
+  job,
   warnings,
   because,
   typedWord,
@@ -65,20 +74,17 @@ export function ConfirmIrreversibleActionPage({
   const offersSession = createAllowForSessionEdit(item) !== undefined;
   // The option for the session replaces its edit.
   const changes = Object.fromEntries(Object.entries(edits).filter(([name]) => !offersSession || name !== ALLOWED_FOR));
-  const isEdited = Object.keys(changes).length > 0;
+  const isEdited = plan === undefined && Object.keys(changes).length > 0;
+  const back = requestPath(item.requestId) + (plan?.skip.length ? `?skip=${plan.skip.join()}` : '');
+  const approves = plan === undefined ? 'Approve' : approvePlanText(plan);
   return (
     <Frame
       title={`${summary.sentence}: confirm`}
       place="Inbox"
       viewer={viewer}
-      top={<BackLink href={requestPath(item.requestId)}>Back to the request</BackLink>}
+      top={<BackLink href={back}>Back to the request</BackLink>}
     >
-      <form
-        class="confirm"
-        method="post"
-        action={requestPath(item.requestId)}
-        data-address={requestPath(item.requestId)}
-      >
+      <form class="confirm" method="post" action={requestPath(item.requestId)} data-address={back}>
         <HiddenDecisionFields item={item} viewer={viewer} />
         <HiddenUnitFields setting={setting} />
         <input type="hidden" name="duplicates" value={markSeenDuplicates(warnings)} />
@@ -91,18 +97,25 @@ export function ConfirmIrreversibleActionPage({
           ))}
         <h1>
           {call === undefined || call.namedBy === 'title' ? (
-            escapeMisleadingCharacters(`${summary.sentence}?`)
+            escapeMisleadingCharacters(plan === undefined ? `${summary.sentence}?` : summary.sentence)
           ) : (
             <TextWithUnbrokenWords text={`${summary.sentence}?`} />
           )}
         </h1>
         <Warnings item={item} warnings={warnings} />
+        <EarlierProblems job={job} />
         <p>
-          {escapeMisleadingCharacters(approvalEffectText(item, paused))} <b class="danger">This cannot be undone.</b>{' '}
+          {escapeMisleadingCharacters(
+            plan === undefined
+              ? approvalEffectText(item, paused)
+              : 'Once the plan is approved, its actions run in order.',
+          )}{' '}
+          <b class="danger">{plan === undefined ? 'This' : 'The following'} cannot be undone.</b>{' '}
           {because === undefined
             ? summary.undo?.how
             : escapeMisleadingCharacters(ensureEndPunctuation(capitalizeFirstLetter(because)))}
         </p>
+        {plan !== undefined && <PlanConfirmation plan={plan} />}
         {call !== undefined && call.namedBy !== 'command' && (
           <ValueRows
             pairs={call.values.map(({ label, text, value }) => [
@@ -119,11 +132,11 @@ export function ConfirmIrreversibleActionPage({
         <ConfirmationField confirmation={summary.confirmation} typedWord={typedWord} error={error} />
         <InvalidFieldNote text={error?.text} />
         <p class="buttons">
-          <a class="button" href={requestPath(item.requestId)}>
+          <a class="button" href={back}>
             Back
           </a>
           <button class="button button-danger" name="verdict" value="approve" data-busy="Approving…">
-            {isEdited ? 'Approve my version' : 'Approve'}
+            {isEdited ? 'Approve my version' : approves}
           </button>
         </p>
       </form>

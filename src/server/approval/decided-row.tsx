@@ -4,6 +4,7 @@ import type { RequestRow } from '../../contract/request-table.ts';
 import { shortenValue } from '../../judge/display/shown-values.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RunName } from '../../policy/display-names.ts';
+import { countTickedText, readRequestedPlan } from '../../policy/plan/requested-plan.ts';
 import { findAllowedProject } from '../../policy/request-row.ts';
 import { listVoters, rowAmountText } from '../../policy/request-row-text.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
@@ -29,8 +30,12 @@ interface RowProps {
 export function DecidedRow({ decided: { row, state }, call, run, viewer }: RowProps): Html {
   const item = state.question && toInboxItem(state, state.question);
   const title = item ? summarizeRequest({ ...item, call }).sentence : row.title;
+  const plan = item && readRequestedPlan(item);
+  const step = state.draft?.step;
   const notes = [
     describeApprovers(row),
+    plan === undefined ? '' : countTickedText(plan.steps.length, plan.skip.length),
+    step === undefined ? '' : `step ${step.number} of a plan`,
     describeAllowedAmount(row, call?.name ?? title),
     describeEdit(row),
     ...listApprovalReasons(row),
@@ -63,6 +68,7 @@ export function DecidedRow({ decided: { row, state }, call, run, viewer }: RowPr
 
 /** An allowed call has no page of its own, so it links to the ledger of its run or session. */
 function findRowPath({ row, state }: ListedRequest): string {
+  if (state.draft?.step !== undefined) return requestPath(row.requestId);
   if (row.answer === 'allowed') return `/ledger?run=${encodeURIComponent(state.draft?.request.run ?? '')}`;
   return requestPath(state.question === undefined ? (row.approvedIn ?? '') : row.requestId);
 }

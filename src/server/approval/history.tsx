@@ -1,3 +1,4 @@
+import { readExactPlan } from '../../contract/agent/exact-plan.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -15,6 +16,7 @@ import { explainOtherError } from '../record/outcome-reason.ts';
 import { listShownChanges } from './changes.tsx';
 import { findAgentNamedInRequest, findAuthor } from './request-summary.ts';
 import type { EditSetting } from './value-editors.ts';
+import { nameSteps } from './plan.tsx';
 
 interface HistoryProps {
   readonly item: InboxItem;
@@ -86,11 +88,13 @@ function AttemptError({ error }: { error: string }): Html {
   );
 }
 
-/** Returns ` (Amount from 129.90 EUR to 99.90 EUR)` for the amounts and dates that a decision has changed. */
+/** Returns ` (Amount from 129.90 EUR to 99.90 EUR)` for the amounts and dates that a decision has changed, or a plan's unticked steps. */
 function describeNewValues({ question }: RequestState, index: number, setting: EditSetting): string {
   const { accepted = [], terms } = question?.approval ?? {};
   const edits = getAppliedEdits(accepted[index]);
   if (terms === undefined || edits === undefined) return '';
+  const plan = readExactPlan(applyEditsToPayload(terms.action, edits));
+  if (plan !== undefined) return plan.skip.length === 0 ? ' (with every step)' : ` (without ${nameSteps(plan.skip)})`;
   const before = accepted
     .slice(0, index)
     .reduce((action, each) => applyEditsToPayload(action, getAppliedEdits(each) ?? {}), terms.action);

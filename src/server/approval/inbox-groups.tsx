@@ -1,3 +1,4 @@
+import type { RunContext } from '../../activities/approval/run-context.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import type { Clock } from '../frame/clock.ts';
@@ -14,6 +15,8 @@ interface GroupsProps {
   readonly runs: ReadonlyMap<string, RunName>;
   /** The requests of the rows, by id. */
   readonly items: ReadonlyMap<string, ShownItem>;
+  /** The runs of the rows that may be decided together, by request ID. */
+  readonly jobs: ReadonlyMap<string, RunContext>;
   /** Whether the viewer can decide the requests, and so similar ones together. */
   readonly mayDecide: boolean;
   readonly viewer: Viewer;
@@ -46,7 +49,7 @@ function getGroup(row: InboxRow, clock: Clock): (typeof GROUPS)[number] {
  * Shows open requests: those that an agent waits for, the critical ones, then the others grouped by deadline. Similar
  * ones can be decided together.
  */
-export function InboxGroups({ rows, runs, items, mayDecide, viewer, isComplete }: GroupsProps): Html {
+export function InboxGroups({ rows, runs, items, jobs, mayDecide, viewer, isComplete }: GroupsProps): Html {
   const { clock } = viewer;
   const mayJoinBatch = ({ requestId }: InboxRow): boolean => {
     const item = items.get(requestId);
@@ -71,7 +74,15 @@ export function InboxGroups({ rows, runs, items, mayDecide, viewer, isComplete }
                 const run = runs.get(row.runId ?? '');
                 if (others.length === 0) return <OpenRequestRow {...{ row, item, run, clock }} />;
                 const batch = [item, ...others.flatMap(({ requestId }) => items.get(requestId) ?? [])];
-                return <BatchDecisionForm run={run} first={item} items={batch} viewer={viewer} />;
+                return (
+                  <BatchDecisionForm
+                    run={run}
+                    job={jobs.get(row.requestId)}
+                    first={item}
+                    items={batch}
+                    viewer={viewer}
+                  />
+                );
               })}
             </ul>
           </section>

@@ -15,11 +15,12 @@ import { createVisitNotice } from '../overview/visit-routes.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { createSettledNotice, loadBlockingCalls } from '../run/unknown-calls.tsx';
 import { loadAlarmsExceptGlobalStop } from './alarms.tsx';
+import { loadBatchContexts } from './batch-contexts.ts';
 import { listDecided, listDecidedChoices, sendDecidedCsv } from './decided-list.ts';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm, isFormError } from './decision-form.ts';
 import { inboxPath, listOpenChoices, readSelection } from './inbox-filters.tsx';
 import { InboxPage } from './inbox.tsx';
-import { createDecisionNotice } from './just-decided.tsx';
+import { createDecisionNotice, findWaitingPlace } from './just-decided.tsx';
 import { requestPath, summarizeRequest, verdictText } from './request-summary.ts';
 import { findApprovalRequest, loadItems, ROWS_PER_PAGE, type FoundRequest, type ShownItem } from './requests.tsx';
 import { batchDecisionKey } from './similar-requests.ts';
@@ -76,7 +77,9 @@ export function addInboxRoutes(app: Page, options: ServerOptions): void {
     if (failed.length + saved === 0) {
       const query = new URLSearchParams(items.map(({ requestId }): [string, string] => ['decided', requestId]));
       const selection = readSelection(context.req.query());
-      const start = selection.q === undefined ? '/inbox?' : `${inboxPath(selection)}&`;
+      const [next] = await store.requests.listInbox({ who: context.get('viewer').person, limit: 1 });
+      const path = next === undefined ? await findWaitingPlace(items[0] ?? {}, store) : '/inbox';
+      const start = selection.q === undefined ? `${path}?` : `${inboxPath(selection)}&`;
       return context.redirect(start + query.toString(), 303);
     }
     const count = items.length - failed.length - saved;
@@ -137,6 +140,7 @@ export function addInboxRoutes(app: Page, options: ServerOptions): void {
       <InboxPage
         {...{ viewer, selection, rows, decided, choices, firstSteps }}
         items={await loadItems(store, rows, viewer.clock)}
+        jobs={await loadBatchContexts(tab === 'mine' ? rows : [], store)}
         calls={await showStoredCalls(
           decided.map(({ state }) => state),
           store,

@@ -1,3 +1,4 @@
+import type { RunContext } from '../../activities/approval/run-context.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { ShownCall } from '../../contract/call/shown-call.ts';
 import type { RunName } from '../../policy/display-names.ts';
@@ -31,6 +32,8 @@ export interface InboxProps {
   readonly runs: ReadonlyMap<string, RunName>;
   /** The requests of the rows, by id. */
   readonly items: ReadonlyMap<string, ShownItem>;
+  /** The runs of the rows that may be decided together, by request ID. */
+  readonly jobs: ReadonlyMap<string, RunContext>;
   readonly choices: FilterChoices;
   /** Whether this is the first page of the list. */
   readonly isFirst: boolean;
@@ -106,7 +109,7 @@ export function InboxPage(props: InboxProps): Html {
             ))}
           </ul>
         ) : (
-          <InboxGroups {...{ rows, runs, items, mayDecide, viewer, isComplete }} />
+          <InboxGroups {...{ rows, runs, items, mayDecide, viewer, isComplete }} jobs={props.jobs} />
         )}
       </div>
       <ShowMoreLink next={next} />

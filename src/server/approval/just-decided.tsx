@@ -1,8 +1,10 @@
 import type { Context } from 'hono';
 import { mayTakeBack } from '../../activities/order/take-back.ts';
+import type { InboxItem } from '../../contract/approval/request.ts';
 import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
 import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
+import { countTickedText, readRequestedPlan } from '../../policy/plan/requested-plan.ts';
 import { checkCoverage } from '../../policy/standing-approval/coverage.ts';
 import { hasRequestedChanges } from '../../policy/review/requested-changes.ts';
 import type { Store } from '../../store/open.ts';
@@ -11,11 +13,18 @@ import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
 import type { PageEnv } from '../routes.ts';
+import { runPath } from '../run/run-text.ts';
 import { TakeBackForm } from './decide-form.tsx';
 import { missingApprovalsText } from './decision-state.ts';
 import { countMissingApprovals, requestPath, summarizeRequest, verdictText } from './request-summary.ts';
 import { findApprovalRequest, ROWS_PER_PAGE, type FoundRequest } from './requests.tsx';
 import { Result } from './result.tsx';
+
+/** Returns where to go when nothing else needs a decision: the request's run, where its next request will appear. */
+export async function findWaitingPlace({ runId }: Pick<InboxItem, 'runId'>, { runs }: Store): Promise<string> {
+  // A session or a single action has a run ID, but no page.
+  return runId !== undefined && (await runs.readNames([runId])).has(runId) ? runPath(runId) : '/inbox';
+}
 
 /** Shows the result of the viewer's last decisions. Reads them from the database, because anyone can write a URL. */
 export async function createDecisionNotice(context: Context<PageEnv>, store: Store): Promise<Html | undefined> {
@@ -39,6 +48,7 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
   const mandate = context.req.query('mandate');
   const standingApproval = mandate === undefined ? undefined : await store.standingApprovals.get(mandate);
   const repetitions = countAllowedRepetitions(standingApproval, first);
+  const plan = verdict === 'approve' ? readRequestedPlan(item) : undefined;
   const missing = countMissingApprovals(item.needs);
   return (
     <Notice
@@ -47,8 +57,11 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
     >
       <>
         You {hasRequestedChanges(own) ? 'requested changes to' : verdictText(verdict)}{' '}
-        <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>.{' '}
-        {isOpen(item) && missingApprovalsText(missing)}
+        {plan !== undefined && `${countTickedText(plan.steps.length, plan.skip.length)} in `}
+        <a href={requestPath(item.requestId)}>
+          {escapeMisleadingCharacters(summarizeRequest(item).sentence.replace(/(?<=\p{L})\.$/u, ''))}
+        </a>
+        . {isOpen(item) && missingApprovalsText(missing)}
         {item.status === 'approved' && state.draft !== undefined && <Result state={state} viewer={viewer} />}
         {repetitions > 0 && (
           <>

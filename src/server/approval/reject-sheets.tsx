@@ -2,10 +2,12 @@ import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { MAY_TAKE_EFFECT_TWICE, offersChanges } from '../../policy/review/requested-changes.ts';
+import { readRequestedPlan } from '../../policy/plan/requested-plan.ts';
 import { asText } from '../../values/own-value.ts';
 import type { Html } from '../frame/icon.tsx';
 import { HiddenDecisionFields, type FormProps } from './decide-form.tsx';
 import { doesMandateExecuteAction, isAnswer, requestPath } from './request-summary.ts';
+import { readFinding } from './finding.tsx';
 
 /** Shows buttons that reject with a common reason. "Not this way" opens the form for changes if there is one. */
 export function RejectWithReasonButtons({ hasChangesSheet = false }: { hasChangesSheet?: boolean }): Html {
@@ -31,10 +33,17 @@ function ReasonButton({ reason }: { reason: string }): Html {
   );
 }
 
-export function RejectSheet({ item, viewer, entered = {} }: FormProps): Html {
+interface SheetProps extends FormProps {
+  /** Says what a rejection means for the plan that the action is a step of. */
+  readonly stepNotice: string | undefined;
+}
+
+export function RejectSheet({ item, viewer, entered = {}, stepNotice }: SheetProps): Html {
+  const isFinding = readFinding(item) !== undefined;
   return (
     <RejectingForm id="reject" item={item} viewer={viewer}>
-      <h2 id="reject-title">Why are you rejecting this?</h2>
+      <h2 id="reject-title">{isFinding ? 'Why should the work stop?' : 'Why are you rejecting this?'}</h2>
+      {stepNotice !== undefined && <p>{stepNotice}</p>}
       <p class="small">{explainRejection(item)} To decide later, go back and leave the request open.</p>
       {item.mayRequestChanges === false && <p class="small">You can't request changes: {MAY_TAKE_EFFECT_TWICE}.</p>}
       <RejectWithReasonButtons hasChangesSheet={offersChanges(item)} />
@@ -50,7 +59,7 @@ export function RejectSheet({ item, viewer, entered = {} }: FormProps): Html {
           Back
         </button>
         <button class="button button-danger" data-busy="Rejecting…">
-          Reject
+          {isFinding ? 'Stop' : 'Reject'}
         </button>
       </p>
     </RejectingForm>
@@ -74,7 +83,7 @@ function explainRejection(item: InboxItem): string {
 }
 
 /** Asks for the text with which the work returns to the agent. */
-export function ChangesSheet({ item, viewer, entered = {} }: FormProps): Html {
+export function ChangesSheet({ item, viewer, entered = {}, stepNotice }: SheetProps): Html {
   return (
     <RejectingForm id="changes" item={item} viewer={viewer}>
       <input type="hidden" name="comments" />
@@ -87,6 +96,10 @@ export function ChangesSheet({ item, viewer, entered = {} }: FormProps): Html {
         </textarea>
       </label>
       <p class="small">{explainChanges(item)} </p>
+      {stepNotice !== undefined && <p>This also stops the plan, so its remaining steps lose their approval.</p>}
+      {readRequestedPlan(item) !== undefined && (
+        <p class="unsent-ticks small danger">Your ticks aren't sent. Say here which steps to leave out.</p>
+      )}
       <p class="unsent-edits small danger">
         Your edits aren't sent. Describe them here, or go back and approve your version.
       </p>

@@ -19,13 +19,15 @@ import { readFormEdits, type Form, placeEditRefusal } from './form-edits.ts';
 import { Notice } from '../frame/message.tsx';
 import { findApprovalRequest, findPlaceInInbox, type FoundRequest } from './requests.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
-import { requestPath, summarizeRequest } from './request-summary.ts';
+import { isPlan, requestPath, summarizeRequest } from './request-summary.ts';
 import { addRequestFileRoutes } from './request-file-routes.tsx';
 import { grantStandingApprovalForRun } from './allow-for-run.tsx';
 import { rememberSearch } from './remember-search.ts';
 import { hasUnseenDuplicate } from './seen-duplicates.ts';
 import { readEditSetting, showConfirmation, showRequest, showRequestNotFound } from './show-request.tsx';
 import { addUndoRoutes } from './undo-routes.tsx';
+import { findWaitingPlace } from './just-decided.tsx';
+import { readTickEdits } from './plan-ticks.ts';
 
 /** Adds the pages of single requests, where people decide them. */
 export function addRequestRoutes(app: Page, options: ServerOptions): void {
@@ -126,8 +128,11 @@ async function decide(submission: Submission): Promise<Response> {
         'Not approved: there is a new warning about a possible duplicate. Read it and decide again.',
         409,
       );
-    const word = findMissingConfirmation(submission);
+    const word = findMissingConfirmation(submission, decision);
     if (word !== undefined) {
+      // A plan's button always leads here, because its ticks decide whether there's anything to confirm.
+      if (form['confirmation'] === undefined && readTickEdits(form, found.item) !== undefined)
+        return showConfirmation(context, options, found, decision, { form });
       const error = { field: 'confirmation', text: `Not approved: type “${word}” exactly.` };
       return showConfirmation(context, options, found, decision, { form, error });
     }
@@ -169,12 +174,16 @@ async function missesDuplicate({ context, options, found: { state }, form }: Sub
 }
 
 async function readEdits({ context, options, found, form }: Submission): Promise<ReturnType<typeof readFormEdits>> {
-  return readFormEdits(form, await readEditSetting(context, found, form, options));
+  return readTickEdits(form, found.item) ?? readFormEdits(form, await readEditSetting(context, found, form, options));
 }
 
 /** Returns the text that must be typed to approve an irreversible action, unless the form contains it. */
-function findMissingConfirmation({ found, form: { confirmation: typed } }: Submission): string | undefined {
-  const { undo, confirmation } = summarizeRequest(found.item);
+function findMissingConfirmation(
+  { found: { item }, form: { confirmation: typed } }: Submission,
+  { edits = {} }: IncomingDecision,
+): string | undefined {
+  const action = isPlan(item) ? previewEditedAction(item.action, edits) : item.action;
+  const { undo, confirmation } = summarizeRequest({ ...item, action });
   if (undo?.possible !== 'no') return undefined;
   return typeof typed === 'string' && typed.trim() === confirmation.trim() ? undefined : confirmation;
 }
@@ -189,7 +198,7 @@ function showProblem(submission: Submission, problem: FieldError | string, statu
   return showRequest(context, options, id, { notice: <Notice isBad>{text}</Notice>, status, entered: form });
 }
 
-/** Leads back to the viewer's search. Otherwise, it leads to the next request, or to the inbox if there is none. */
+/** Leads back to the viewer's search. Otherwise, it leads to the next request, if there is one. */
 async function redirectAfterDecision(
   { context, options, found: { item } }: Submission,
   standingApprovalId: string | undefined,
@@ -202,5 +211,6 @@ async function redirectAfterDecision(
   if (viewer.searchPath !== undefined) return context.redirect(`${viewer.searchPath}&${query.toString()}`, 303);
   const { upNext } = await findPlaceInInbox(options.store, viewer, item);
   const [next] = upNext;
-  return context.redirect(`${next === undefined ? '/inbox' : requestPath(next.requestId)}?${query.toString()}`, 303);
+  const path = next === undefined ? await findWaitingPlace(item, options.store) : requestPath(next.requestId);
+  return context.redirect(`${path}?${query.toString()}`, 303);
 }

@@ -7,13 +7,13 @@ import { readAgentTitle } from '../../policy/approval/ruled-request.ts';
 import { labelAdjustments } from '../../policy/approval/shown-adjustments.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { Fold } from '../frame/fold.tsx';
-import { ActionView } from './action-view.tsx';
+import { ActionView, hasMembers } from './action-view.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { OmittedArguments, type EditableFields } from './editable.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { Markdown } from './markdown.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { findAgentNamedInRequest, isAgentText } from './request-summary.ts';
+import { findAgentNamedInRequest, isAgentText, isRunQuestion } from './request-summary.ts';
 import type { ShownItem } from './requests.tsx';
 import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { EditSetting } from './value-editors.ts';
@@ -28,6 +28,8 @@ interface RequestedProps {
 }
 
 export function RequestedAction({ item, author, editor, edits }: RequestedProps): Html {
+  const action = omitRunDetails(withoutShownFiles(item), item);
+  if (isRunQuestion(item) && !hasMembers(action) && item.editable.length === 0) return <></>;
   return (
     <section>
       <h2>
@@ -35,7 +37,7 @@ export function RequestedAction({ item, author, editor, edits }: RequestedProps)
         {editor !== undefined && <small>edited by {escapeMisleadingCharacters(editor)}</small>}
       </h2>
       <ActionView
-        action={withoutShownFiles(item)}
+        action={action}
         who={editor ?? nameAgent(author ?? findAgentNamedInRequest(item) ?? item.requester)}
         isEdited={editor !== undefined}
         isMarkdown={isAgentText(item)}
@@ -89,17 +91,21 @@ export function EditedValues({ item, state, editor, setting }: EditedProps): Htm
 
 /** Omits the digests of files that the page shows as a diff or a list. The exact action has them. */
 function withoutShownFiles(item: ShownItem): Action {
-  const { action, review, editable, runId } = item;
-  // Only the requests of runs have evidence, so Mandate has written or checked these members.
-  const shown = review === undefined ? [] : listFieldsShownAsFiles(action.kind);
+  const { action, review, editable } = item;
+  // In the requests of runs, Mandate has written or checked these members.
+  const shown = review === undefined && !isRunQuestion(item) ? [] : listFieldsShownAsFiles(action.kind);
   const rest = Object.entries(action.payload).filter(([name]) => !shown.includes(name) || editable.includes(name));
-  // The byline links to the run of a plan or an answer.
-  const target = isAgentText(item) && action.target['run'] === runId ? omitRun(action.target) : action.target;
-  return { ...action, target, payload: Object.fromEntries(rest) };
+  return { ...action, payload: Object.fromEntries(rest) };
 }
 
-function omitRun({ run: _run, stage: _stage, agent: _agent, ...others }: Action['target']): Action['target'] {
-  return others;
+/** The byline links to a question's run. An action keeps its empty fields, because one may erase a value. */
+function omitRunDetails(action: Action, item: ShownItem): Action {
+  if (!isRunQuestion(item)) return action;
+  const { run: _run, stage: _stage, agent: _agent, round: _round, ...target } = action.target;
+  const filled = Object.entries(action.payload).filter(
+    ([name, value]) => !['""', '[]', '{}'].includes(JSON.stringify(value)) || item.editable.includes(name),
+  );
+  return { ...action, target, payload: Object.fromEntries(filled) };
 }
 
 function listFieldsShownAsFiles(kind: string): readonly string[] {

@@ -117,6 +117,17 @@ export function isAgentText(item: InboxItem): boolean {
   return (kind === 'plan' || kind === 'answer') && typeof text === 'string' && !doesMandateExecuteAction(item);
 }
 
+/** Returns whether a run asks how to go on, as at a gate. The target then only says where the run is. */
+export function isRunQuestion(item: InboxItem): boolean {
+  const { kind, action, runId } = item;
+  const isQuestion = [...QUESTIONS, 'gate', 'clarified_plan'].includes(kind);
+  return isQuestion && runId !== undefined && action.target['run'] === runId && !doesMandateExecuteAction(item);
+}
+
+export function isPlan(item: InboxItem): boolean {
+  return item.kind === 'plan' && !doesMandateExecuteAction(item);
+}
+
 export function isAnswer(item: InboxItem): boolean {
   return item.kind === 'answer' && isAgentText(item);
 }

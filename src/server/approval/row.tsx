@@ -1,7 +1,10 @@
+import { selectTicked, type ExactPlan } from '../../contract/agent/exact-plan.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { labelWarning } from '../../judge/display/show-warning.ts';
 import { findActionReversibility } from '../../policy/approval/request-undo.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import { countTickedText, readRequestedPlan } from '../../policy/plan/requested-plan.ts';
+import { cannotBeUndone } from '../../policy/plan/step-undo.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -28,7 +31,8 @@ interface RowProps {
 export function OpenRequestRow({ row, item, run, clock }: RowProps): Html {
   const { requestId, priority, warning, createdAt } = row;
   const onTimeout = ON_TIMEOUT[row.onTimeout === 'cancelRun' && row.runId === undefined ? 'reject' : row.onTimeout];
-  const isFinal = isIrreversible(row) || findActionReversibility(item)?.possible === 'no';
+  const plan = readRequestedPlan(item);
+  const isFinal = plan === undefined && (isIrreversible(row) || findActionReversibility(item)?.possible === 'no');
   return (
     <li class="row request-row">
       <Icon name={getRequestIcon(item)} />
@@ -40,6 +44,7 @@ export function OpenRequestRow({ row, item, run, clock }: RowProps): Html {
       <p class="row-notes small">
         <Origin row={row} run={run} /> {priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
         {warning !== undefined && <ResultBadge kind="unknown">{labelWarning(row)}</ResultBadge>}{' '}
+        {plan !== undefined && <PlanBadges plan={plan} />}
         {isFinal && <span class="badge">Cannot be undone</span>}{' '}
         {onTimeout !== undefined && <span class="badge">{onTimeout}</span>} <ApprovalProgress row={row} />{' '}
         {isDueSoon(row, clock) && <Deadline {...row} clock={clock} />}
@@ -50,11 +55,29 @@ export function OpenRequestRow({ row, item, run, clock }: RowProps): Html {
   );
 }
 
-type Source = Pick<InboxRow, 'project' | 'repository' | 'agent'> & { readonly requester?: string };
+function PlanBadges({ plan: { steps, skip, removed } }: { plan: ExactPlan }): Html {
+  const ticked = selectTicked(steps, skip);
+  const irreversible = ticked.filter(cannotBeUndone).length;
+  return (
+    <>
+      {ticked.some(({ warnings }) => warnings.length > 0) && <ResultBadge kind="unknown">Warning</ResultBadge>}{' '}
+      {removed !== undefined && <span class="badge">Revised</span>}{' '}
+      <span class="badge">{countTickedText(steps.length, skip.length)}</span>{' '}
+      {irreversible > 0 && <span class="badge">{irreversible} cannot be undone</span>}
+    </>
+  );
+}
+
+type Source = Pick<InboxRow, 'project' | 'repository' | 'agent'> & {
+  readonly requester?: string;
+  readonly title?: string;
+};
 
 /** Shows the project and the agent. A pipeline and a requester stand in for them. */
 export function Origin({ row, run }: { row: Source; run?: RunName | undefined }): Html {
-  const ofRun = run?.isTask === true ? run.project : run?.title;
+  const isNamedInTitle = run !== undefined && row.title?.endsWith(`: ${run.title}`) === true;
+  const runTitle = isNamedInTitle ? undefined : run?.title;
+  const ofRun = run?.isTask === true ? run.project : runTitle;
   const { repository, project = repository ?? ofRun, agent, requester = '' } = row;
   const who = agent === undefined ? requester : nameAgent(agent);
   return (
@@ -69,10 +92,16 @@ export function Origin({ row, run }: { row: Source; run?: RunName | undefined })
   );
 }
 
-/** Names the task of a request whose title does not, because two tasks in one project can ask the same thing. */
+/** Names a request's task or objective if its title doesn't, because two runs can ask the same thing. */
 export function TaskLine({ run, title }: { run: RunName | undefined; title: string }): Html {
-  if (run?.isTask !== true || title.includes(run.title)) return <></>;
-  return <p class="row-task small">Task: {escapeMisleadingCharacters(run.title)}</p>;
+  const text = run?.isTask === true ? run.title : run?.objective;
+  if (text === undefined || title.includes(text)) return <></>;
+  return (
+    <p class="row-task small">
+      {run?.isTask === true && 'Task: '}
+      {escapeMisleadingCharacters(text)}
+    </p>
+  );
 }
 
 export function Age({ since, clock }: { since: string; clock: Clock }): Html {

@@ -1,5 +1,6 @@
 import type { Context } from 'hono';
 import { describeEdit } from '../../activities/approval/edited-title.ts';
+import { readRunContext } from '../../activities/approval/run-context.ts';
 import { findSentBack, maySendBack } from '../../activities/approval/sent-back-calls.ts';
 import { checkEditedActionForApproval } from '../../activities/dispatch/admission.ts';
 import { listActionAttempts } from '../../activities/dispatch/attempt-log.ts';
@@ -12,11 +13,13 @@ import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { ShownCallRequest } from '../../contract/call/shown-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { previewEditedAction } from '../../policy/approval/decide.ts';
+import { showPlan, type ShownPlan } from '../../rules/display/show-plan.ts';
 import { listStoredWarnings, showCallRequest } from '../../rules/display/show-request.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
+import { listUntickedDigests } from '../../policy/plan/unticked.ts';
 import { asText } from '../../values/own-value.ts';
 import type { TypingPlace } from '../../values/typed-date.ts';
 import type { FieldError } from '../frame/field-error.tsx';
@@ -24,7 +27,7 @@ import { describePauseDelayingAction } from './action-pause.ts';
 import { ConfirmIrreversibleActionPage } from './confirm.tsx';
 import { mayDecide } from './decision-state.ts';
 import { readFormEdits, type Form } from './form-edits.ts';
-import { Clock } from '../frame/clock.ts';
+import { Clock, toAudience } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
 import { MessagePage, Notice } from '../frame/message.tsx';
 import { readEarlierCalls } from './earlier-calls.tsx';
@@ -38,6 +41,8 @@ import type { PageEnv, ServerOptions } from '../routes.ts';
 import { findAgentNamedInRequest, doesMandateExecuteAction, summarizeRequest } from './request-summary.ts';
 import type { EarlierWork } from '../record/track-record.tsx';
 import { toEditSetting, type EditSetting } from './value-editors.ts';
+import { readTickEdits, restoreUnticked } from './plan-ticks.ts';
+import { showStepPage } from './step-page.tsx';
 
 export async function readEditSetting(
   context: Context<PageEnv>,
@@ -66,7 +71,7 @@ export async function showConfirmation(
     return showRequest(context, options, item.requestId, {
       notice: <Notice isBad>{text}</Notice>,
       status: 409,
-      entered: { reason },
+      entered: readTickEdits(form, item) === undefined ? { reason } : form,
     });
   }
   const setting = await readEditSetting(context, found, form, options);
@@ -80,6 +85,8 @@ export async function showConfirmation(
     <ConfirmIrreversibleActionPage
       item={item}
       call={call}
+      plan={await showPlanToViewer(context, edited ?? asked, options)}
+      job={await readRunContext(state, options.store)}
       warnings={warnings}
       because={(await readRequestRules(asked, state, options.store)).irreversibleBecause}
       typedWord={asText(form['confirmation'])}
@@ -94,6 +101,17 @@ export async function showConfirmation(
     />
   );
   return context.html(page, error === undefined ? 200 : 400);
+}
+
+function showPlanToViewer(
+  context: Context<PageEnv>,
+  item: InboxItem,
+  { store }: ServerOptions,
+): Promise<ShownPlan | undefined> {
+  const viewer = context.get('viewer');
+  // Once someone else has approved, it no longer matters what the viewer's approval would have covered.
+  const person = mayDecide(item, viewer) ? viewer.person : undefined;
+  return showPlan(item, store, { ...toAudience(viewer.clock), person });
 }
 
 /** Returns undefined if the edited values are unknown, because this process lacks the kind's schemas. */
@@ -122,17 +140,16 @@ export async function showRequest(
 ): Promise<Response> {
   const { store, artifacts } = options;
   const found = await findApprovalRequest(store, id, context.get('viewer').clock);
-  if (found === undefined) return showRequestNotFound(context);
+  if (found === undefined) return (await showStepPage(context, store, id)) ?? showRequestNotFound(context);
   const viewer = context.get('viewer');
   const { state, item } = found;
   const sessionId = readCodingAgentCall(item)?.session;
+  const refused = item.status === 'rejected' ? item.digests : listUntickedDigests(item);
   const [place, earlier, runs, rejected, files, pauses, decided, session, review, patches] = await Promise.all([
     findPlaceInInbox(store, viewer, item),
     findEarlierWorkOfAgent(item, options),
     store.runs.readNames(item.runId === undefined ? [] : [item.runId]),
-    item.status === 'rejected' && item.runId !== undefined
-      ? store.rejections.findRejections(item.runId, item.digests)
-      : [],
+    refused.length > 0 && item.runId !== undefined ? store.rejections.findRejections(item.runId, refused) : [],
     listRequestFiles(item.action, artifacts),
     store.pauses.list(),
     createDecisionNotice(context, store),
@@ -158,6 +175,9 @@ export async function showRequest(
       continuation={await store.toolCalls.findContinuation(state)}
       viewer={viewer}
       item={shown}
+      plan={await showPlanToViewer(context, item, options)}
+      unticked={restoreUnticked(item, entered ?? {}, context.req.query('skip'))}
+      job={await readRunContext(state, store)}
       rules={rules}
       warnings={warnings}
       why={why}

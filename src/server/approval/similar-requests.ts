@@ -8,6 +8,7 @@ import { hasDiff, listNamedFiles } from '../../policy/approval/request-files.ts'
 import { findActionReversibility } from '../../policy/approval/request-undo.ts';
 import { findShownAdjustments } from '../../policy/approval/shown-adjustments.ts';
 import { listAddedValues, readNested, withAddedValues } from '../../policy/dispatch/adjustments.ts';
+import { readRequestedPlan } from '../../policy/plan/requested-plan.ts';
 import { isAgentText, isIrreversible } from './request-summary.ts';
 
 // Longer actions are decided one by one.
@@ -38,6 +39,7 @@ export function batchDecisionKey(item: InboxItem): string | undefined {
     isToolCall ||
     findActionReversibility(item)?.possible === 'no' ||
     isAgentText(item) ||
+    readRequestedPlan(item) !== undefined ||
     JSON.stringify(toBatchAction(item)).length > MAX_CHARACTERS
     ? undefined
     : similarityKey(toInboxRow(item));
