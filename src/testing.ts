@@ -13,4 +13,5 @@ export type {
   TestRequest,
   TestRun,
   TestRunOptions,
+  TestStep,
 } from './testing/types.ts';

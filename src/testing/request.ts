@@ -1,11 +1,16 @@
 import { proveDecision } from '../client/approval/prove-decision.ts';
+import { MandateError } from '../client/error.ts';
+import type { Action } from '../contract/action.ts';
+import { readExactPlan } from '../contract/agent/exact-plan.ts';
 import type { IncomingDecision } from '../contract/approval/decision.ts';
 import { isOpen } from '../policy/approval/request-state.ts';
 import { newId } from '../lib/new-id.ts';
+import { createSkipEdit } from '../policy/plan/skip.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { DecisionRefusedError } from './decision-refused.ts';
 import { poll, type TestSession } from './session.ts';
 import { skipTime } from './skip-time.ts';
-import type { TestDecision, TestRequest } from './types.ts';
+import type { TestDecision, TestRequest, TestStep } from './types.ts';
 
 export async function readTestRequest(session: TestSession, requestId: string): Promise<TestRequest> {
   const read = (): Promise<TestRequest> => readTestRequest(session, requestId);
@@ -19,6 +24,7 @@ export async function readTestRequest(session: TestSession, requestId: string): 
   };
   return {
     ...item,
+    steps: listSteps(item.action),
     approve: (decision) => decideAndRead('approve', decision),
     reject: (decision) => decideAndRead('reject', decision),
     async skipTime(duration) {
@@ -37,6 +43,28 @@ export async function readTestRequest(session: TestSession, requestId: string): 
   };
 }
 
+function listSteps(planned: Action): TestStep[] {
+  const { steps = [], skip = [] } = readExactPlan(planned) ?? {};
+  return steps.map(({ title, action, irreversible, warnings, asks, change }, index) => ({
+    number: index + 1,
+    title,
+    kind: action.kind,
+    action,
+    irreversible,
+    warnings,
+    isSkipped: skip.includes(index + 1),
+    ...omitUndefined({ asks, change }),
+  }));
+}
+
+function convertSkipToEdit({ skip, ...decision }: TestDecision, action: Action): Omit<TestDecision, 'skip'> {
+  if (skip === undefined) return decision;
+  if (decision.edits !== undefined) throw new MandateError('InvalidInput', 'Pass either skip or edits, not both.');
+  const edit = createSkipEdit(action, skip);
+  if ('problem' in edit) throw new MandateError('InvalidInput', `skip: ${edit.problem}`);
+  return { ...decision, edits: edit.value };
+}
+
 async function decide(
   session: TestSession,
   requestId: string,
@@ -44,8 +72,8 @@ async function decide(
   decision: TestDecision,
 ): Promise<void> {
   const { library, people, requireProofs } = session;
-  const { digest } = await library.request(requestId);
-  const plain = { digest, ...decision, verdict, decisionId: newId() };
+  const { digest, action } = await library.request(requestId);
+  const plain = { digest, ...convertSkipToEdit(decision, action), verdict, decisionId: newId() };
   const sent = requireProofs ? proveDecision(people.getToken(decision.by), requestId, plain) : plain;
   const answer = await poll(
     session,

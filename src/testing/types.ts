@@ -2,6 +2,7 @@ import type { Client } from '@temporalio/client';
 import type { z } from 'zod';
 import type { Mandate } from '../client/mandate.ts';
 import type { WrittenConfig } from '../config/file.ts';
+import type { PlanStep } from '../contract/agent/exact-plan.ts';
 import type { IncomingDecision } from '../contract/approval/decision.ts';
 import type { InboxItem } from '../contract/approval/request.ts';
 import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
@@ -117,14 +118,26 @@ export interface TestRun {
 /** A decision. Default `digest`: that of the request's current action. */
 export interface TestDecision extends Pick<IncomingDecision, 'reason' | 'digest' | 'group' | 'edits'> {
   readonly by: string;
+  /** The numbers of an exact plan's steps to untick, in addition to any that are already unticked. */
+  readonly skip?: readonly number[];
+}
+
+/** A step of an exact plan. */
+export interface TestStep extends Pick<PlanStep, 'title' | 'action' | 'irreversible' | 'warnings' | 'asks' | 'change'> {
+  /** Counted from 1. */
+  readonly number: number;
+  readonly kind: string;
+  readonly isSkipped: boolean;
 }
 
 /** A request as it was when it was read. Each method returns its new state. */
 export interface TestRequest extends InboxItem {
+  /** The steps of an exact plan, in order. Empty for any other request. */
+  readonly steps: readonly TestStep[];
   /** Approves, with `edits` if they are given. Throws `DecisionRefusedError` if the decision does not count. */
   approve(decision: string | TestDecision): Promise<TestRequest>;
   /** Rejects. Throws `DecisionRefusedError` if the decision does not count. */
-  reject(decision: Omit<TestDecision, 'edits'>): Promise<TestRequest>;
+  reject(decision: Omit<TestDecision, 'edits' | 'skip'>): Promise<TestRequest>;
   /**
    * Lets time pass for this open request alone, such as `'4h'` or a number of seconds. Its reminders, escalations and
    * deadline happen in order before this returns.
