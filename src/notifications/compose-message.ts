@@ -184,7 +184,9 @@ async function findRequestMessageId(
   { notification, channel, to }: Delivery,
   { store }: ComposeDeps,
 ): Promise<string | undefined> {
-  const earlier = (await store.notifications.listStoredAbout(notification.subject)).flatMap(({ over }) => over);
+  const all = await store.notifications.listStoredAbout(notification.subject);
+  // An alert has the same subject, but "Approved" must not overwrite "The plan stopped".
+  const earlier = all.filter((each) => isForApprovers(each.notification.class)).flatMap(({ over }) => over);
   const ids = earlier.flatMap((each) => (each.channel === channel && each.to === to ? (each.messageId ?? []) : []));
   return channel === MAIL_CHANNEL ? ids[0] : ids.at(-1);
 }

@@ -14,7 +14,7 @@ import { findActivePersonEmail } from '../store/approval/principals.ts';
 import type { Store } from '../store/open.ts';
 import { usesLinkedAddresses } from './channel.ts';
 import type { Channels } from './channels.ts';
-import { findRoute } from './route.ts';
+import { findRoute, hasOwnAudience } from './route.ts';
 
 export interface RecipientDeps {
   readonly store: Pick<Store, 'addresses' | 'notifications' | 'principals' | 'routes' | 'runs'>;
@@ -66,7 +66,7 @@ export function createRouteDeliveries(
     return (notification.to ?? []).map((to) => ({ notification, channel, to, time }));
   });
   const isOptional =
-    isForApprovers(notification.class) || (notification.class === 'run_ended' && channelNames.length === 0);
+    isForApprovers(notification.class) || (hasOwnAudience(notification.class) && channelNames.length === 0);
   if (deliveries.length > 0 || isOptional) return deliveries;
   return [{ notification, channel: LOG_CHANNEL, time }];
 }
@@ -120,14 +120,15 @@ export async function runEndDeliveries(
   return deliveries;
 }
 
-/** Returns the deliveries that tell approvers that an action has expired after their approval, wherever they were asked. */
-export async function expiryDeliveries(
+/** Returns the deliveries that tell approvers that their action has expired or their plan has stopped, wherever they were asked. */
+export async function followUpDeliveries(
   notification: Notification,
   time: string,
   { byName }: Channels,
   { notifications, requests }: Pick<Store, 'notifications' | 'requests'>,
 ): Promise<Delivery[]> {
-  if (notification.class !== 'effect_refused' || notification.details['status'] !== 'expired') return [];
+  const hasExpired = notification.class === 'effect_refused' && notification.details['status'] === 'expired';
+  if (!hasExpired && notification.class !== 'plan_stopped') return [];
   const state = (await requests.get(notification.subject))?.state;
   const approvers = state?.question?.approval.approvals.map(({ by }) => by) ?? [];
   if (state === undefined || approvers.length === 0 || isHookCall(state.draft?.request.action ?? { kind: '' }))

@@ -47,12 +47,16 @@ export async function findRoute(
   return { version: changed?.version ?? 0, channels: reached, missing, isDefault, required: required ?? 0 };
 }
 
+/** Without a route, a run's end only goes to whoever started it, and a plan's stop to whoever approved it. */
+export function hasOwnAudience(notificationClass: NotificationClass): boolean {
+  return notificationClass === 'run_ended' || notificationClass === 'plan_stopped';
+}
+
 function getDefaultChannels(
   notificationClass: NotificationClass,
   { approvals, defaults }: Channels,
 ): readonly string[] {
-  // Only the person who started a run is notified of its end.
-  if (notificationClass === 'run_ended') return [];
+  if (hasOwnAudience(notificationClass)) return [];
   return isForApprovers(notificationClass) ? approvals.notify : defaults;
 }
 

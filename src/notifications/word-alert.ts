@@ -2,6 +2,7 @@ import { TOOL_CALL } from '../contract/call/call.ts';
 import type { Delivery } from '../contract/notification.ts';
 import {
   operatorAlertMail,
+  stoppedPlanMail,
   unusedApprovalMail,
   type AlertSubject,
   type AlertText,
@@ -26,6 +27,8 @@ export async function wordAlert(
     return operatorAlertMail(redactSecretsIn(await wordDenials(notification, store)));
   const requestId = findRequestId(delivery);
   const about = requestId === undefined ? undefined : await readSubject(requestId, store, page);
+  if (about && notification.class === 'plan_stopped')
+    return { ...stoppedPlanMail(redactSecretsIn(notification), about), link: about.link };
   const text =
     about && isToApprovers ? unusedApprovalMail(about) : operatorAlertMail(redactSecretsIn(notification), about);
   return { ...text, link: about?.link };
@@ -39,6 +42,8 @@ function findRequestId({
     case 'effect_refused':
     case 'effect_unknown':
       return isToApprovers || details['kind'] === TOOL_CALL ? subject : undefined;
+    case 'plan_stopped':
+      return subject;
     case 'approval_undelivered':
     case 'decision_refused':
     case 'request_overdue':

@@ -2,7 +2,7 @@ import type { Json } from '../../contract/json.ts';
 import type { Notification } from '../../contract/notification.ts';
 import { truncate } from '../../contract/text.ts';
 import { asText } from '../../values/own-value.ts';
-import { escapeControls, formatTwoColumns } from '../../values/plain-text.ts';
+import { escapeControls, formatTwoColumns, quoteIdForShell } from '../../values/plain-text.ts';
 import { readWording } from './alert-wording.ts';
 import { createMailText, MAX_MAIL_TITLE, type MailText } from './mail-text.ts';
 import { formatMessageTime } from './message-request.ts';
@@ -55,6 +55,20 @@ export function unusedApprovalMail({ name, requestId, link }: AlertSubject): Ale
   const title = `“${name}” has expired without running.`;
   const summary = `${title} It was approved, but wasn't carried out in time. If it's still needed, it must be requested again.`;
   const paragraphs = [summary, ...(link === undefined ? [`Request ID: ${requestId}`] : [])];
+  return { summary, ...createMailText('Mandate', shortenSubject(title), paragraphs.map(escapeControls)) };
+}
+
+export function stoppedPlanMail({ message, details, run }: Notification, { name, link }: AlertSubject): AlertText {
+  const title = `Stopped: ${name}`;
+  const paragraphs = [
+    title,
+    message,
+    'Any later steps need a new approval before they can run.',
+    ...(link === undefined ? [`To see which steps ran, run: mandate show ${quoteIdForShell(run)}`] : []),
+  ];
+  // Phones get the summary, and their server must not learn an approver's reason.
+  const withoutReason = `The plan stopped at step ${Number(details['step'])}, which an approver rejected.`;
+  const summary = details['cause'] === 'rejected' ? withoutReason : message;
   return { summary, ...createMailText('Mandate', shortenSubject(title), paragraphs.map(escapeControls)) };
 }
 
