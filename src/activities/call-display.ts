@@ -14,11 +14,15 @@ import { toInboxItem } from '../policy/approval/inbox-item.ts';
 import type { RequestState } from '../policy/approval/request-state.ts';
 import { formatCallLine, readCallToShow, readLoggedCall, type CallToShow } from '../policy/call/call-to-show.ts';
 import { toRuleInput } from '../policy/dispatch/ruling.ts';
+import { formatRunName } from '../policy/display-names.ts';
+import { displayPlan } from '../rules/display/display-plan.ts';
 import { showCalls, showStoredCalls } from '../rules/display/show-calls.ts';
 import { showCallRequest } from '../rules/display/show-request.ts';
 import { readJudgingRules } from '../rules/judging-rules.ts';
 import type { Store } from '../store/open.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
+import { displayCorrection } from './approval/display-correction.ts';
+import { displayRun } from './approval/display-run.ts';
 import { readShownFacts } from './approval/shown-facts.ts';
 
 const MAX_DUPLICATES = 100;
@@ -29,22 +33,40 @@ export async function buildCallDisplay(
   store: Store,
   audience: Audience,
 ): Promise<CallDisplay> {
-  const calls = await showStoredCalls(await listStates(query.ids ?? [], store), store, audience);
+  const listed = await listStates(query.ids ?? [], store);
+  const calls = await showStoredCalls(listed, store, audience);
   const names = [...calls].map(([id, call]) => ({ id, name: formatCallLine(call) }));
-  const request = query.request === undefined ? undefined : await displayRequest(query.request, store, audience);
+  const state = query.request === undefined ? undefined : (await store.requests.get(query.request))?.state;
+  const request = state && (await displayRequest(state, store, audience));
+  const details = state?.question && {
+    plan: await displayPlan(toInboxItem(state, state.question), store, audience),
+    run: await displayRun(state, store),
+    correction: await displayCorrection(state, store, audience),
+  };
+  const runNames = await nameRuns(state === undefined ? listed : [state, ...listed], store);
   const sessionCalls = query.session === undefined ? undefined : await displaySession(query.session, store, audience);
-  return { names, ...omitUndefined({ request, sessionCalls }) };
+  return { names, ...omitUndefined({ request, sessionCalls, runNames, ...details }) };
+}
+
+async function nameRuns(states: readonly RequestState[], { runs }: Store): Promise<CallDisplay['runNames']> {
+  const known = await runs.readNames(states.flatMap(({ question }) => question?.subject.run ?? []));
+  const names = states.flatMap(({ requestId: id, question }) => {
+    const { run = '', title = '' } = question?.subject ?? {};
+    const name = known.get(run);
+    // A task's requests are named after the task.
+    if (name === undefined || name.isTask || title.includes(name.objective ?? name.title)) return [];
+    return { id, name: formatRunName(name) };
+  });
+  return names.length === 0 ? undefined : names;
 }
 
 async function listStates(ids: readonly string[], { requests }: Store): Promise<readonly RequestState[]> {
   return ids.length === 0 ? [] : requests.listStates({ ids, limit: ids.length });
 }
 
-async function displayRequest(id: string, store: Store, audience: Audience): Promise<DisplayedCall | undefined> {
-  const state = (await store.requests.get(id))?.state;
-  if (state === undefined) return undefined;
+async function displayRequest(state: RequestState, store: Store, audience: Audience): Promise<DisplayedCall | undefined> {
   if (state.question === undefined) {
-    const call = (await showStoredCalls([state], store, audience)).get(id);
+    const call = (await showStoredCalls([state], store, audience)).get(state.requestId);
     return call && toDisplayed(call);
   }
   const item = {

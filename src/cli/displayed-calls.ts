@@ -35,11 +35,20 @@ export async function fetchDisplayedCall(
   return hasDisplay(item) ? (await fetchDisplay(source, { request: item.requestId })).request : undefined;
 }
 
-export async function fetchCallNames(source: Source, ids: readonly string[]): Promise<CallNames> {
+/** Returns all that's displayed beside a request, such as its plan's steps and the earlier actions of its run. */
+export async function fetchRequestDisplay(source: Source, item: InboxItem, session?: string): Promise<CallDisplay | undefined> {
+  return hasDisplay(item) || item.stage !== undefined ? fetchDisplay(source, { request: item.requestId, session }) : undefined;
+}
+
+export function fetchCallNames(source: Source, ids: readonly string[]): Promise<CallNames> {
+  return fetchNames(source, ids, 'names');
+}
+
+async function fetchNames(source: Source, ids: readonly string[], field: 'names' | 'runNames'): Promise<CallNames> {
   const names = new Map<string, string>();
   for (let start = 0; start < ids.length; start += MAX_DISPLAYED_IDS) {
     const display = await fetchDisplay(source, { ids: ids.slice(start, start + MAX_DISPLAYED_IDS) });
-    for (const { id, name } of display.names) names.set(id, name);
+    for (const { id, name } of display[field] ?? []) names.set(id, name);
   }
   return names;
 }
@@ -51,6 +60,12 @@ export async function withCallNames<Row extends InboxRow | DispatchOutcome>(
 ): Promise<Row[]> {
   const names = await fetchCallNames(source, rows.filter(hasDisplay).map(getId));
   return rows.map((row) => ({ ...row, title: names.get(getId(row)) ?? row.title }));
+}
+
+/** Adds each run's name to the titles of its requests, which are often the same in every run. */
+export async function withRunNames(source: Source, rows: readonly InboxRow[]): Promise<InboxRow[]> {
+  const names = await fetchNames(source, rows.filter(({ stage }) => stage !== undefined).map(getId), 'runNames');
+  return rows.map((row) => ({ ...row, title: [row.title, names.get(row.requestId)].filter(Boolean).join(' · ') }));
 }
 
 function getId(row: InboxRow | DispatchOutcome): string {

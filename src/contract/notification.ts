@@ -149,6 +149,9 @@ export interface Delivery {
   readonly to?: string;
   /** Set for the copy of an alert that goes to approvers instead of operators. */
   readonly isToApprovers?: boolean;
+  /** What people are told about the notification's run. It's read for each attempt, and never stored. */
+  readonly runTitle?: string;
+  readonly runNotices?: readonly string[];
   /** When the notification was created. */
   readonly time: string;
 }

@@ -10,6 +10,7 @@ import { createRequestLink, type MessageRequest } from '../policy/notification/m
 import { hasHiddenText, redactRequest } from '../policy/notification/redact-request.ts';
 import { summarizeMessage } from '../policy/notification/request-progress.ts';
 import { filesText } from '../policy/notification/shown.ts';
+import { restsOnFacts } from '../policy/plan/list-text.ts';
 import { findActivePersonEmail } from '../store/approval/principals.ts';
 import type { Store } from '../store/open.ts';
 import type { ArtifactStore } from '../store/artifact-store.ts';
@@ -93,7 +94,8 @@ async function composeContent(delivery: Delivery, { store, channels: { page } }:
   }
   // Notifications about requests contain the whole request.
   const unredacted = await wordRequest(details as unknown as InboxItem, store, page);
-  const request = redactRequest(unredacted);
+  const runTitle = unredacted.title.includes(delivery.runTitle ?? '') ? undefined : delivery.runTitle;
+  const request = redactRequest({ ...unredacted, ...omitUndefined({ runTitle, runNotices: delivery.runNotices }) });
   const link = createRequestLink(page, request.requestId);
   const { subject: title, text } = requestMailWithoutReplyCode(type, request, { link });
   return { title, text, summary: summarizeMessage(type, request), request, unredacted, ...omitUndefined({ link }) };
@@ -111,6 +113,7 @@ async function attachFiles(
     return { ...message, ...parts, text };
   };
   if (hasDiff(unredacted.action)) return extend({ hidden: 'diff' });
+  if (restsOnFacts(unredacted)) return extend({ hidden: 'facts' });
   const found = await readShownFiles(unredacted.action, artifacts);
   if (found === undefined) return extend({ hidden: 'file' });
   const files = found.length === 0 ? undefined : filesText(found);

@@ -6,7 +6,7 @@ import { isDecisionNeeded, PHONE_CHANNEL } from '../contract/notification.ts';
 import { truncate } from '../contract/text.ts';
 import { escapeControls } from '../values/plain-text.ts';
 import { createAllowForSessionEdit } from '../policy/approval/agent-call-request.ts';
-import { getMessageName } from '../policy/notification/message-request.ts';
+import { getMessageName, labelButtons } from '../policy/notification/message-request.ts';
 import { phoneText } from '../policy/notification/phone-text.ts';
 import { parseRetryAfterSeconds } from '../lib/http/answer.ts';
 import { sendHttpRequest } from '../lib/http/api.ts';
@@ -133,8 +133,9 @@ function createMessageContent(message: Message, phone: PhoneAddress): object {
   });
   const hasSession = request !== undefined && createAllowForSessionEdit(request) !== undefined;
   const forSession = hasSession ? [createAnswerButton('For this session', 'approve-session')] : [];
-  const approve = hidden === undefined ? [createAnswerButton('Approve', 'approve'), ...forSession] : [];
-  const buttons = code === undefined ? [] : [...approve, createAnswerButton('Reject', 'reject')];
+  const labels = labelButtons(request);
+  const approve = hidden === undefined ? [createAnswerButton(labels.approve, 'approve'), ...forSession] : [];
+  const buttons = code === undefined ? [] : [...approve, createAnswerButton(labels.reject, 'reject')];
   // If there is no room for this button, a tap on the message opens the page.
   const open =
     link === undefined || buttons.length === MAX_BUTTONS ? [] : [{ action: 'view', label: 'Open', url: link }];

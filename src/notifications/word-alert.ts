@@ -22,7 +22,7 @@ export async function wordAlert(
   store: AlertStore,
   page: string | undefined,
 ): Promise<AlertText & { readonly link?: string | undefined }> {
-  const { notification, isToApprovers } = delivery;
+  const { notification, isToApprovers, runTitle } = delivery;
   if (notification.class === 'calls_denied')
     return operatorAlertMail(redactSecretsIn(await wordDenials(notification, store)));
   const requestId = findRequestId(delivery);
@@ -30,7 +30,7 @@ export async function wordAlert(
   if (about && notification.class === 'plan_stopped')
     return { ...stoppedPlanMail(redactSecretsIn(notification), about), link: about.link };
   const text =
-    about && isToApprovers ? unusedApprovalMail(about) : operatorAlertMail(redactSecretsIn(notification), about);
+    about && isToApprovers ? unusedApprovalMail(about) : operatorAlertMail(redactSecretsIn(notification), about, runTitle);
   return { ...text, link: about?.link };
 }
 

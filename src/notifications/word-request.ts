@@ -5,12 +5,15 @@ import { rewordReason } from '../judge/display/reword.ts';
 import { isOpen } from '../policy/approval/request-state.ts';
 import { readCallToShow } from '../policy/call/call-to-show.ts';
 import { MESSAGE_AUDIENCE, type MessageRequest } from '../policy/notification/message-request.ts';
+import { displayPlan } from '../rules/display/display-plan.ts';
 import { findNewDuplicates } from '../rules/display/duplicate-warnings.ts';
 import type { DisplayStore } from '../rules/display/show-calls.ts';
 import { listStoredWarnings, showCallRequest } from '../rules/display/show-request.ts';
 import type { Store } from '../store/open.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { asText } from '../values/own-value.ts';
 import { ensureEndPunctuation } from '../values/plain-text.ts';
+import { redactSecretsIn } from '../values/secrets.ts';
 
 /**
  * Adds what approvers read to the request in a notification. The arguments come from `item`, even if they were edited
@@ -27,8 +30,11 @@ export async function wordRequest(
   const record = readCallToShow(state, item);
   const newDuplicates = await findNewDuplicates(state, store);
   const shown = await showCallRequest(item, state, store, MESSAGE_AUDIENCE);
-  if (record === undefined || shown === undefined)
-    return { ...item, shownWarnings: listStoredWarnings(item, state, MESSAGE_AUDIENCE.zone) };
+  if (record === undefined || shown === undefined) {
+    // Formatting separates a secret from the name that gives it away.
+    const shownPlan = await displayPlan({ ...item, action: redactSecretsIn(item.action) }, store, MESSAGE_AUDIENCE);
+    return { ...item, shownWarnings: listStoredWarnings(item, state, MESSAGE_AUDIENCE.zone), ...omitUndefined({ shownPlan }) };
+  }
 
   const { call, why } = shown;
   const warnings = isOpen(item) ? shown.warnings : [];

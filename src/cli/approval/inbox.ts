@@ -12,7 +12,7 @@ import { getDueTime } from '../../policy/approval/due-time.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
-import { fetchDisplay, withCallNames, hasDisplay } from '../displayed-calls.ts';
+import { fetchRequestDisplay, withCallNames, withRunNames } from '../displayed-calls.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr } from '../output.ts';
 import { withReader } from '../access/reader.ts';
@@ -25,6 +25,7 @@ import { formatInbox } from './inbox-table.ts';
 import { findConfiguredToken } from './owned-token.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
+import { explainSkipping } from './skip.ts';
 import { formatBlocking, formatHeld, formatUnknowns } from './unknown-text.ts';
 import { resolveId } from '../ids.ts';
 import { readWidth } from '../text-width.ts';
@@ -107,9 +108,10 @@ export async function readRequestText(reader: Reader, item: InboxItem): Promise<
   const maxRows = process.stdout.isTTY ? MAX_DIFF_ROWS : Infinity;
   const more = `Read all of it with: mandate inbox ${escapeControls(requestId)} | less`;
   const view = await viewRequest(item, readConfig(process.env));
-  const display = hasDisplay(item) ? await fetchDisplay(reader, { request: requestId, session: sessionId }) : undefined;
+  const display = await fetchRequestDisplay(reader, item, sessionId);
   const parts = [
-    requestViewText({ ...view, call: display?.request }, { colors, maxRows, more, width: readWidth() }),
+    requestViewText({ ...view, display }, { colors, maxRows, more, width: readWidth() }),
+    display?.plan && isOpen(item) && fitText('', explainSkipping(item)),
     process.stdout.isTTY && (await describeAgentWait(reader, item)),
     session && requestSessionText(display?.sessionCalls ?? session.calls, requestId),
   ];
@@ -132,7 +134,7 @@ function ignoreUnknownSession(error: unknown): undefined {
 async function printInbox(filters: InboxFilters, limit: number, json: boolean): Promise<void> {
   const list = async (mandate: Reader, own = {}): Promise<InboxRow[]> => {
     const stored = await mandate.inbox({ ...filters, ...own, limit: limit + 1 });
-    return json ? stored : withCallNames(mandate, stored);
+    return json ? stored : withRunNames(mandate, await withCallNames(mandate, stored));
   };
   const isWhole = !json && Object.keys(filters).every((name) => name === 'who');
   const [exact, unknowns] = await withReader((mandate) =>

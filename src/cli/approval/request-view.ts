@@ -1,5 +1,5 @@
 import path from 'node:path';
-import type { DisplayedCall } from '../../contract/call/call-display.ts';
+import type { CallDisplay } from '../../contract/call/call-display.ts';
 import { createArtifactStore } from '../../store/artifact-store.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import type { InboxItem } from '../../client.ts';
@@ -9,7 +9,7 @@ import { parseDiff, readInlineDiff, type DiffFile } from '../../policy/review/di
 /** A request with the diffs that it contains or names. */
 export interface RequestDetails {
   readonly item: InboxItem;
-  readonly call?: DisplayedCall | undefined;
+  readonly display?: CallDisplay | undefined;
   readonly hasDiff: boolean;
   readonly files: readonly DiffFile[];
   /** Why a diff cannot be shown. */

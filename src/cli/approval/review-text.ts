@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { listFindingLines } from '../../policy/approval/finding-text.ts';
+import { listPlanLines } from '../../policy/plan/list-text.ts';
 import { listNamedFiles } from '../../policy/approval/request-files.ts';
 import type { Evidence } from '../../contract/run/evidence.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
@@ -18,6 +20,7 @@ import {
 import { quoteLines } from '../../policy/review/values-text.ts';
 import type { colors } from '../output.ts';
 import { formatRequest } from '../times.ts';
+import { requestContextText } from './context-text.ts';
 import type { RequestDetails } from './request-view.ts';
 import { fitText } from '../wrap-text.ts';
 
@@ -36,13 +39,16 @@ export interface Layout {
   readonly isBrief?: boolean;
 }
 
-/** Formats a whole request: the evidence, the diff, then the action and its terms. */
+/** Formats a whole request: the evidence, the diff, what led to it, then the action and its terms. */
 export function requestViewText(view: RequestDetails, layout: Layout, place: PlaceInRun = {}): string {
-  const { item } = view;
+  const { item, display } = view;
   const { diff: _diff, ...payload } = item.action.payload;
   const rest = readInlineDiff(item.action) === undefined ? item : { ...item, action: { ...item.action, payload } };
-  const terms = formatRequest(rest, { ...place, omitsAction: isPlainGate(item) }, layout.width, view.call);
-  return [reviewText(view, layout), terms].filter((part) => part !== '').join('\n\n');
+  const content = display?.plan === undefined ? listFindingLines(item) : listPlanLines(display.plan, item);
+  const omitsAction = content !== undefined || isPlainGate(item);
+  const terms = formatRequest(rest, { ...place, omitsAction }, layout.width, display?.request);
+  const contentText = fitText('', content?.join('\n') ?? '', layout.width);
+  return [reviewText(view, layout), requestContextText(view, layout.width), terms, contentText].filter((part) => part !== '').join('\n\n');
 }
 
 /** Returns whether the action only repeats the run, the stage and the files, which have rows of their own. */

@@ -10,7 +10,7 @@ import type { Decider } from '../approval/decider.ts';
 import { unacceptedDecisionText } from '../approval/decision-text.ts';
 import type { RequestDetails } from '../approval/request-view.ts';
 import { reviewHeadline } from '../approval/review-text.ts';
-import { fetchDisplayedCall } from '../displayed-calls.ts';
+import { fetchRequestDisplay } from '../displayed-calls.ts';
 import { abbreviateNameList } from '../output.ts';
 import { editInEditor } from './editor.ts';
 import { eventText } from './event-text.ts';
@@ -184,7 +184,7 @@ export class Watcher {
     const { screen, isBrief, cli, viewRequest, linkTo } = this.options;
     const item = await ignoreMissingRequest(mandate.request(requestId));
     if (item === undefined || !this.shouldOfferDecision(item)) return undefined;
-    const view = { ...(await viewRequest(item)), call: await fetchDisplayedCall(mandate, item) };
+    const view = { ...(await viewRequest(item)), display: await fetchRequestDisplay(mandate, item) };
     const link = view.hasDiff ? await linkTo(requestId) : undefined;
     this.shown.set(requestId, view);
     screen.printLine(promptText(view, { isBrief, link, cli, place: findRequestOrigin(this.run, requestId) }));
@@ -304,7 +304,7 @@ export class Watcher {
       const isReason = isAwaitingReason(view);
       if (!isReason && !mayBeForRequest(line)) {
         screen.printLine(
-          `Your decision is for ${toEscapedJson(parseAddressee(line))}, but the request shown is ${toEscapedJson(view.call?.name ?? item.title)}. Decide the request shown first.`,
+          `Your decision is for ${toEscapedJson(parseAddressee(line))}, but the request shown is ${toEscapedJson(view.display?.request?.name ?? item.title)}. Decide the request shown first.`,
         );
         continue;
       }

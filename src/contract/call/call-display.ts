@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { AgentSessionCall } from '../agent/session.ts';
+import { DisplayedCorrection, DisplayedPlan, DisplayedRun } from '../approval/request-display.ts';
 
 export const MAX_DISPLAYED_IDS = 100;
 
@@ -34,10 +35,17 @@ export const DisplayedSessionCall = AgentSessionCall.extend({
 });
 export type DisplayedSessionCall = Readonly<z.infer<typeof DisplayedSessionCall>>;
 
+const Names = z.array(z.object({ id: z.string(), name: z.string() })).readonly();
+
 /** Calls as people read them. The wording can change in any release, and agents supply parts of it. */
 export const CallDisplay = z.object({
-  names: z.array(z.object({ id: z.string(), name: z.string() })).readonly(),
+  names: Names,
+  /** The names of the requests' runs, by request ID, unless the request's title already says it. */
+  runNames: Names.exactOptional(),
   request: DisplayedCall.exactOptional(),
+  plan: DisplayedPlan.exactOptional(),
+  run: DisplayedRun.exactOptional(),
+  correction: DisplayedCorrection.exactOptional(),
   sessionCalls: z.array(DisplayedSessionCall).readonly().exactOptional(),
 });
 export type CallDisplay = Readonly<z.infer<typeof CallDisplay>>;

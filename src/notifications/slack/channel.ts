@@ -2,6 +2,8 @@ import { isDecisionNeeded, SLACK_CHANNEL } from '../../contract/notification.ts'
 import { errorMessage, truncate } from '../../contract/text.ts';
 import { abortAfter } from '../../lib/abort-after.ts';
 import { findCommentReader } from '../../policy/approval/comments.ts';
+import { isAboutFinding } from '../../policy/approval/finding-text.ts';
+import { labelButtons } from '../../policy/notification/message-request.ts';
 import type { Channel, Message } from '../channel.ts';
 import { reconnectUntilAborted } from '../reconnect.ts';
 import {
@@ -137,7 +139,7 @@ export async function findSlackWorkspaceName({ url, botToken }: SlackSetting): P
 
 function createMessageContent(message: Message): SlackContent {
   const { code, hidden, request, type } = message;
-  const createButton = (label: string, action_id: string, style: string): object => ({
+  const createButton = (label: string, action_id: string, style?: string): object => ({
     type: 'button',
     text: { type: 'plain_text', text: label },
     action_id,
@@ -145,9 +147,13 @@ function createMessageContent(message: Message): SlackContent {
     style,
   });
   const approve = request?.needs['reason'] === true ? BUTTONS.approveWithReason : BUTTONS.approve;
+  const labels = labelButtons(request);
+  // A finding can be a question.
+  const offersComment = isAboutFinding(request) && approve === BUTTONS.approve;
+  const withComment = offersComment ? [createButton('Continue with a comment', BUTTONS.approveWithReason)] : [];
   const elements = [
-    ...(hidden === undefined ? [createButton('Approve', approve, 'primary')] : []),
-    createButton('Reject', BUTTONS.reject, 'danger'),
+    ...(hidden === undefined ? [createButton(labels.approve, approve, 'primary'), ...withComment] : []),
+    createButton(labels.reject, BUTTONS.reject, 'danger'),
   ];
   const hasButtons = code !== undefined && isDecisionNeeded(type);
   const { text, blocks } = createSlackBlocks(message);

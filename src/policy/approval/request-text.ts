@@ -5,6 +5,8 @@ import { formatReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Json } from '../../contract/json.ts';
 import { factRows } from '../call/fact-rows.ts';
 import { toEscapedJson, formatTwoColumns, escapeControls } from '../../values/plain-text.ts';
+import { describeIrreversibleSteps } from '../plan/list-text.ts';
+import { readRequestedPlan } from '../plan/requested-plan.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
 import { explainComment } from './comments.ts';
@@ -23,7 +25,7 @@ import { formatAdjustments } from './shown-adjustments.ts';
 export interface PlaceInRun {
   readonly stage?: string | undefined;
   readonly agentId?: string | undefined;
-  /** Set if the place and the files say all that the target and the payload say. */
+  /** Set if the target and the payload are shown in another way, such as a list of files or steps. */
   readonly omitsAction?: boolean;
 }
 
@@ -47,6 +49,7 @@ export function requestText(
     .filter((id) => !barred.includes(id))
     .map(escapeControls)
     .join(', ');
+  const isListedPlan = placeInRun.omitsAction === true && readRequestedPlan(item) !== undefined;
   return formatRows([
     ...(call === undefined
       ? actionRequestRows(item, placeInRun, shown)
@@ -54,16 +57,16 @@ export function requestText(
     ['to approve', item.newDuplicates && `mandate approve ${item.requestId} --despite ${item.newDuplicates.join(',')}`],
     ['digest', item.digest],
     ['risk', escapeOptional(item.risk)],
-    ['reversible', reversibleText(item)],
+    isListedPlan ? ['warning', describeIrreversibleSteps(item)] : ['reversible', reversibleText(item)],
     ['WARNING', nonDelegable === undefined ? undefined : restrictedEffectsWarning(nonDelegable, item.digest)],
     isOpen(item) ? ['may decide', `${deciders}; needed: ${missingVotesText(item)}`] : ['asked', deciders],
     ['groups', groups.length === 0 ? undefined : groups.map(escapeControls).join(', ')],
-    ['editable', editable.length === 0 ? undefined : editable.map(escapeControls).join(', ')],
+    ['editable', editable.length === 0 || isListedPlan ? undefined : editable.map(escapeControls).join(', ')],
     ['in cents', item.inCents?.map((path) => centsText(path, item, shown)).join(', ')],
     ['to edit', isOpen(item) ? convertedUnitsText(item, shown) : undefined],
     [
       'edited',
-      item.digests.length === 1 || (offersSession && editable.length === 0)
+      item.digests.length === 1 || isListedPlan || (offersSession && editable.length === 0)
         ? undefined
         : `an approver has edited the action; its first digest was ${item.digests[0] ?? ''}`,
     ],

@@ -3,16 +3,19 @@ import type { JsonObject } from '../../contract/json.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { readJudgedCall } from '../approval/agent-call-request.ts';
+import { listFindingLines } from '../approval/finding-text.ts';
 import { formatAdjustments } from '../approval/shown-adjustments.ts';
+import { listPlanLines } from '../plan/list-text.ts';
 import { readFileEdit } from '../review/file-edit.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
 import type { MessageRequest } from './message-request.ts';
 
 /** Returns the whole action of a request. Lines from its author start with `|`, so they can't pass for Mandate's. */
 export function listActionLines(request: MessageRequest): string[] {
+  if (request.shownPlan !== undefined) return listPlanLines(request.shownPlan, request);
   const { added, dropped } = formatAdjustments(request);
   return [
-    ...listValueLines(request),
+    ...(listFindingLines(request) ?? listValueLines(request)),
     ...(added === undefined ? [] : ['Filled in automatically:', quoteLines(added)]),
     ...(dropped === undefined ? [] : ['Left out or renamed:', quoteLines(dropped)]),
   ];

@@ -23,13 +23,14 @@ export interface AlertText extends MailText {
 const UTC_TIME = /(?<=\b(?:since|of|at|from|to|until) )\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 const WITH_TIMES: readonly Notification['class'][] = ['effect_refused', 'effect_unknown', 'pause_lasting'];
 
-export function operatorAlertMail(notification: Notification, about?: AlertSubject): AlertText {
+export function operatorAlertMail(notification: Notification, about?: AlertSubject, runTitle?: string): AlertText {
   const { class: type, severity, run, agent, details } = notification;
   const wording = readWording(notification);
   const formatTimes = (text: string): string =>
     WITH_TIMES.includes(type) ? text.replaceAll(UTC_TIME, formatMessageTime) : text;
   const named = about && wording.named?.join(`“${about.name}”`);
-  const summary = formatTimes(named ?? wording.text);
+  const news = formatTimes(named ?? wording.text);
+  const summary = runTitle === undefined || news.includes(runTitle) ? news : `“${runTitle}”: ${news}`;
   const session = /^session\/(.+)/s.exec(run)?.[1];
   const error = named !== undefined && wording.omitsError === true ? asText(details['error']) : undefined;
   const rows = [

@@ -2,6 +2,8 @@ import { truncate } from '../../contract/text.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
+import { describeIrreversibleSteps } from '../plan/list-text.ts';
+import { appendSelection } from '../plan/skip.ts';
 import { quoteLines } from '../review/values-text.ts';
 import { listActionLines } from './action-lines.ts';
 import { listMessageWarnings, type MessageRequest } from './message-request.ts';
@@ -32,9 +34,11 @@ export function phoneText(
 ): string {
   if (request === undefined) return escapeControls(truncate(alertSummary, MAX_SUMMARY));
   // The summary would reveal the approvers' reasons.
-  if (!isDecisionNeeded)
-    return escapeControls(truncate(request.withdrawal ?? describeStatusToApprover(request), MAX_SUMMARY));
-  const { requestId, shownCall, irreversible, kind } = request;
+  if (!isDecisionNeeded) {
+    const ending = truncate(request.withdrawal ?? describeStatusToApprover(request), MAX_SUMMARY);
+    return appendSelection(escapeControls(ending), request);
+  }
+  const { requestId, shownCall, kind, runTitle, runNotices = [] } = request;
   const call = readCodingAgentCall(request);
   const isWhole = canAnswer && hidden === undefined;
   const howToDecide =
@@ -42,6 +46,8 @@ export function phoneText(
       ? `Decide with: mandate approve ${quoteIdForShell(requestId)}`
       : 'Tap this message to decide in the web UI.';
   const lines = [
+    formatLine('Part of: ', runTitle),
+    ...runNotices.map((text) => formatLine('Warning: ', text, isWhole ? Infinity : MAX_WARNING)),
     ...listWarningLines(request, isWhole),
     hidden && hiddenText(hidden, requestId, link),
     ...(isWhole ? listActionLines(request) : [formatLine('Action: ', shownCall?.toolName ?? toLabel(kind), MAX_NAME)]),
@@ -49,14 +55,19 @@ export function phoneText(
     files,
     formatLine('Why: ', isWhole ? shownCall?.why : shownCall?.ruleReason),
     formatLine('Reason given: ', call?.reason),
-    // Every call of a coding agent is declared irreversible.
-    irreversible && call?.isFromHook !== true ? "This can't be undone." : undefined,
+    describeUndo(request),
     formatLine('Requested by: ', nameCaller(request), MAX_NAME),
     formatLine('', formatNeededLine(request)),
     formatDeadlineLine(request),
     canAnswer ? undefined : howToDecide,
   ];
   return lines.filter((line) => line !== undefined).join('\n');
+}
+
+function describeUndo(request: MessageRequest): string | undefined {
+  if (request.shownPlan !== undefined) return describeIrreversibleSteps(request);
+  // Every call of a coding agent is declared irreversible.
+  return request.irreversible && readCodingAgentCall(request)?.isFromHook !== true ? "This can't be undone." : undefined;
 }
 
 function listWarningLines(request: MessageRequest, isWhole: boolean): (string | undefined)[] {

@@ -7,6 +7,7 @@ import { readCodingAgentCall } from '../approval/agent-call-request.ts';
 import { isOpen, voteText } from '../approval/request-state.ts';
 import { findActionReversibility } from '../approval/request-undo.ts';
 import { omitRuleFields, readAgentTitle } from '../approval/ruled-request.ts';
+import { describeIrreversibleSteps } from '../plan/list-text.ts';
 import { quoteLines } from '../review/values-text.ts';
 import { listActionLines, quoteValuesUnder } from './action-lines.ts';
 import { listMessageWarnings, type MessageRequest } from './message-request.ts';
@@ -44,7 +45,8 @@ export function listRequestParagraphs(
 ): string[] {
   const whileOpen = (lines: Lines): Lines => (isOpen(request) ? lines : []);
   const paragraphs: Lines[] = [
-    [formatHeadline(type, request), describeMessageEvent(type, request)],
+    [formatHeadline(type, request), labelLine('Part of', request.runTitle), describeMessageEvent(type, request)],
+    whileOpen(request.runNotices?.map((text) => labelLine('Warning', text)) ?? []),
     whileOpen(listWarningLines(request)),
     [hidden && hiddenText(hidden, request.requestId, link)],
     [...listActionLines(request), ...listScopeLines(request)],
@@ -77,14 +79,14 @@ function listScopeLines(item: InboxItem): Lines {
   return [labelLine('Folder', call.folder), call.isForSession ? forSession : undefined];
 }
 
-function listBackgroundLines(item: InboxItem): Lines {
+function listBackgroundLines(item: MessageRequest): Lines {
   const { context, requester, runId, stage, risk } = item;
   const { reason, agent } = context;
   const call = readCodingAgentCall(item);
   const common = [
     ...(reason === undefined ? [] : ['Reason given:', quoteLines(asText(reason) ?? toEscapedJson(reason, 2))]),
     labelLine('Risk', risk),
-    describeUndo(item),
+    item.shownPlan === undefined ? describeUndo(item) : describeIrreversibleSteps(item),
   ];
   if (call !== undefined) return [...common, labelLine('Requested by', nameCaller(item))];
   const others = Object.entries(omitRuleFields(item)).filter(([name]) => !OWN_FIELDS.has(name));
@@ -113,15 +115,16 @@ function describeUndo(item: InboxItem): string | undefined {
   return undo.possible === 'no' ? "This can't be undone." : 'This can be undone.';
 }
 
-function listDecisionLines(item: InboxItem): Lines {
-  const { approvers, barred, votes, context, digests } = item;
-  const isEdited = digests.length > 1 && readCodingAgentCall(item) === undefined;
+function listDecisionLines(item: MessageRequest): Lines {
+  const { approvers, barred, votes, context, digests, shownPlan } = item;
+  const isEdited = digests.length > 1 && shownPlan === undefined && readCodingAgentCall(item) === undefined;
   return [
     formatDeadlineLine(item),
     labelLine('Approvers', approvers.filter((id) => !barred.includes(id)).join(', ')),
     labelLine('So far', votes.map(voteText).join('; ')),
     formatNeededLine(item),
     isEdited ? "The action above includes an approver's edits." : undefined,
+    shownPlan && 'To skip a step, decide in the web UI or a terminal. A comment skips nothing.',
     context['hasFacts'] === true ? 'The web UI also shows the facts behind this request.' : undefined,
   ];
 }

@@ -2,7 +2,7 @@ import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 
 /** Why a message does not show all that approvers decide about. Such a message can reject, but not approve. */
-export type Hidden = 'diff' | 'file' | 'length' | 'secret';
+export type Hidden = 'diff' | 'facts' | 'file' | 'length' | 'secret';
 
 /** A file of a request. Binary files have no text: they count as shown by name, size and digest. */
 export interface ShownFile {
@@ -14,6 +14,7 @@ export interface ShownFile {
 
 const REASONS: Readonly<Record<Hidden, string>> = {
   diff: "This message doesn't show the code changes.",
+  facts: "This message doesn't show the facts that you need to check for some steps.",
   file: "This message doesn't show the contents of the files.",
   length: 'This request is too long for a message, so it was shortened.',
   secret: 'This message hides part of a text, because it looks like a credential.',

@@ -1,0 +1,46 @@
+import type { DisplayedRun } from '../../contract/approval/request-display.ts';
+import type { LabelledText } from '../../contract/call/shown-call.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { valuesText } from '../../policy/review/values-text.ts';
+import type { Store } from '../../store/open.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import { truncate } from '../../values/truncate.ts';
+import type { RunAction } from './run-actions.ts';
+import { readRunContext, type RunContext } from './run-context.ts';
+
+// More would push the request itself off the screen.
+const MAX_PROBLEMS = 10;
+const MAX_OTHERS = 3;
+const MAX_TEXT = 1_000;
+
+/** Shortens a request's run context for the terminal. */
+export async function displayRun(state: RequestState, store: Store): Promise<DisplayedRun | undefined> {
+  const context = await readRunContext(state, store);
+  if (context === undefined) return undefined;
+  const { actions, objective, plan, planId } = context;
+  const problems = actions.filter(({ problem }) => problem !== undefined).slice(0, MAX_PROBLEMS);
+  const others = actions.filter(({ problem }) => problem === undefined).slice(0, MAX_OTHERS);
+  const planText = typeof plan === 'object' ? Object.keys(plan).length > 0 && valuesText(plan) : plan;
+  return {
+    notices: listRunNotices(context),
+    problems: problems.map(describeAction),
+    others: others.map(describeAction),
+    omitted: actions.length - problems.length - others.length,
+    ...omitUndefined({ objective: objective && shorten(objective), plan: planText ? shorten(planText) : undefined, planId }),
+  };
+}
+
+/** Returns all that a message may say about a run, because it can reach people who can't sign in. */
+export function listRunNotices(context: RunContext | undefined): string[] {
+  return [context?.problemNotice, context?.stepNotice, context?.textPlanNotice].filter((text) => text !== undefined);
+}
+
+function describeAction({ label, title, error }: RunAction): LabelledText {
+  return { label, text: shorten(error ? `${ensureEndPunctuation(title)} ${error}` : title) };
+}
+
+/** Ends after a word, because part of an amount would read as a smaller one. */
+function shorten(text: string): string {
+  return text.length > MAX_TEXT ? `${truncate(text, MAX_TEXT).replace(/\s\S*$/, '')} …` : text.trim();
+}
