@@ -4,11 +4,14 @@ import { actionWorkflowId } from '../../contract/ids.ts';
 import type { RequestState } from '../approval/request-state.ts';
 import { countText } from '../review/phrases.ts';
 
-export type PlanRequest = Pick<InboxItem, 'requestId' | 'workflowId' | 'action' | 'editable'>;
+export type PlanRequest = Pick<InboxItem, 'requestId' | 'workflowId' | 'action' | 'sharesComments'>;
 
-/** Returns the list that approvers tick. An agent's action never counts as one, whatever its kind and payload. */
-export function readRequestedPlan({ requestId, workflowId, action, editable }: PlanRequest): ExactPlan | undefined {
-  return workflowId !== actionWorkflowId(requestId) && editable.join() === 'skip' ? readExactPlan(action) : undefined;
+/**
+ * Returns the list that Mandate will apply. Any program can request something that looks like one, but only the
+ * questions and actions of a run's own agent have `sharesComments`.
+ */
+export function readRequestedPlan({ requestId, workflowId, action, sharesComments }: PlanRequest): ExactPlan | undefined {
+  return workflowId !== actionWorkflowId(requestId) && sharesComments === true ? readExactPlan(action) : undefined;
 }
 
 /** Returns whether an action's request belongs to a stage with an exact plan, as a step or outside the list. */

@@ -6,6 +6,7 @@ import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
 import { getAppliedEdits } from '../../policy/approval/state.ts';
 import { nameAgent } from '../../policy/display-names.ts';
+import { nameSteps } from '../../policy/plan/skip.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -16,7 +17,6 @@ import { explainOtherError } from '../record/outcome-reason.ts';
 import { listShownChanges } from './changes.tsx';
 import { findAgentNamedInRequest, findAuthor } from './request-summary.ts';
 import type { EditSetting } from './value-editors.ts';
-import { nameSteps } from './plan.tsx';
 
 interface HistoryProps {
   readonly item: InboxItem;
