@@ -23,7 +23,7 @@ import { fillCalls, spreadAges } from './support/page-calls.ts';
 import { fillPage } from './support/page-example.ts';
 import { fillHistory } from './support/page-history.ts';
 import { fillLaptops } from './support/page-laptops.ts';
-import { aPlanRequest } from './support/page-plan.ts';
+import { preparePlanRequest } from './support/page-plan.ts';
 import { CART_DIFF, RecordedStage } from './support/review.ts';
 
 interface Look extends BrowserContextOptions {
@@ -102,7 +102,7 @@ try {
     ...(await makeAgentCalls()),
     ...(await fillCalls(world, folder)),
     review: await askForReview(),
-    plan: `/requests/${(await createMandate(client).ask(aPlanRequest())).requestId}`,
+    plan: await askForPlan(),
   };
   await spreadAges(world);
   // A corrected call must stay younger than its draft.
@@ -175,6 +175,12 @@ async function askForReview(): Promise<string> {
   const { request } = await stage.change(CART_DIFF);
   const { requestId } = await createMandate(client).ask(request);
   await stage.record('proposal.accepted', { draftId: requestId });
+  return `/requests/${requestId}`;
+}
+
+async function askForPlan(): Promise<string> {
+  const requestId = 'offboarding';
+  await createMandate(client).ask(await preparePlanRequest(store, requestId), { requestId });
   return `/requests/${requestId}`;
 }
 

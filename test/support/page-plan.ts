@@ -2,6 +2,10 @@ import type { ExactPlan, PlanStep } from '../../src/contract/agent/exact-plan.ts
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
 import { digestOf } from '../../src/contract/canonical.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
+import { agentWorkflowId } from '../../src/contract/ids.ts';
+import { AgentLifecycle } from '../../src/policy/agent/agent-lifecycle.ts';
+import type { Store } from '../../src/store/open.ts';
+import { anAgentInput } from './agent-record.ts';
 
 export function aPlanStep(
   title: string,
@@ -13,8 +17,20 @@ export function aPlanStep(
   return { title, action, digest: digestOf(action), irreversible: false, warnings: [], ...more };
 }
 
-/** The request of an exact plan, without a run that would apply it. */
-export function aPlanRequest(overrides: Partial<ExactPlan> = {}): ApprovalRequestInput {
+/** Stores an agent that waits for an exact plan's request, and returns that request. No run would apply it. */
+export async function preparePlanRequest(
+  store: Store,
+  requestId: string,
+  overrides: Partial<ExactPlan> = {},
+): Promise<ApprovalRequestInput> {
+  const run = `run-${requestId}`;
+  const input = anAgentInput();
+  const spec = { ...input, runId: run, stage: { ...input.stage, plan: { agent: true as const, exact: true } } };
+  await store.agents.getOrCreate(agentWorkflowId(run, 'work'), { run, agent: 'offboarder' }, () => {
+    const created = AgentLifecycle.createForNewAgent(spec, requestId, []);
+    created.agent = { ...created.agent, asking: { about: 'plan', plan: {} } };
+    return created;
+  });
   const payload: ExactPlan = {
     exact: true,
     objective: 'Jonas leaves on Friday. Hand over his work and close his accounts.',
@@ -32,7 +48,9 @@ export function aPlanRequest(overrides: Partial<ExactPlan> = {}): ApprovalReques
   };
   return {
     title: 'Plan: Offboard Jonas Weber',
-    action: { kind: 'plan', target: {}, payload },
+    action: { kind: 'plan', target: { run, stage: 'work' }, payload },
+    run,
+    stage: 'work',
     editable: ['skip'],
     irreversible: payload.steps.some(({ irreversible }) => irreversible),
     requester: 'gus',

@@ -3,7 +3,6 @@ import { canonicalize } from '../../contract/canonical.ts';
 import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { mayTakeEffect } from '../../policy/agent/earlier-actions.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
@@ -15,6 +14,7 @@ import type { Store } from '../../store/open.ts';
 import { toLabel } from '../../values/label.ts';
 import { asText } from '../../values/own-value.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
+import { findActionTitle, summarizeByKind } from '../run/action-titles.ts';
 
 /** Another action of a request's run, or of a run that it restarts. */
 export interface RunAction {
@@ -80,7 +80,7 @@ function describeAction(state: ActionRequest, later: readonly RequestState[]): R
   );
   return {
     id,
-    title: redactSecrets(findTitle(state)),
+    title: findActionTitle(state) ?? summarize(currentAction(draft), draft.adjustments),
     label: changes === undefined ? actionLabel(status, draft) : SENT_BACK,
     isDone: status === 'completed',
     problem: isMadeUp ? undefined : findProblem(draft),
@@ -95,19 +95,8 @@ function findProblem({ status, restoredFrom }: DraftState): RunAction['problem']
   return mayTakeEffect(status) ? undefined : 'not_run';
 }
 
-/** Never uses the agent's own title, which could call anything "Archive the mailbox". */
-function findTitle({ draft, question }: ActionRequest): string {
-  const { title, context = {} } = question?.subject ?? {};
-  if (title !== undefined && context['isTitled'] === true) return title;
-  if (draft.step !== undefined && draft.edited === undefined) return draft.step.title;
-  const stored = context['titledBy'] === undefined ? title : asText(context['summary']);
-  const action = currentAction(draft);
-  return summarize(action, draft.adjustments) ?? stored ?? toLabel(action.kind);
-}
-
-function summarize(action: Action, adjustments?: Adjustments): string | undefined {
-  const read = parseActionWithItsKind(action, adjustments);
-  return read.ok ? read.summary : undefined;
+function summarize(action: Action, adjustments?: Adjustments): string {
+  return summarizeByKind(action, adjustments) ?? redactSecrets(toLabel(action.kind));
 }
 
 /** Leaves out the proposals that the agent went on to correct. */
@@ -117,7 +106,7 @@ function listRefused(refusals: readonly LedgerEntry[], accepted: readonly Action
   for (const { body } of refusals) {
     const action = Action.safeParse(body['action']).data;
     if (action === undefined) continue;
-    const title = redactSecrets(summarize(action) ?? toLabel(action.kind));
+    const title = summarize(action);
     refused.set(identify(action), { title, label: 'Refused', problem: 'not_run', error: asText(body['reason']) });
   }
   for (const action of accepted) refused.delete(identify(action));

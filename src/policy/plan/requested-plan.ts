@@ -10,7 +10,12 @@ export type PlanRequest = Pick<InboxItem, 'requestId' | 'workflowId' | 'action' 
  * Returns the list that Mandate will apply. Any program can request something that looks like one, but only the
  * questions and actions of a run's own agent have `sharesComments`.
  */
-export function readRequestedPlan({ requestId, workflowId, action, sharesComments }: PlanRequest): ExactPlan | undefined {
+export function readRequestedPlan({
+  requestId,
+  workflowId,
+  action,
+  sharesComments,
+}: PlanRequest): ExactPlan | undefined {
   return workflowId !== actionWorkflowId(requestId) && sharesComments === true ? readExactPlan(action) : undefined;
 }
 

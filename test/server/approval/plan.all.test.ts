@@ -1,0 +1,147 @@
+import { randomUUID } from 'node:crypto';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { ExactPlan } from '../../../src/contract/agent/exact-plan.ts';
+import type { ApprovalRequestInput } from '../../../src/contract/approval/request.ts';
+import { approvalWorkflowId } from '../../../src/contract/ids.ts';
+import { openSharedStore } from '../../support/databases.ts';
+import { aPlanStep, preparePlanRequest } from '../../support/page-plan.ts';
+import { PageWorld } from '../../support/page-world.ts';
+import { readUnfoldedText } from '../../support/unfolded-text.ts';
+
+const BOTH = { approvers: [{ id: 'ana' }, { id: 'ben' }] };
+
+let shared: Awaited<ReturnType<typeof openSharedStore>>;
+let world: PageWorld;
+beforeAll(async () => {
+  shared = await openSharedStore();
+  world = new PageWorld(shared.store);
+  await world.people('ana', 'ben');
+});
+afterAll(() => shared.close());
+
+async function ask(plan: Partial<ExactPlan> = {}, terms: Partial<ApprovalRequestInput> = {}): Promise<string> {
+  const id = randomUUID();
+  return world.ask({ ...(await preparePlanRequest(world.store, id, plan)), ...terms }, approvalWorkflowId(id));
+}
+
+async function open(id: string, person = 'ana') {
+  const cookie = await world.signIn(person);
+  const html = await (await world.get(`/requests/${id}`, cookie)).text();
+  const hidden = [...html.matchAll(/type="hidden" name="(form|digest|decision|edit\.skip)" value="(.*?)"/g)];
+  const fields: Record<string, string> = Object.fromEntries(hidden.map(([, name, value]) => [name, value]));
+  const approve = (ticked: number[], more = {}, path = `/requests/${id}`) => {
+    const ticks = Object.fromEntries(ticked.map((number) => [`step.${number}`, 'on']));
+    return world.send(path, { ...fields, ...ticks, verdict: 'approve', ...more }, cookie);
+  };
+  return { html, text: readUnfoldedText(html), fields, approve };
+}
+
+async function readOutcome(id: string) {
+  const { status, action } = (await world.store.requests.get(id))!.state.question!.approval;
+  return { status, skip: action.payload['skip'] };
+}
+
+const listTicked = (html: string) =>
+  [...html.matchAll(/name="step\.(\d+)" checked/g)].map(([, number]) => Number(number));
+
+describe("a plan's form", () => {
+  it.each([
+    { ticked: [1, 2, 3, 4], skip: [5] },
+    { ticked: [], skip: [1, 2, 3, 4, 5] },
+  ])('approves $ticked without a confirmation, and counts a second copy once', async ({ ticked, skip }) => {
+    const id = await ask();
+    const { approve } = await open(id);
+
+    expect([(await approve(ticked)).status, (await approve(ticked)).status]).toEqual([303, 303]);
+    expect(await readOutcome(id)).toEqual({ status: 'approved', skip });
+  });
+
+  it('needs the typed word while an irreversible step is ticked', async () => {
+    const id = await ask();
+    const { approve } = await open(id);
+
+    expect(await (await approve([5])).text()).toContain('name="confirmation"');
+    expect((await approve([5], { confirmation: 'yes' })).status).toBe(400);
+    expect(await readOutcome(id)).toEqual({ status: 'pending', skip: [] });
+  });
+
+  it("needs it to tick such a step again after a colleague's untick", async () => {
+    const id = await ask({}, { ...BOTH, rule: { quorum: 2 } });
+    await (await open(id, 'ben')).approve([1]);
+
+    expect(await (await (await open(id)).approve([1, 5])).text()).toContain('name="confirmation"');
+  });
+
+  it('needs none for a step that can be partly undone', async () => {
+    const id = await ask({ steps: [aPlanStep('Post', 'post', {}, { irreversible: true, undo: 'partly: delete it' })] });
+
+    expect((await (await open(id)).approve([1])).status).toBe(303);
+  });
+
+  it('keeps its ticks after a refusal', async () => {
+    const id = await ask({}, { rule: { needsReason: true } });
+    const html = await (await (await open(id)).approve([1, 3])).text();
+
+    expect(listTicked(html)).toEqual([1, 3]);
+    expect(html).toContain('Approve 2 of 5 actions');
+  });
+
+  it.each([[[1, 2, 4]], [[1, 2, 4, 5]]])("adds a colleague's untick to the outdated ticks %j", async (ticked) => {
+    const id = await ask({}, { ...BOTH, rule: { quorum: 2 } });
+    const outdated = await open(id);
+    await (await open(id, 'ben')).approve([1, 3, 4]);
+
+    expect(listTicked(await (await outdated.approve(ticked)).text())).toEqual([1, 4]);
+    expect(await readOutcome(id)).toEqual({ status: 'pending', skip: [2, 5] });
+  });
+
+  it('approves an empty plan, but not as a batch', async () => {
+    const id = await ask({ steps: [] });
+    const { text, fields, approve } = await open(id);
+
+    expect(text).toContain('Approve the empty plan');
+    expect((await approve([], { request: `${id} ${fields['digest']}` }, '/inbox')).status).toBe(400);
+    expect((await approve([])).status).toBe(303);
+  });
+});
+
+describe("a plan's list", () => {
+  it("hides a separate request that the viewer's approval would replace", async () => {
+    const asks = { code: 'approvers', text: 'It needs ben.', isUncertain: true } as const;
+    const id = await ask({ steps: [aPlanStep('Pay', 'pay', {}, { asks: { ...asks, unlessBy: ['ben'] } })] }, BOTH);
+
+    expect((await open(id)).text).toContain(asks.text);
+    expect((await open(id, 'ben')).text).not.toMatch(/It needs ben|another approval/);
+  });
+
+  it('shows defaults, dropped fields, warnings and earlier actions of the same kind', async () => {
+    const step = aPlanStep(
+      'Pay',
+      'pay',
+      { note: 'x' },
+      {
+        adjustments: { added: { payload: { days: 90 } }, dropped: [['payload', 'note']] },
+        warnings: [{ code: 'found', text: 'Odd amount.' }],
+      },
+    );
+    const earlier = ['pay', 'post'].map((kind) => ({ kind, title: `Old ${kind}`, status: 'completed' as const }));
+    const { text } = await open(await ask({ steps: [step], earlier }));
+
+    expect(text).toMatch(/Warning: step 1.*Odd amount.*automatically Days 90.*renamed Note.*“Old pay” already ran/);
+    expect(text).not.toContain('Old post');
+  });
+
+  it('keeps titles, values and the objective as text', async () => {
+    const markup = '<img src=x>';
+    const steps = [aPlanStep(markup, 'pay', { [markup]: markup }, { reason: markup })];
+    const { html } = await open(await ask({ steps, objective: markup, plan: { text: markup }, removed: [markup] }));
+
+    expect(html).not.toMatch(/<img/i);
+  });
+
+  it("isn't used for another program's request, which Mandate wouldn't apply", async () => {
+    const id = await world.ask(await preparePlanRequest(world.store, randomUUID()));
+
+    expect((await open(id)).html).not.toContain('plan-steps');
+  });
+});
