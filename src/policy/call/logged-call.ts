@@ -1,4 +1,5 @@
 import type { FactChange } from '../../contract/approval/request.ts';
+import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
@@ -41,6 +42,8 @@ export interface ActionFacts {
   readonly context: JsonObject;
   /** The paths that the lines of the tool read, such as `order.status`. */
   readonly read: readonly string[];
+  /** Set for a plan's step. Its digest stays in the ledger, and must not confirm a guess of erased facts. */
+  readonly salt?: string;
   /** Set for the copy that is kept of the facts on which a person has decided. */
   readonly seenBy?: string;
   /** The changes of facts that have made the action ask. */
@@ -49,3 +52,7 @@ export interface ActionFacts {
 
 /** What is stored beside the state of an action. */
 export type CallRecord = { readonly call: LoggedCall } | { readonly facts: ActionFacts };
+
+export function digestFacts({ context, salt }: { readonly context: unknown; readonly salt?: unknown }): string {
+  return digestOf(salt === undefined ? context : [salt, context]);
+}
