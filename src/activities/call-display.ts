@@ -64,7 +64,11 @@ async function listStates(ids: readonly string[], { requests }: Store): Promise<
   return ids.length === 0 ? [] : requests.listStates({ ids, limit: ids.length });
 }
 
-async function displayRequest(state: RequestState, store: Store, audience: Audience): Promise<DisplayedCall | undefined> {
+async function displayRequest(
+  state: RequestState,
+  store: Store,
+  audience: Audience,
+): Promise<DisplayedCall | undefined> {
   if (state.question === undefined) {
     const call = (await showStoredCalls([state], store, audience)).get(state.requestId);
     return call && toDisplayed(call);

@@ -36,8 +36,14 @@ export async function fetchDisplayedCall(
 }
 
 /** Returns all that's displayed beside a request, such as its plan's steps and the earlier actions of its run. */
-export async function fetchRequestDisplay(source: Source, item: InboxItem, session?: string): Promise<CallDisplay | undefined> {
-  return hasDisplay(item) || item.stage !== undefined ? fetchDisplay(source, { request: item.requestId, session }) : undefined;
+export async function fetchRequestDisplay(
+  source: Source,
+  item: InboxItem,
+  session?: string,
+): Promise<CallDisplay | undefined> {
+  return hasDisplay(item) || item.stage !== undefined
+    ? fetchDisplay(source, { request: item.requestId, session })
+    : undefined;
 }
 
 export function fetchCallNames(source: Source, ids: readonly string[]): Promise<CallNames> {

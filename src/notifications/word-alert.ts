@@ -30,7 +30,9 @@ export async function wordAlert(
   if (about && notification.class === 'plan_stopped')
     return { ...stoppedPlanMail(redactSecretsIn(notification), about), link: about.link };
   const text =
-    about && isToApprovers ? unusedApprovalMail(about) : operatorAlertMail(redactSecretsIn(notification), about, runTitle);
+    about && isToApprovers
+      ? unusedApprovalMail(about)
+      : operatorAlertMail(redactSecretsIn(notification), about, runTitle);
   return { ...text, link: about?.link };
 }
 

@@ -33,7 +33,11 @@ export async function wordRequest(
   if (record === undefined || shown === undefined) {
     // Formatting separates a secret from the name that gives it away.
     const shownPlan = await displayPlan({ ...item, action: redactSecretsIn(item.action) }, store, MESSAGE_AUDIENCE);
-    return { ...item, shownWarnings: listStoredWarnings(item, state, MESSAGE_AUDIENCE.zone), ...omitUndefined({ shownPlan }) };
+    return {
+      ...item,
+      shownWarnings: listStoredWarnings(item, state, MESSAGE_AUDIENCE.zone),
+      ...omitUndefined({ shownPlan }),
+    };
   }
 
   const { call, why } = shown;

@@ -169,3 +169,18 @@ it.each(rows)('checks %s', async (_name, { play, result, except = [] }, row) => 
 
   expect(results).toEqual(ways.map((way) => `${way}: ${except.find(([some]) => some.includes(way))?.[1] ?? result}`));
 });
+
+it('presents a correction as one in the terminal', async () => {
+  await office.addPerson('editor');
+  office.world.writeRules(createRules(['editor']));
+  const { readRefund } = createScene(office, 'terminal', 'editor');
+  const draft = await readRefund({ amount: 24_900, note: 'Hello\nwet box' });
+  await draft.decide({ verdict: 'reject', reason: 'Request changes: Offer less.' });
+
+  const { text } = await readRefund({ amount: 9_900, note: 'Hello\ndamp box' });
+
+  expect(draft.text).not.toContain('sent back');
+  expect(text.replaceAll(/\s+/g, ' ')).toContain(
+    `${draft.id} feedback editor asked: | Offer less. changes Amount: | - 249.00 EUR | + 99.00 EUR Note: | - wet box | + damp box`,
+  );
+});

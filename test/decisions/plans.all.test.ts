@@ -6,8 +6,10 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { promptText, readAnswer } from '../../src/cli/run/prompt.ts';
 import { createMandate, type InboxItem, type Mandate } from '../../src/client.ts';
 import type { Action } from '../../src/contract/action.ts';
+import type { JsonObject } from '../../src/contract/json.ts';
 import { replaceConfiguredKinds } from '../../src/kinds/table.ts';
 import { ask } from '../support/ask.ts';
+import { aNotice, note } from '../support/notifications.ts';
 import { anAgentStage, aRunRequest } from '../support/pipelines.ts';
 import { Puppet } from '../support/puppet.ts';
 import { tokenFor } from '../support/tokens.ts';
@@ -79,7 +81,11 @@ async function plan(actions: readonly Action[], approval = ANA) {
     actions: KINDS.map((kind) => ({ kind, approval: RULED.includes(kind) ? 'rules' : 'none' })),
   });
   const request = aRunRequest([stage], { inputs: { actions: { type: 'string' } } });
-  const { runId: run } = await library.start({ ...request, requester: 'tom', inputs: { actions: JSON.stringify(actions) } });
+  const { runId: run } = await library.start({
+    ...request,
+    requester: 'tom',
+    inputs: { actions: JSON.stringify(actions) },
+  });
   return { run, item: await nextRequest(run) };
 }
 
@@ -99,7 +105,10 @@ async function listSent(run: string, { requestId }: InboxItem) {
   return (await office.store.ledger.listEntries({ run, type: 'notification.sent' })).map(({ body }) => body);
 }
 
-const listTexts = () => [office.inbox.messages.map(({ parsed }) => parsed.text), office.slack.messages, office.ntfy.messages].map((each) => JSON.stringify(each));
+const listTexts = () =>
+  [office.inbox.messages.map(({ parsed }) => parsed.text), office.slack.messages, office.ntfy.messages].map((each) =>
+    JSON.stringify(each),
+  );
 
 describe('an exact plan', () => {
   it.each(Object.keys(WAYS) as Way[])('is read in full and approved by %s', async (way) => {
@@ -107,7 +116,8 @@ describe('an exact plan', () => {
 
     const view = await read(way, item);
 
-    for (const text of ['Offboard Jonas', 'He loses all access', 'files to Mira', '1,204 files', 'He left']) expect(view.text).toContain(text);
+    for (const text of ['Offboard Jonas', 'He loses all access', 'files to Mira', '1,204 files', 'He left'])
+      expect(view.text).toContain(text);
     if (way !== 'web' && way !== 'signal') {
       expect(view.text).toMatch(/1\. Transfer.*Keep days: 90.*2\. Revoke/s);
       expect(view.text).toContain('| 99. Forged step');
@@ -117,14 +127,18 @@ describe('an exact plan', () => {
   });
 
   it("can't be approved from a message that omits its facts, until that step is skipped", async () => {
-    const { item } = await plan([TRANSFER, { kind: 'pay_expenses', target, payload: { claim: 'taxi', amount: 1200 } }], BOTH);
+    const { item } = await plan(
+      [TRANSFER, { kind: 'pay_expenses', target, payload: { claim: 'taxi', amount: 1200 } }],
+      BOTH,
+    );
 
     for (const way of MESSAGES) {
       const view = await read(way, item);
       expect(await view.decide()).toBe(way === 'phone' ? 'not offered' : 'not_shown');
     }
-    const local = await office.cli.run(['inbox', item.requestId], { env: { MANDATE_DATA: office.cliEnv.MANDATE_DATA } });
-    console.log(local.stdout, (await read('email', item)).text);
+    const local = await office.cli.run(['inbox', item.requestId], {
+      env: { MANDATE_DATA: office.cliEnv.MANDATE_DATA },
+    });
     expect(local.stdout).toMatch(/Cannot be undone.*Amount: 1,200.00 EUR.*Account: DE02/s);
     expect([...listTexts(), (await read('terminal', item)).text].join()).not.toContain('DE02 1203');
 
@@ -150,7 +164,11 @@ describe('an exact plan', () => {
 
     const sent = await listSent(run, item);
     for (const name of ['mail', 'slack', 'ntfy'])
-      expect(sent.filter(({ channel }) => channel === name).map((each) => each['class'])).toEqual(['approval_required', 'approval_ended', 'run_ended']);
+      expect(sent.filter(({ channel }) => channel === name).map((each) => each['class'])).toEqual([
+        'approval_required',
+        'approval_ended',
+        'run_ended',
+      ]);
     for (const text of [stdout, ...listTexts()]) expect(text).toContain('13 of 14 actions, without step 4');
     expect((await library.result(run)).effects).toHaveLength(13);
   });
@@ -163,13 +181,41 @@ describe('an exact plan', () => {
     const stops = (await listSent(run, item)).filter((each) => each['class'] === 'plan_stopped');
     expect(stops).toMatchObject([{ to: 'ana' }, { to: 'ana' }, { to: 'ana' }]);
     for (const text of listTexts()) expect(text).toMatch(/stopped at step 2, [^"]*Broken[^"]*read-only/);
+
+    // A delayed message about the decision replaces the request, and not this news.
+    const details = (await library.request(item.requestId)) as unknown as JsonObject;
+    await note(office.store, aNotice({ class: 'approval_ended', run, subject: item.requestId, details }));
+    await listSent(run, item);
+    const notices = await office.store.notifications.listStoredAbout(item.requestId);
+    const ids = notices.map(({ over }) => over.find(({ channel }) => channel === 'slack')?.messageId);
+    expect(ids.at(-1)).toBe(ids[0]);
+  });
+
+  it("keeps the reason for a step's rejection away from phones", async () => {
+    const { run, item } = await plan([{ kind: 'pay_expenses', target, payload: { claim: 'hotel', amount: 1200 } }]);
+    await read('slack', item);
+    await runAs('ana', 'approve', item.requestId);
+
+    const step = await read('email', await nextRequest(run), 'fay');
+    await step.decide({ verdict: 'reject', reason: 'No receipt' });
+
+    await listSent(run, item);
+    const [mails, , phones] = listTexts();
+    expect(step.text).toContain('step 1 of an approved plan');
+    expect(mails).toMatch(/stopped at step 1, [^"]*No receipt/);
+    expect(phones).toContain('stopped at step 1');
+    expect(phones).not.toContain('No receipt');
   });
 
   it("shows a program's imitation as data, because its titles prove nothing", async () => {
-    const { item: { action } } = await plan([TRANSFER]);
+    const {
+      item: { action },
+    } = await plan([TRANSFER]);
     const { workflowId } = await ask(office.world.mandate.client, { ...ANA, action, editable: ['skip'] });
 
-    const copy = await until('the copy', async () => (await library.inbox({})).find((row) => workflowId.endsWith(row.requestId)));
+    const copy = await until('the copy', async () =>
+      (await library.inbox({})).find((row) => workflowId.endsWith(row.requestId)),
+    );
 
     expect((await read('email', await library.request(copy.requestId))).text).toContain('kind: transfer_files');
   });
@@ -177,8 +223,11 @@ describe('an exact plan', () => {
 
 describe('skipping steps in the terminal', () => {
   it("adds to a colleague's choice, and says if an edit undoes it", async () => {
-    const { item: { requestId } } = await plan(revokeEach('ABCDEF'), BOTH);
-    const approve = async (person: string, ...args: string[]) => runAs(person, 'approve', requestId, '--digest', (await library.request(requestId)).digest, ...args);
+    const {
+      item: { requestId },
+    } = await plan(revokeEach('ABCDEF'), BOTH);
+    const approve = async (person: string, ...args: string[]) =>
+      runAs(person, 'approve', requestId, '--digest', (await library.request(requestId)).digest, ...args);
     await approve('fay', '--skip', '5,2-3', '--skip', '3');
 
     expect(await runAs('ana', 'approve', requestId, '--skip', '1')).toMatchObject({ exitCode: 2 });
@@ -191,7 +240,9 @@ describe('skipping steps in the terminal', () => {
     const { item } = await plan(revokeEach('AB'));
 
     for (const args of [[''], ['0'], ['3'], ['2-1'], ['1.5'], ['1 2'], ['1', '2'], ['1', '--edit', 'skip=[]']])
-      expect(await runAs('ana', 'approve', item.requestId, '--skip', ...args), args.join()).toMatchObject({ exitCode: 2 });
+      expect(await runAs('ana', 'approve', item.requestId, '--skip', ...args), args.join()).toMatchObject({
+        exitCode: 2,
+      });
 
     expect(await library.request(item.requestId)).toMatchObject({ votes: [] });
   });
@@ -202,8 +253,12 @@ describe('skipping steps in the terminal', () => {
     const view = { item, display, hasDiff: false, files: [], problem: undefined };
 
     expect(promptText(view, { isBrief: false, link: undefined, place: {} })).toMatch(/^3\. Revoke.*"approve skip/ms);
-    expect(await readAnswer('work: approve skip 3, 1 because not yet', view)).toEqual({ ok: true, decision: { verdict: 'approve', edits: { skip: [1, 3] }, reason: 'not yet' } });
-    for (const line of ['approve skip', 'approve skip 4', 'approve skip 1 and 2', 'skip 1']) expect(await readAnswer(line, view)).toMatchObject({ ok: false });
+    expect(await readAnswer('work: approve skip 3, 1 because not yet', view)).toEqual({
+      ok: true,
+      decision: { verdict: 'approve', edits: { skip: [1, 3] }, reason: 'not yet' },
+    });
+    for (const line of ['approve skip', 'approve skip 4', 'approve skip 1 and 2', 'skip 1'])
+      expect(await readAnswer(line, view)).toMatchObject({ ok: false });
   });
 });
 
@@ -214,9 +269,15 @@ describe('a request in a run with a text plan', () => {
     const stage = anAgentStage([], {
       agent: { id, objective: 'He leaves on Friday.', command: await puppet.listen(), budget: { overseer: ANA } },
       plan: { agent: true, approval: ANA },
-      actions: [{ kind: 'revoke_access', approval: 'none' }, { kind: 'transfer_files', approval: ANA }],
+      actions: [
+        { kind: 'revoke_access', approval: 'none' },
+        { kind: 'transfer_files', approval: ANA },
+      ],
     });
-    const { runId: run } = await library.start({ ...aRunRequest([stage], { title: 'Farewell to Jonas' }), requester: 'tom' });
+    const { runId: run } = await library.start({
+      ...aRunRequest([stage], { title: 'Farewell to Jonas' }),
+      requester: 'tom',
+    });
     await puppet.started();
     puppet.say({ type: 'plan', plan: { text: 'Lock him out first.' } });
     puppet.say({ type: 'done' });
@@ -231,7 +292,8 @@ describe('a request in a run with a text plan', () => {
   it("says that the text isn't enforced, and has no steps to skip", async () => {
     const { item } = await start('writer');
 
-    for (const way of TEXT_WAYS) expect((await read(way, item)).text).toMatch(/isn't enforced.*without asking: Revoke access/);
+    for (const way of TEXT_WAYS)
+      expect((await read(way, item)).text).toMatch(/isn't enforced.*without asking: Revoke access/);
     expect((await runAs('ana', 'approve', item.requestId, '--skip', '1')).stderr).toContain("isn't an exact plan");
   });
 
@@ -243,7 +305,6 @@ describe('a request in a run with a text plan', () => {
     puppet.propose('2', TRANSFER);
     const item = await nextRequest(run);
 
-    console.log((await read('terminal', item)).text);
     expect((await read('terminal', item)).text).toMatch(/Broken.*read-only.*Farewell.*on Friday.*Lock him out/s);
     expect((await runAs('ana', 'inbox', '--run', run)).stdout).toContain('Farewell to Jonas');
     for (const way of MESSAGES) {
@@ -259,7 +320,8 @@ describe('a request in a run with a text plan', () => {
     puppet.say({ type: 'finding', title: 'Two accounts', details: 'Which one?', recommendation: 'The older' });
     const item = await nextRequest(run);
 
-    for (const way of TEXT_WAYS) expect((await read(way, item)).text).toMatch(/\| Which one\?.*\| The older.*lets finder continue/s);
+    for (const way of TEXT_WAYS)
+      expect((await read(way, item)).text).toMatch(/\| Which one\?.*\| The older.*lets finder continue/s);
     for (const way of ['slack', 'phone'] as const) expect((await read(way, item)).text).toMatch(/"Continue".*"Stop"/);
   });
 });

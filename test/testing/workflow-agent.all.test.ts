@@ -22,7 +22,7 @@ let run: TestRun;
 let files: string[];
 
 beforeAll(async () => {
-  const config = { workflows: [{ name: 'oncall', taskQueue: 'ops' }] };
+  const config = { workflows: ['oncall', 'planner'].map((name) => ({ name, taskQueue: 'ops' })) };
   mandate = await startWithWorkflows({ config, people: ['lea'], timeoutSeconds: 120 }, bundle);
   ({ code } = await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') }));
   connection = await NativeConnection.connect({ address: mandate.address });
@@ -46,6 +46,26 @@ describe("a workflow agent in a test's Mandate", () => {
   it('uses mocked activities, and learns that its request has expired after skipTime', async () => {
     expect(await run.effects()).toMatchObject([{ target: { item: 'mocked' } }]);
     expect(await run.result()).toMatchObject({ approvals: [{ status: 'expired' }], stages: [{ summary: 'expired' }] });
+  });
+
+  it("has its exact plan's steps listed and skipped", async () => {
+    const items = ['one', 'two'];
+    const actions = items.map((item) => ({ kind: 'ledger_done', target: { item }, payload: {} }));
+    const plan = { agent: true, exact: true, approval: { approvers: [{ id: 'lea' }] } };
+    const planning = { ...stage, plan, agent: { ...stage.agent, workflow: 'planner' } };
+    const { pipeline } = aRunRequest([planning], { items, inputs: { actions: { type: 'string' } } });
+    const worker = await Worker.create({ connection, taskQueue: 'ops', workflowBundle: { code } });
+
+    await worker.runUntil(async () => {
+      const planned = await mandate.start({ pipeline, inputs: { actions: JSON.stringify(actions) } });
+      const request = await planned.waitForRequest();
+      await expect(request.approve({ by: 'lea', skip: [3] })).rejects.toMatchObject({ type: 'InvalidInput' });
+      const { steps } = await request.approve({ by: 'lea', skip: [1] });
+      await planned.result();
+
+      expect(steps).toMatchObject([{ number: 1, action: actions[0], isSkipped: true }, { isSkipped: false }]);
+      expect(await planned.effects()).toMatchObject([{ target: { item: 'two' }, status: 'completed' }]);
+    });
   });
 
   it('has its history saved under a safe name', () => {

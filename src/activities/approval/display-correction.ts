@@ -19,27 +19,43 @@ const MAX_CHANGES = 30;
 const MAX_EDITED_LINES = 200;
 
 /** Compares a call with the draft that was sent back, for the terminal. */
-export async function displayCorrection(state: RequestState, store: Store, audience: Audience): Promise<DisplayedCorrection | undefined> {
+export async function displayCorrection(
+  state: RequestState,
+  store: Store,
+  audience: Audience,
+): Promise<DisplayedCorrection | undefined> {
   const sentBack = await findSentBack(state, store);
   if (sentBack === undefined || !isCall(state)) return undefined;
   const before = await mapRequestedValues(sentBack, store, audience);
   const after = await mapRequestedValues(state, store, audience);
-  const changed = [...new Map([...before, ...after]).values()].filter(({ path }) => !isSame(before.get(path), after.get(path)));
+  const changed = [...new Map([...before, ...after]).values()].filter(
+    ({ path }) => !isSame(before.get(path), after.get(path)),
+  );
   return {
     sentBackId: sentBack.requestId,
     by: listRejecters(sentBack),
     guidance: readGuidance(sentBack) ?? '',
     isSimilar: resembles(state, sentBack),
-    changes: changed.slice(0, MAX_CHANGES).map(({ label, path }) => ({ label, text: compare(before.get(path), after.get(path)) })),
+    changes: changed
+      .slice(0, MAX_CHANGES)
+      .map(({ label, path }) => ({ label, text: compare(before.get(path), after.get(path)) })),
     omitted: Math.max(0, changed.length - MAX_CHANGES),
   };
 }
 
 /** Leaves out approvers' edits, which aren't the agent's changes. */
-async function mapRequestedValues(state: CallRequest, store: Store, audience: Audience): Promise<ReadonlyMap<string, ShownArgument>> {
+async function mapRequestedValues(
+  state: CallRequest,
+  store: Store,
+  audience: Audience,
+): Promise<ReadonlyMap<string, ShownArgument>> {
   const record = readCallToShow(state);
   if (record === undefined) return new Map();
-  const shown = await showCalls(new Map([[state, { ...record, input: state.draft.request.action.payload }]]), store, audience);
+  const shown = await showCalls(
+    new Map([[state, { ...record, input: state.draft.request.action.payload }]]),
+    store,
+    audience,
+  );
   return new Map(shown.get(state)?.values.map((value) => [value.path, value]));
 }
 

@@ -27,7 +27,11 @@ export async function displayRun(state: RequestState, store: Store): Promise<Dis
     problems: problems.map(describeAction),
     others: others.map(describeAction),
     omitted: actions.length - problems.length - others.length,
-    ...omitUndefined({ objective: objective && shorten(objective), plan: planText ? shorten(planText) : undefined, planId }),
+    ...omitUndefined({
+      objective: objective && shorten(objective),
+      plan: planText ? shorten(planText) : undefined,
+      planId,
+    }),
   };
 }
 

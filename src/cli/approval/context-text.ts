@@ -40,7 +40,10 @@ function listCorrectionRows({ sentBackId, by, guidance, isSimilar, changes, omit
   const lines = changes.map(({ label, text }) => `${escapeControls(label)}:\n${quoteLines(text)}`);
   return [
     ['corrects', `the draft that was sent back: mandate inbox ${quoteIdForShell(sentBackId)}`],
-    ['warning', isSimilar ? undefined : 'This call has little in common with that draft, and may be about something else.'],
+    [
+      'warning',
+      isSimilar ? undefined : 'This call has little in common with that draft, and may be about something else.',
+    ],
     ['feedback', `${escapeControls(by.join(' and '))} asked:\n${quoteLines(guidance)}`],
     ['changes', lines.join('\n') || "The agent hasn't changed anything."],
     ['not shown', omitted > 0 ? countText(omitted, 'more changed value') : undefined],

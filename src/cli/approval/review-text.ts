@@ -48,7 +48,9 @@ export function requestViewText(view: RequestDetails, layout: Layout, place: Pla
   const omitsAction = content !== undefined || isPlainGate(item);
   const terms = formatRequest(rest, { ...place, omitsAction }, layout.width, display?.request);
   const contentText = fitText('', content?.join('\n') ?? '', layout.width);
-  return [reviewText(view, layout), requestContextText(view, layout.width), terms, contentText].filter((part) => part !== '').join('\n\n');
+  return [reviewText(view, layout), requestContextText(view, layout.width), terms, contentText]
+    .filter((part) => part !== '')
+    .join('\n\n');
 }
 
 /** Returns whether the action only repeats the run, the stage and the files, which have rows of their own. */

@@ -143,7 +143,10 @@ export function parseAddressee(line: string): string | undefined {
 }
 
 /** Returns the text after a word that starts a line, as in `changes TEXT`, or undefined for other lines. */
-export function readAfterWord(word: 'approve' | 'correct' | 'changes' | 'diff' | 'reject', line: string): string | undefined {
+export function readAfterWord(
+  word: 'approve' | 'correct' | 'changes' | 'diff' | 'reject',
+  line: string,
+): string | undefined {
   if (line.length > MAX_LENGTH) return undefined;
   const [, first, rest = ''] = /^([a-z]+):?(?:\s+(.*))?$/su.exec(line.replace(NAMED, '').trim()) ?? [];
   return first === word ? rest : undefined;

@@ -67,7 +67,9 @@ export function phoneText(
 function describeUndo(request: MessageRequest): string | undefined {
   if (request.shownPlan !== undefined) return describeIrreversibleSteps(request);
   // Every call of a coding agent is declared irreversible.
-  return request.irreversible && readCodingAgentCall(request)?.isFromHook !== true ? "This can't be undone." : undefined;
+  return request.irreversible && readCodingAgentCall(request)?.isFromHook !== true
+    ? "This can't be undone."
+    : undefined;
 }
 
 function listWarningLines(request: MessageRequest, isWhole: boolean): (string | undefined)[] {
