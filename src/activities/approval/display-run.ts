@@ -5,7 +5,7 @@ import { valuesText } from '../../policy/review/values-text.ts';
 import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
-import { truncate } from '../../values/truncate.ts';
+import { truncateBeforeNumber } from '../../values/truncate.ts';
 import type { RunAction } from './run-actions.ts';
 import { readRunContext, type RunContext } from './run-context.ts';
 
@@ -44,7 +44,6 @@ function describeAction({ label, title, error }: RunAction): LabelledText {
   return { label, text: shorten(error ? `${ensureEndPunctuation(title)} ${error}` : title) };
 }
 
-/** Ends after a word, because part of an amount would read as a smaller one. */
 function shorten(text: string): string {
-  return text.length > MAX_TEXT ? `${truncate(text, MAX_TEXT).replace(/\s\S*$/, '')} …` : text.trim();
+  return text.length > MAX_TEXT ? `${truncateBeforeNumber(text, MAX_TEXT)}…` : text.trim();
 }

@@ -9,9 +9,9 @@ export async function readRunNotes(
   { class: type, run, subject }: Notification,
   store: Pick<Store, 'agents' | 'ledger' | 'requests' | 'runs' | 'standingApprovals'>,
 ): Promise<Pick<Delivery, 'runTitle' | 'runNotices'>> {
-  const runState = await store.runs.getState(run);
-  if (runState === undefined) return {};
+  const record = await store.runs.get(run);
+  if (record === undefined) return {};
   const request = isDecisionNeeded(type) ? await store.requests.get(subject) : undefined;
   const runNotices = request && listRunNotices(await readRunContext(request.state, store));
-  return omitUndefined({ runTitle: runState.title, runNotices });
+  return omitUndefined({ runTitle: record.label?.title, runNotices });
 }

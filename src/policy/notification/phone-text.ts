@@ -1,6 +1,7 @@
 import { truncate } from '../../contract/text.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
+import { truncateBeforeNumber } from '../../values/truncate.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
 import { describeIrreversibleSteps } from '../plan/list-text.ts';
 import { appendSelection } from '../plan/skip.ts';
@@ -90,5 +91,5 @@ function listWarningLines(request: MessageRequest, isWhole: boolean): (string | 
 
 function formatLine(start: string, text: string | undefined, maxLength = MAX_LINE): string | undefined {
   if (!text) return undefined;
-  return start + escapeControls(text.length > maxLength ? `${truncate(text, maxLength)}…` : text);
+  return start + escapeControls(text.length > maxLength ? `${truncateBeforeNumber(text, maxLength)}…` : text);
 }
