@@ -51,7 +51,7 @@ describe("a workflow agent in a test's Mandate", () => {
   it("has its exact plan's steps listed and skipped", async () => {
     const items = ['one', 'two'];
     const actions = items.map((item) => ({ kind: 'ledger_done', target: { item }, payload: {} }));
-    const plan = { agent: true, exact: true, approval: { approvers: [{ id: 'lea' }] } };
+    const plan = { agent: true as const, exact: true as const, approval: { approvers: [{ id: 'lea' }] } };
     const planning = { ...stage, plan, agent: { ...stage.agent, workflow: 'planner' } };
     const { pipeline } = aRunRequest([planning], { items, inputs: { actions: { type: 'string' } } });
     const worker = await Worker.create({ connection, taskQueue: 'ops', workflowBundle: { code } });
