@@ -1,3 +1,4 @@
+import { readExactPlan } from '../../contract/agent/exact-plan.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -5,6 +6,7 @@ import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
 import { getAppliedEdits } from '../../policy/approval/state.ts';
 import { nameAgent } from '../../policy/display-names.ts';
+import { nameSteps } from '../../policy/plan/skip.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -86,11 +88,13 @@ function AttemptError({ error }: { error: string }): Html {
   );
 }
 
-/** Returns ` (Amount from 129.90 EUR to 99.90 EUR)` for the amounts and dates that a decision has changed. */
+/** Returns ` (Amount from 129.90 EUR to 99.90 EUR)` for the amounts and dates that a decision has changed, or a plan's unticked steps. */
 function describeNewValues({ question }: RequestState, index: number, setting: EditSetting): string {
   const { accepted = [], terms } = question?.approval ?? {};
   const edits = getAppliedEdits(accepted[index]);
   if (terms === undefined || edits === undefined) return '';
+  const plan = readExactPlan(applyEditsToPayload(terms.action, edits));
+  if (plan !== undefined) return plan.skip.length === 0 ? ' (with every step)' : ` (without ${nameSteps(plan.skip)})`;
   const before = accepted
     .slice(0, index)
     .reduce((action, each) => applyEditsToPayload(action, getAppliedEdits(each) ?? {}), terms.action);
