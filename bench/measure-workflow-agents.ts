@@ -1,15 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { WorkflowClient } from '@temporalio/client';
-import { getStoreLocation, readConfig } from '../src/config/config.ts';
 import type { DescribedWorkflow } from '../src/lib/read-workflows.ts';
-import { openStore } from '../src/store/open.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import type { Figure } from './figure.ts';
 import type { Size } from './sizes.ts';
 import { describeOpenWorkflows } from './workflow-agents/pending-work.ts';
 import { Runs } from './workflow-agents/runs.ts';
-import { Services } from './workflow-agents/services.ts';
-import { prepareWorkers, type WorkerMemory, type Workers } from './workflow-agents/workers.ts';
+import type { Services } from './workflow-agents/services.ts';
+import { withAgentSetup } from './workflow-agents/setup.ts';
+import type { WorkerMemory, Workers } from './workflow-agents/workers.ts';
 
 // For ten seconds after a worker's last poll, Temporal still sends tasks to its sticky queue, where they time out.
 const STICKY_QUEUE_MS = 11_000;
@@ -35,28 +34,18 @@ interface Round {
 }
 
 /** What waiting workflow agents cost, and how fast they finish after both workers were killed. */
-export async function measureWorkflowAgents(
+export function measureWorkflowAgents(
   environment: BenchEnvironment,
   size: Setup['size'],
   onProgress: Setup['onProgress'],
 ): Promise<Figure[]> {
-  const store = await openStore(getStoreLocation(readConfig(environment.settings)));
-  const services = new Services();
-  let workers: Workers | undefined;
-  try {
-    await store.migrate();
-    await services.listen();
-    workers = await prepareWorkers(environment, services.url);
+  return withAgentSetup(environment, async ({ store, services, workers }) => {
     const runs = new Runs(environment, store, services);
     const setup: Setup = { workflows: environment.client.workflow, workers, runs, services, size, onProgress };
     const few = await measureRound(setup, size.few);
     const many = await measureRound(setup, size.many);
     return toFigures(few, many);
-  } finally {
-    await workers?.kill();
-    services.close();
-    await store.close();
-  }
+  });
 }
 
 async function measureRound(

@@ -17,11 +17,13 @@ export async function oncall(turn: Turn): Promise<string> {
 }
 
 /** Makes all its proposals at once, each with an ID that it has read. */
-export async function notifyAll({ inputs: { count, url = '' } }: Turn): Promise<void> {
+export async function notifyAll({ inputs: { count, url = '' }, phase, exactPlan }: Turn): Promise<string> {
+  if (exactPlan && phase === 'EXECUTE') return 'Every customer was told.';
   const customers = Array.from({ length: Number(count) }, (_, index) => `customer-${1_000 + index}`);
   await Promise.all(
     customers.map((text) =>
       propose({ action: { kind: 'webhook', target: { url }, payload: { body: { text } } }, seen: text }),
     ),
   );
+  return 'One notice for each customer.';
 }
