@@ -1,4 +1,6 @@
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { openDatabase } from '../../../src/store/open.ts';
 import { selectRepetitions } from '../../support/repetitions.ts';
 import { until } from '../../support/until.ts';
 import { postStatus, repeat, scale, tool, type Prompt } from './model.ts';
@@ -207,6 +209,21 @@ describe.concurrent('after a reset', () => {
       error: expect.stringContaining('two different actions'),
     });
     expect(await run.effects()).toEqual(['scale']);
+  });
+
+  it("a different action doesn't get the outcome of one whose proposal a restore has lost", async () => {
+    const run = await world.start();
+    const second = await (await run.next()).step(scale());
+    const database = await openDatabase({ file: join(world.mandate.folder, 'mandate.db') });
+    await database.write((tx) => tx.deleteFrom('proposals').where('agentId', '=', run.agentId).execute());
+    await database.close();
+    await run.reset(second);
+
+    const next = await (await run.next()).step(postStatus());
+    next.finish();
+
+    expect(next.results).toMatchObject([{ receipt: { done: 'post_status' } }]);
+    expect(await run.effects()).toEqual(['scale', 'post_status']);
   });
 
   it.each(selectRepetitions([0, 2, -1]))('to its task %i, agentRun adopts the running turn', async (task) => {
