@@ -1,4 +1,5 @@
 name: oncall
+title: '{{inputs.alert}}'
 inputs:
   alert: { type: string }
 stages:
@@ -7,14 +8,15 @@ stages:
     agent:
       id: oncall
       workflow: oncall
-      objective: '{{inputs.alert}} Read the metrics, fix the problem and post a status. Call one tool at a time.'
+      objective: '{{inputs.alert}} Read the metrics and fix the problem. Then post how soon it will recover.'
     plan:
       agent: true
-      approval: &approval
+      exact: true # you approve a list of actions, and Mandate runs exactly those
+      approval:
         approvers: [{ id: '{{run.requester}}' }] # you, for now
         rule: { requesterMayDecide: true }
         timeoutSeconds: 3600
         onTimeout: reject
     actions:
-      - { kind: add_servers, approval: *approval }
-      - { kind: post_status, approval: none } # only allowed if the action can be undone
+      - { kind: add_servers, approval: rules }
+      - { kind: post_status, approval: rules }

@@ -16,8 +16,8 @@ import { RUNS_REPETITIONS } from '../support/repetitions.ts';
 import { until } from '../support/until.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const EFFECTS = /^web-4711: added 2\ncheckout: posted .*\n$/;
-const REQUEST = /title +Add 2 servers to web-4711.*mandate approve/s;
+const EFFECTS = /^web-4711: added 2\nweb-4712: added 2\ncheckout: posted .*\n$/;
+const REQUEST = /title +Post a status for checkout: Back to normal.*mandate approve/s;
 
 let folder: string;
 let project: string;
@@ -99,7 +99,7 @@ it('continues on a new worker after kill -9, on its own server, and leaves no pr
   await waitFor(/Restarted your worker/);
   type('approve');
 
-  await waitFor(/of pager completed.*I added 2 servers to web-4711 and posted a status/s);
+  await waitFor(/of pager completed.*I added servers and posted a status/s);
   expect(await child).toMatchObject({ exitCode: 0, all: expect.stringMatching(/\[client] Run .*: completed/) });
   expect(read('cloud.log')).toMatch(EFFECTS);
   expect(readdirSync(folder)).not.toContain('other');
@@ -108,7 +108,7 @@ it('continues on a new worker after kill -9, on its own server, and leaves no pr
 
 describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
   it('fails its replay test after a nondeterministic change, until the run is recorded again', async () => {
-    edit('src/workflows.ts', 'const actions =', 'await readMetrics(); const actions =');
+    edit('src/workflows.ts', 'const tools =', 'await readMetrics(); const tools =');
 
     expect(await npm('test', 'replay')).toMatchObject({ exitCode: 1, all: expect.stringMatching(/nondeterminism/i) });
     expect(await npm('run', 'record')).toMatchObject({ exitCode: 0 });
@@ -148,14 +148,14 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     await waitFor(/mandate approve/);
     type('y');
     await waitFor(REQUEST);
-    type('reject because it costs too much');
-    await waitFor(/I didn't add any servers.*until you press Ctrl-C/s);
+    type('reject because it may take longer');
+    await waitFor(/couldn't post a status.*until you press Ctrl-C/s);
     expect(await fetch((await waitFor(/Temporal UI +(\S+)/)) ?? '')).toMatchObject({ status: 200 });
 
     child.stdin.write('\u0003');
 
     expect(await child).toMatchObject({ exitCode: 0 });
-    expect(read('cloud.log')).toBe('');
+    expect(read('cloud.log')).not.toContain('Back to normal');
     await waitForNoProcesses();
   });
 
@@ -173,7 +173,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     first.type('approve');
     await first.waitFor(REQUEST);
     await stop();
-    edit('src/workflows.ts', 'const actions =', 'await readMetrics(); const actions =');
+    edit('src/workflows.ts', 'const tools =', 'await readMetrics(); const tools =');
     edit('src/actions/post-status.ts', 'undo:', "credentials: ['BOARD_TOKEN'], undo:");
 
     const { child, waitFor } = start();
@@ -195,16 +195,19 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     await waitForNoProcesses();
   });
 
-  it("answers each mistake of the model at MODEL_URL, and accepts an ID once it's been read", async () => {
-    const scaling = JSON.stringify({ target: { cluster: 'web-4711' }, payload: { count: 3 } });
+  it('answers each mistake of the model at MODEL_URL, and keeps a denied action out of the plan', async () => {
+    const add = (count: number) => [
+      'add_servers',
+      JSON.stringify({ target: { cluster: 'web-4711' }, payload: { count } }),
+    ];
     const script = [
-      ['add_servers', scaling],
-      'I will add servers.',
+      ['reboot', '{}'],
       ['add_servers', '{"target":'],
       ['add_servers', 'null'],
-      ['add_servers', scaling],
       ['read_metrics', ''],
-      ['add_servers', scaling],
+      add(6),
+      add(3),
+      'I will add servers.',
       'Done.',
     ];
     const results: unknown[] = [];
@@ -225,16 +228,17 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     onTestFinished(() => void model.close());
 
     const { child, type } = start({ MODEL_URL: `http://127.0.0.1:${(model.address() as AddressInfo).port}/v1` });
-    type('approve\napprove');
+    type('approve');
 
     expect(await child).toMatchObject({ exitCode: 0 });
     expect(results).toMatchObject([
-      "You can't call add_servers now.",
+      'There is no tool named reboot.',
       'The arguments must be valid JSON.',
       { outcome: 'refused' },
-      { outcome: 'refused', reason: expect.stringContaining('web-4711') },
-      { cluster: 'web-4711' },
-      { outcome: 'completed' },
+      { service: 'checkout' },
+      { outcome: 'refused', reason: expect.stringContaining('at most five servers') },
+      // A warning about an invented ID would name it.
+      { outcome: 'planned', message: expect.not.stringContaining('web-4711') },
     ]);
     expect(read('cloud.log')).toBe('web-4711: added 3\n');
   });

@@ -1,23 +1,33 @@
 // Answers like a model, so that the project runs without an account. Set MODEL_URL to use a real one.
 import type { Message, Reply } from './activities.ts';
 
-export function scriptedReply(messages: Message[], tools: { name: string }[]): Reply {
-  const results = messages.filter((message) => message.role === 'tool');
-  const [metrics, scaling, posting] = results.map(({ content }) => JSON.parse(content as string));
+export function scriptedReply(messages: Message[]): Reply {
+  const [system = '', prompt = ''] = messages.map(({ content }) => content as string);
+  const results = messages.filter(({ role }) => role === 'tool').map(({ content }) => content as string);
+  return system.includes('PLAN') ? plan(results) : followUp(prompt, results);
+}
 
+function plan(results: string[]): Reply {
+  const [metrics, ...answers] = results.map((result) => JSON.parse(result));
   if (metrics === undefined) return call('read_metrics', {});
-  const { service, cluster, cpuPercent } = metrics;
+  const { service, clusters, cpuPercent } = metrics;
 
-  const isPlanning = !tools.some(({ name }) => name === 'add_servers');
-  if (isPlanning) return say(`The ${service} servers are at ${cpuPercent}% CPU. I'll add two, then post a status.`);
+  const cluster = clusters[answers.length];
+  if (cluster !== undefined) return call('add_servers', { target: { cluster }, payload: { count: 2 } });
+  const refusal = answers.find(({ outcome }) => outcome !== 'planned');
+  if (refusal !== undefined) return say(`I had to leave out some servers. ${refusal.reason}`);
+  return say(`The ${service} servers are at ${cpuPercent}% CPU, so they need more capacity.`);
+}
 
-  if (scaling === undefined) return call('add_servers', { target: { cluster }, payload: { count: 2 } });
-  if (scaling.outcome !== 'completed') return say(`I didn't add any servers (${scaling.outcome}).`);
+/** The prompt contains the result of each step that ran. */
+function followUp(prompt: string, [posting]: string[]): Reply {
+  const minutes = /"readyInMinutes":(\d+)/.exec(prompt)?.[1];
+  if (minutes === undefined) return say("I didn't add any servers.");
 
-  const text = "We've added capacity and are watching the recovery.";
-  if (posting === undefined) return call('post_status', { target: { service }, payload: { text } });
-  const posted = posting.outcome === 'completed' ? 'and posted a status' : "but couldn't post a status";
-  return say(`I added ${scaling.receipt.added} servers to ${cluster} ${posted}.`);
+  const text = `Back to normal in ${minutes} minutes.`;
+  if (posting === undefined) return call('post_status', { target: { service: 'checkout' }, payload: { text } });
+  const isPosted = JSON.parse(posting).outcome === 'completed';
+  return say(`I added servers ${isPosted ? 'and posted' : "but couldn't post"} a status.`);
 }
 
 function say(content: string): Reply {

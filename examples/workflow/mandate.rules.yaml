@@ -1,0 +1,8 @@
+# These rules apply to every step of a plan, and to any action after it.
+version: 2
+extends: built-in
+deny:
+  - { tool: add_servers, when: input.count > 5, because: one action may add at most five servers }
+ask: # a rule without `approvers` leaves the decision to the plan's approvers
+  - { tool: add_servers, because: servers cost money }
+  - { tool: post_status, because: the whole company reads the status board }
