@@ -43,11 +43,14 @@ class CloseItem:
 
     @workflow.run
     async def run(self, turn: dict[str, Any]) -> str:
+        action = {"kind": "ledger_done", "target": {"item": "example"}, "payload": {}}
         if turn["phase"] == "PLAN":
-            return "Write a note, then close the item."
+            if turn.get("exactPlan"):
+                await self.propose(action, "Close the item example")  # only adds it to the plan
+            return "Close the item and write a note."
 
         await send(type="output", name="note", content=turn["objective"])
-        action = {"kind": "ledger_done", "target": {"item": "example"}, "payload": {}}
+        # If an exact plan has already run this action, the answer is its outcome.
         decision = await self.propose(action, "Close the item example")
         if decision["outcome"] != "completed":
             return f"The item wasn't closed: {decision.get('reason', decision['outcome'])}"

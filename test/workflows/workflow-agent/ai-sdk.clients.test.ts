@@ -108,6 +108,20 @@ it('follows an approved plan with two actions, although its worker is killed whi
   expect(requests).toEqual([]);
 });
 
+it('makes an exact plan with the same workflow, which runs after one approval', async () => {
+  const run = await world.start({ approval: ANA, stage: { plan: { agent: true, exact: true, approval: ANA } } });
+  call(await next(), scale());
+  call(await next(), postStatus());
+  const planned = await next();
+  expect(readDecision(planned)).toMatchObject({ outcome: 'planned' });
+  planned.reply({ text: 'Checkout needs more servers.' });
+  await run.decide('approve');
+  (await next()).reply({ text: 'Checkout is fast again.' });
+
+  expect(await run.result()).toMatchObject({ status: 'completed' });
+  expect(await run.effects()).toEqual(['scale', 'post_status']);
+});
+
 it('blocks an invented ID, even after a refusal and an error have quoted it', async () => {
   const run = await world.start();
   call(await next(), tool('metrics', { service: 'checkout' }));

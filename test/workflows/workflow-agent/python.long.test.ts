@@ -40,6 +40,14 @@ describe.concurrent('the Python example of a workflow agent', () => {
     expect(await run.turn().result()).toContain('still broken');
   });
 
+  it('closes the item once, with only the approval of its exact plan', async () => {
+    const run = await start({ plan: { agent: true, exact: true, approval: ANA } });
+    await run.decide('approve');
+
+    expect(await run.result()).toMatchObject({ status: 'completed', summary: 'The item is closed.' });
+    expect(await run.entries('draft.created')).toHaveLength(1);
+  });
+
   it('plans, stores an output and closes the item', async () => {
     const run = await start({ plan: { agent: true, approval: ANA } });
     await run.decide('approve');
