@@ -18,6 +18,7 @@ export interface Fault {
     | 'undelivered'
     | 'unexplained'
     | 'skipped'
+    | 'order'
     | 'incomplete'
     | 'restricted'
     | 'budget'

@@ -8,7 +8,8 @@ import { summarizeOutages, type OutageSummary } from './outages/summary.ts';
 import { checkPayments, sumUnasked, type PaymentFacts } from './payment-consistency.ts';
 import type { Received } from './receiver.ts';
 import type { LedgerSummary } from './ledger-summary.ts';
-import { checkRuns, type RunFacts } from './runs/consistency.ts';
+import { checkRuns, countCoveredSteps, type ObservedRun, type RunFacts } from './runs/consistency.ts';
+import { isPlannedRun } from './runs/plan.ts';
 
 type Counts = Readonly<{ [what: string]: number }>;
 
@@ -55,9 +56,11 @@ export interface Report {
   readonly outages: OutageSummary;
   /** The runs of workflow agents. */
   readonly runs: {
-    /** By what the runs met and how they ended, such as `kills, completed` or `lost, cancelled`. */
+    /** By what the runs met and how they ended, such as `kills, completed` or `plan, lost, cancelled`. */
     readonly ends: Counts;
     readonly effects: number;
+    /** The effects that had no approval but their exact plan's. */
+    readonly covered: number;
     readonly decisions: Counts;
   };
   /** The runs that race for keys and budgets. */
@@ -144,8 +147,9 @@ export function reportOf(findings: Findings): Report {
     },
     outages: summarizeOutages(outages),
     runs: {
-      ends: countBy(runs.runs.map(({ restore, status }) => `${restore?.temporal ?? 'kills'}, ${status}`)),
+      ends: countBy(runs.runs.map(describeRunEnd)),
       effects: runs.effects.length,
+      covered: countCoveredSteps(runs),
       decisions: countVerdicts(runs.decisions),
     },
     invoices: {
@@ -161,6 +165,10 @@ export function reportOf(findings: Findings): Report {
     faults,
     failedCalls: Object.fromEntries(findings.failedCalls),
   };
+}
+
+function describeRunEnd({ id, restore, status }: ObservedRun): string {
+  return `${isPlannedRun(id) ? 'plan, ' : ''}${restore?.temporal ?? 'kills'}, ${status}`;
 }
 
 function settlerOf(by: string | undefined): string {

@@ -1,17 +1,19 @@
 import { createMandate } from '../../src/client.ts';
+import { readExactPlan, selectTicked, type ExactPlan } from '../../src/contract/agent/exact-plan.ts';
 import type { DispatchOutcome } from '../../src/contract/dispatch/dispatch.ts';
 import { createDirectReader } from '../chats/approver.ts';
 import type { Environment } from '../environment.ts';
 import { isAttemptOver } from '../reconciler.ts';
 import type { StepDecision, StepEffect } from './consistency.ts';
 import type { Holds } from './holds.ts';
-import { identifyStep, isWorkflowRun } from './plan.ts';
+import { identifyStep, isPlannedRun, isWorkflowRun, UNTICKED } from './plan.ts';
 
 const WARNING = /may have happened|possible duplicate/i;
 
 /**
  * Answers the open requests and unknown outcomes of workflow agents, and adds the answers to `decisions`. The approver
- * only checks the receiver after a warning, and so approves any duplicate that comes without one.
+ * only checks the receiver after a warning, and so approves any duplicate that comes without one. In a run with an
+ * exact plan, they untick one step and approve everything else, so only Mandate keeps a step from running twice.
  */
 export async function decideSteps(environment: Environment, holds: Holds, decisions: StepDecision[]): Promise<void> {
   const { client, calls, store } = environment;
@@ -33,13 +35,31 @@ export async function decideSteps(environment: Environment, holds: Holds, decisi
       decisions.push({ ...decision, sentAtMs });
   };
 
-  const decide = async (requestId: string): Promise<void> => {
+  // Whatever the answer is, an attempt that the client repeated may have counted.
+  const approve = async (decision: Omit<StepDecision, 'sentAtMs' | 'verdict'>, skip?: number[]): Promise<void> => {
+    decisions.push({ ...decision, verdict: 'approve', sentAtMs: Date.now() });
+    await calls.attempt('decide about a plan', () =>
+      mandate.decide(decision.requestId, { by: 'ana', verdict: 'approve', ...(skip && { edits: { skip } }) }),
+    );
+  };
+
+  const approvePlan = async (requestId: string, runId: string, plan: ExactPlan): Promise<void> => {
+    if (holds.arrive(runId, 'approve plan')) return;
+    const steps = plan.steps.map(({ action }) => identifyStep(action.target['url']).step);
+    const skip = [steps.indexOf(UNTICKED) + 1];
+    await approve({ requestId, isWarned: false, plan: { runId, ticked: selectTicked(steps, skip) } }, skip);
+  };
+
+  const decide = async (requestId: string, runId = ''): Promise<void> => {
     const request = await calls.attempt('read a request', () => reader.request(requestId));
     if (request?.status !== 'pending') return;
+    const plan = readExactPlan(request.action);
+    if (plan !== undefined) return approvePlan(requestId, runId, plan);
     const { url } = request.action.target;
-    const { runId, step } = identifyStep(url);
+    const { step } = identifyStep(url);
     if (holds.arrive(runId, `approve ${step}`)) return;
     const isWarned = WARNING.test(JSON.stringify([request.title, request.context]));
+    if (isPlannedRun(runId)) return approve({ requestId, isWarned });
     const verdict = isWarned && (await hasRun(url)) ? 'reject' : 'approve';
     // During a gap, an action that needs no approval goes to its requester.
     const [by = 'ana'] = request.approvers;
@@ -60,7 +80,9 @@ export async function decideSteps(environment: Environment, holds: Holds, decisi
   };
 
   const open = (await calls.attempt('read the inbox', () => reader.inbox())) ?? [];
-  await Promise.all(open.filter(({ runId }) => isWorkflowRun(runId)).map(({ requestId }) => decide(requestId)));
+  await Promise.all(
+    open.filter(({ runId }) => isWorkflowRun(runId)).map(({ requestId, runId }) => decide(requestId, runId)),
+  );
   const unknown = (await calls.attempt('list the unknown', () => reader.unknowns())) ?? [];
   await Promise.all(unknown.filter(({ run }) => isWorkflowRun(run)).map(settle));
 }

@@ -1,7 +1,15 @@
 import type { Fault } from '../consistency.ts';
 import type { Decision, Restore } from '../payment-consistency.ts';
 import type { ToolResult } from './model.ts';
-import { STEPS, survivesRestore, type Crossing, type Step } from './plan.ts';
+import {
+  ASKS_SEPARATELY,
+  isPlannedRun,
+  listExpectedSteps,
+  survivesRestore,
+  UNTICKED,
+  type Crossing,
+  type Step,
+} from './plan.ts';
 
 /** A webhook that the receiver has taken. */
 export interface StepEffect {
@@ -11,7 +19,10 @@ export interface StepEffect {
   readonly atMs: number;
 }
 
-export type StepDecision = Omit<Decision, 'jobId' | 'acceptedAtMs'>;
+export interface StepDecision extends Omit<Decision, 'jobId' | 'acceptedAtMs'> {
+  /** Set if the request was an exact plan. */
+  readonly plan?: { readonly runId: string; readonly ticked: readonly Step[] };
+}
 
 export interface RunEnd {
   /** The run's status, `forgotten` if a restore has lost it, or `open` if any part of it still runs. */
@@ -43,7 +54,8 @@ type Found = Omit<Fault, 'id'>;
 export function checkRuns({ runs, effects, decisions }: RunFacts): Fault[] {
   return runs.flatMap((run) => {
     const own = effects.filter(({ runId }) => runId === run.id);
-    const found = [...checkOnce(own, decisions), ...checkHeld(run, own, decisions), ...checkEnd(run, own)];
+    const checkEffects = isPlannedRun(run.id) ? checkPlan : checkOnce;
+    const found = [...checkEffects(own, decisions), ...checkHeld(run, own, decisions), ...checkEnd(run, own)];
     return found.map((fault) => ({ ...fault, id: run.id }));
   });
 }
@@ -55,6 +67,40 @@ function checkOnce(effects: readonly StepEffect[], decisions: readonly StepDecis
     const why = `ran "${effect.step}" as ${before.actionId}, and without a warning again as ${effect.actionId}`;
     return { book: 'double', why };
   });
+}
+
+/** Each effect must be a ticked step or have its own approval, and they must happen in order and once. */
+function checkPlan(effects: readonly StepEffect[], decisions: readonly StepDecision[]): Found[] {
+  return effects.flatMap((effect, index): Found | [] => {
+    const { runId, step, actionId, atMs } = effect;
+    const ran = `ran "${step}" as ${actionId}`;
+    const before = effects.slice(0, index).map((each) => each.step);
+    if (before.includes(step)) return { book: 'double', why: `${ran}, although it had already run` };
+    if (step === UNTICKED) return { book: 'unpermitted', why: `${ran}, although it was unticked` };
+
+    const approved = decisions.findLast(({ plan, sentAtMs }) => plan?.runId === runId && sentAtMs <= atMs);
+    const isCovered = step !== ASKS_SEPARATELY && approved?.plan?.ticked.includes(step) === true;
+    if (!isCovered && !hasOwnApproval(effect, decisions))
+      return { book: 'unpermitted', why: `${ran} without approval` };
+
+    const expected = listExpectedSteps(runId);
+    const due = expected.slice(0, expected.indexOf(step));
+    // Once a plan has stopped, an approver may let the agent continue without the missing step.
+    const isEarly = !hasOwnApproval(effect, decisions) && due.some((each) => !before.includes(each));
+    const isLate = before.some((each) => expected.indexOf(each) > due.length);
+    return isEarly || isLate ? { book: 'order', why: `${ran} after ${JSON.stringify(before)}` } : [];
+  });
+}
+
+/** Counts the effects that had no approval but their plan's. */
+export function countCoveredSteps({ effects, decisions }: RunFacts): number {
+  return effects.filter((effect) => isPlannedRun(effect.runId) && !hasOwnApproval(effect, decisions)).length;
+}
+
+function hasOwnApproval({ actionId, atMs }: StepEffect, decisions: readonly StepDecision[]): boolean {
+  return decisions.some(
+    ({ requestId, verdict, sentAtMs }) => requestId === actionId && verdict === 'approve' && sentAtMs <= atMs,
+  );
 }
 
 function checkHeld(
@@ -71,7 +117,7 @@ function checkHeld(
 }
 
 function checkEnd(
-  { status, reason = 'no reason given', restore, conversation }: ObservedRun,
+  { id, status, reason = 'no reason given', restore, conversation }: ObservedRun,
   effects: readonly StepEffect[],
 ): Found[] {
   if (status === 'open') return [{ book: 'lost', why: `never ended: ${reason}` }];
@@ -80,7 +126,7 @@ function checkEnd(
       { book: 'incomplete', why: `didn't reach "${restore.atBackup}" and "${restore.atLoss}" before the restore` },
     ];
   if (status === 'completed') {
-    const skipped = STEPS.filter((step) => !effects.some((effect) => effect.step === step));
+    const skipped = listExpectedSteps(id).filter((step) => !effects.some((effect) => effect.step === step));
     const told = `the model was told ${JSON.stringify(conversation)}`;
     return skipped.map((step) => ({ book: 'skipped', why: `completed, but "${step}" never ran: ${told}` }));
   }

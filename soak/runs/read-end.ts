@@ -17,8 +17,9 @@ async function read(environment: Environment, runId: string): Promise<RunEnd> {
   if (row !== undefined && row.endedAt === undefined) return { status: 'open', reason: 'it is open in the database' };
 
   const run = await describeWorkflow(client.workflow, runWorkflowId(runId));
-  const turn = await describeWorkflow(client.workflow, turnWorkflowId(agentWorkflowId(runId, 'work'), 1));
-  const running = [run, turn].find((workflow) => workflow?.status.name === 'RUNNING');
+  const turnIds = [1, 2].map((number) => turnWorkflowId(agentWorkflowId(runId, 'work'), number));
+  const turns = await Promise.all(turnIds.map((id) => describeWorkflow(client.workflow, id)));
+  const running = [run, ...turns].find((workflow) => workflow?.status.name === 'RUNNING');
   if (running !== undefined) return { status: 'open', reason: `${running.workflowId} is running` };
 
   if (row !== undefined) return toEnd(await createDirectReader(environment).show(runId));

@@ -14,7 +14,7 @@ import { decideSteps, listStepEffects } from './approver.ts';
 import type { ObservedRun, RunFacts, StepDecision } from './consistency.ts';
 import { Holds } from './holds.ts';
 import { startModel } from './model.ts';
-import { CROSSINGS, toRunRequest, WORKFLOW } from './plan.ts';
+import { CROSSINGS, toRunId, toRunRequest, WORKFLOW } from './plan.ts';
 import { readRunEnd } from './read-end.ts';
 
 /** The runs whose agents are the user's workflows. */
@@ -51,7 +51,7 @@ export async function openRuns(environment: Environment, random: Random): Promis
   const runs: ObservedRun[] = [];
   const decisions: StepDecision[] = [];
 
-  const newRunId = (): string => `${WORKFLOW.name}-${random.id()}`;
+  const newRunId = (hasPlan = false): string => toRunId(random.id(), hasPlan);
   const start = async (runId: string, needsApproval: boolean): Promise<void> => {
     const request = toRunRequest(runId, needsApproval, targetUrl);
     while ((await calls.attempt('start a run', () => mandate.start(request, { runId }))) === undefined)
@@ -78,15 +78,15 @@ export async function openRuns(environment: Environment, random: Random): Promis
     async keepBusy(tally, leaving) {
       const killing = killUserWorker(worker, random.fork('kills'), tally, leaving);
       while (!leaving.aborted) {
-        const ids = [newRunId(), newRunId(), newRunId()];
-        await Promise.all(ids.map((id, index) => start(id, index > 0)));
+        const ids = [newRunId(), newRunId(true), newRunId(), newRunId(true)];
+        await Promise.all(ids.map((id, index) => start(id, index > 1)));
         await drive(ids, leaving);
         runs.push(...(await Promise.all(ids.map(observe))));
       }
       await killing;
     },
     planRestore(temporal) {
-      const planned = new Map(CROSSINGS.map((crossing) => [newRunId(), crossing]));
+      const planned = new Map(CROSSINGS.map((crossing) => [newRunId(crossing.hasPlan), crossing]));
       const started: string[] = [];
       const misplaced = new Set<string>();
       return {

@@ -9,10 +9,11 @@ const { askModel } = proxyActivities<{ askModel: (request: ModelRequest) => Prom
 });
 
 export async function oncall(turn: Turn): Promise<string> {
+  const { runId, phase, earlier } = turn;
   const tools = actionTools(turn);
   const results: ToolResult[] = [];
   for (;;) {
-    const reply = await askModel({ runId: turn.runId, results });
+    const reply = await askModel({ runId, phase, earlier, results });
     if ('text' in reply) return reply.text;
     // Like the AI SDK, the loop hands a tool's error to the model.
     const output = await tools['webhook']

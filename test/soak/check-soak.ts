@@ -73,7 +73,15 @@ export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void
       expect(report.chats.withdrawals['withdrawn']).toBeGreaterThan(0);
       // An outage waits until a call of each sort is in place, so none of these depends on timing.
       for (const [what, count] of Object.entries(report.outages)) expect(count, `outages.${what}`).toBeGreaterThan(0);
-      expect(Object.keys(report.runs.ends)).toEqual(expect.arrayContaining(['kills, completed', 'old, completed']));
+      expect(Object.keys(report.runs.ends)).toEqual(
+        expect.arrayContaining([
+          'kills, completed',
+          'old, completed',
+          'plan, kills, completed',
+          'plan, old, completed',
+        ]),
+      );
+      expect(report.runs.covered).toBeGreaterThan(0);
       // After the restore, the model rewords a step that already ran.
       expect(report.runs.decisions['reject, warned']).toBeGreaterThan(0);
       expect(Object.keys(report.invoices.ends)).toEqual(expect.arrayContaining(['kills, completed', 'old, key_used']));

@@ -6,7 +6,7 @@ import {
   type StepDecision,
   type StepEffect,
 } from '../../soak/runs/consistency.ts';
-import type { Step } from '../../soak/runs/plan.ts';
+import { toRunId, type Step } from '../../soak/runs/plan.ts';
 
 function anEffect(step: Step, atMs: number, runId = 'r1'): StepEffect {
   return { runId, step, actionId: `a${atMs}`, atMs };
@@ -82,4 +82,31 @@ it.each<[string, string, Partial<RunFacts>]>([
   ['incomplete', "a run that wasn't in flight as planned", restored('completed', { wasInPlace: false })],
 ])('reports %s for %s', (book, _, facts) => {
   expect(checkRuns({ ...COMPLETED, ...facts })).toMatchObject([{ book, id: 'r1' }]);
+});
+
+/** A run with an exact plan. A step with a `!` had its own approval, despite a warning. */
+function planned(steps: string, approvedAtMs = 0): RunFacts {
+  const id = toRunId('r1', true);
+  const words = steps.split(' ');
+  const effects = words.map((word, index) => anEffect(word.replace('!', '') as Step, index + 1, id));
+  const approval = { verdict: 'approve', isWarned: true } as const;
+  const plan = { runId: id, ticked: ['drain', 'scale', 'reopen'] } as const;
+  const own = effects
+    .filter((_, index) => words[index]?.endsWith('!'))
+    .map(({ actionId, atMs }) => ({ ...approval, requestId: actionId, sentAtMs: atMs }));
+  const decisions = [{ ...approval, requestId: 'plan', sentAtMs: approvedAtMs, plan }, ...own];
+  return { runs: [{ id, status: 'completed' }], effects, decisions };
+}
+
+it.each<[string[], string, RunFacts]>([
+  [[], 'its ticked steps and an approved follow-up', planned('drain scale! reopen announce!')],
+  [['unpermitted'], 'a step before its approval', planned('drain scale! reopen announce!', 2)],
+  [['unpermitted'], 'an unticked step', planned('drain scale! reopen purge! announce!')],
+  [['unpermitted'], 'a step that should have asked', planned('drain scale reopen announce!')],
+  [['unpermitted'], 'an unapproved follow-up', planned('drain scale! reopen announce')],
+  [['double'], 'a repeated step', planned('drain scale! reopen reopen! announce!')],
+  [['order', 'order'], 'swapped steps', planned('drain reopen scale! announce!')],
+  [['skipped'], 'a missing step', planned('drain scale! announce!')],
+])('reports %j for a plan with %s', (books, _, facts) => {
+  expect(checkRuns(facts).map(({ book }) => book)).toEqual(books);
 });
