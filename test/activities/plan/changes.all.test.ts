@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
+import { holdDraft } from '../../../src/policy/dispatch/draft-state.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
 import { openGap } from '../../support/gap.ts';
 import { PAYABLES_RULES } from '../../support/payables.ts';
@@ -166,6 +167,22 @@ describe('after the approval, a step', () => {
     await openGap(desk.store);
 
     expect(await run.apply()).toMatchObject({ status: 'pending', warningCode: 'gap' });
+  });
+
+  it('that a restore has held may have run, even if it then expires', async () => {
+    const { plan, desk, proceed } = await openPaymentRuns();
+    const run = await plan([invoice(1)]);
+    await run.vote('lea');
+    const step = (await run.openStep())!;
+    await desk.store.requests.updateRequest({ id: step.draftId, call: 'restore', nowMs: Date.now() }, (stored) => ({
+      state: { ...stored!.state, draft: holdDraft(stored!.state.draft!, new Date().toISOString()) },
+      createCallerAnswer: () => null,
+    }));
+    await withClockAhead(25 * HOUR, () => proceed(step));
+
+    expect(await run.openTurn('EXECUTE')).toMatchObject({
+      packet: { prompt: expect.stringContaining('1. May have run') },
+    });
   });
 
   it("asks about a possible duplicate that the list didn't show", async () => {
