@@ -172,7 +172,7 @@ it.each(rows)('checks %s', async (_name, { play, result, except = [] }, row) => 
 
 it('presents a correction as one in the terminal', async () => {
   await office.addPerson('editor');
-  office.world.writeRules(createRules(['editor']));
+  office.world.writeRules(JSON.stringify({ ...JSON.parse(createRules(['editor'])), approvers: ['editor'] }, null, 1));
   const { readRefund } = createScene(office, 'terminal', 'editor');
   const draft = await readRefund({ amount: 24_900, note: 'Hello\nwet box' });
   await draft.decide({ verdict: 'reject', reason: 'Request changes: Offer less.' });
