@@ -23,8 +23,10 @@ import {
   readDuplicatedActions,
   readIdenticalActions,
   readProposedInRun,
+  readRecoveredDigest,
   readReplacementId,
   refuseTakenId,
+  restoreProposal,
 } from './earlier-actions.ts';
 import { releaseNonExpiringLocks, ENDED_STATUSES } from './locks.ts';
 import { readTrust } from './trust.ts';
@@ -123,6 +125,11 @@ export function createAgents(database: Database) {
         const trust = await readTrust(tx, current.agent.spec.stage.agent.id);
         const { answer: judged, request, changed } = judgeProposal(current.agent, Number(before), trust);
         if (changed === undefined) return judged;
+        const lost = request && attempt && (await readRecoveredDigest(tx, request.draftId));
+        if (request !== undefined && lost !== undefined && lost !== digest) {
+          await restoreProposal(tx, { agentId: id, name: proposal.id, digest: lost }, request.draftId);
+          return refuseTakenId(tx, request.draftId);
+        }
         const answer = await markPossibleDuplicate(
           tx,
           id,

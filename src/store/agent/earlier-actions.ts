@@ -30,6 +30,12 @@ export async function restoreProposal(db: Kysely<Tables>, lost: LostProposal, dr
     .execute();
 }
 
+/** A restore can recover an action without its proposal. Another action must not get its ID, and so its outcome. */
+export async function readRecoveredDigest(db: Kysely<Tables>, draftId: string): Promise<string | undefined> {
+  const row = await db.selectFrom('requests').select('state').where('id', '=', draftId).executeTakeFirst();
+  return row && (JSON.parse(row.state) as RequestState).draft?.digests[0];
+}
+
 /** Answers a proposal whose ID belongs to another one. `draftId` is null if that one was refused. */
 export async function refuseTakenId(db: Kysely<Tables>, draftId: string | null): Promise<ProposalAnswer> {
   const [earlier] = draftId === null ? [] : await readEarlierActions(db, [draftId]);

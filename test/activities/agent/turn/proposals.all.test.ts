@@ -3,14 +3,17 @@ import { expect, it } from 'vitest';
 import { submitProposal } from '../../../../src/activities/agent/turn/proposals.ts';
 import type { AgentRunInput } from '../../../../src/contract/agent/agent.ts';
 import type { ProposalEvent } from '../../../../src/contract/agent/protocol.ts';
+import { DispatchInput } from '../../../../src/contract/dispatch/dispatch.ts';
 import { AgentLifecycle } from '../../../../src/policy/agent/agent-lifecycle.ts';
 import { createProposalRefusal, type ProposalAnswer } from '../../../../src/policy/agent/proposal.ts';
 import { TierRules } from '../../../../src/policy/agent/tier.ts';
+import { createDraft } from '../../../../src/policy/dispatch/draft-state.ts';
 import { EnforcementSettings } from '../../../../src/policy/enforcement/settings.ts';
 import type { Store } from '../../../../src/store/open.ts';
 import { anAgentInput, closesItem, openedAgent } from '../../../support/agent-record.ts';
 import { describeOnSqlite, openFresh } from '../../../support/databases.ts';
 import { BUILT_IN_HANDLERS, ENFORCEMENT } from '../../../support/enforcement.ts';
+import { anInvoice } from '../../../support/payables.ts';
 import { anAgentStage } from '../../../support/pipelines.ts';
 
 const ID = 'agent/run-1/work';
@@ -43,6 +46,21 @@ describeOnSqlite('a proposal is refused', (fresh) => {
       submit: (proposal = closesItem(), more = {}) => submitProposal(ID, spec, proposal, 'draft', { ...deps, ...more }),
     };
   }
+
+  it('if a restore has recovered another action with its ID', async () => {
+    const { store, submit } = await startAgent();
+    const request = { ...DispatchInput.parse(anInvoice({ amount: 1 })), draftId: 'draft' };
+    const draft = { ...createDraft(request, 0), status: 'completed' } as const;
+    await store.requests.upsertRequest({ id: 'draft', call: 'restore', execution: '', given: '', nowMs: 0 }, () => ({
+      state: { requestId: 'draft', workflowId: 'action/draft', createdAtMs: 0, draft },
+      createCallerAnswer: () => null,
+    }));
+
+    expect(await submit()).toMatchObject({
+      isNameTaken: true,
+      earlier: { action: request.action, status: 'completed' },
+    });
+  });
 
   it('after 200 others in its stage', async () => {
     const { store, submit } = await startAgent();
