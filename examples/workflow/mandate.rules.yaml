@@ -6,3 +6,5 @@ deny:
 ask: # a rule without `approvers` leaves the decision to the plan's approvers
   - { tool: add_servers, because: servers cost money }
   - { tool: post_status, because: the whole company reads the status board }
+tests:
+  - { tool: add_servers, input: { cluster: web-4711, count: 6 }, expect: deny }

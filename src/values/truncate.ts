@@ -20,3 +20,8 @@ function cut(text: string, maxLength: number): string {
   // A single character can be longer than the limit. A joiner at the end joins nothing.
   return text.slice(0, index || maxLength).replace(/[\u200B-\u200D]$/, '');
 }
+
+/** Marks the cut with an ellipsis, which counts toward `maxLength`. */
+export function shortenText(text: string, maxLength: number): string {
+  return text.length > maxLength ? `${truncateBeforeNumber(text, maxLength - 1)}…` : text;
+}

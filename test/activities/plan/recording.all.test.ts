@@ -169,6 +169,9 @@ describe("a plan's request", () => {
 
     for (const edits of [{ steps: [] }, ...[[0], [3], [2, 1], [1, 1], ['1'], 1, null].map((skip) => ({ skip }))])
       expect(await run.vote('lea', { edits })).toMatchObject({ status: 'pending', votes: [] });
-    expect(await run.vote('lea', { edits: { skip: [1, 2] } })).toMatchObject({ status: 'approved' });
+    expect(await run.vote('lea', { edits: { skip: [1, 2] } })).toMatchObject({
+      status: 'approved',
+      title: 'Plan: Pay the open invoices.',
+    });
   });
 });
