@@ -1,9 +1,8 @@
 import { z } from 'zod';
 import { BUILT_IN_UNDO } from '../contract/dispatch/kinds.ts';
 import { JsonObject, type Json } from '../contract/json.ts';
-import { toValidTitle } from '../contract/text.ts';
+import { truncate, toValidTitle } from '../contract/text.ts';
 import { redactSecretsIn } from '../values/secrets.ts';
-import { shortenText } from '../values/truncate.ts';
 import type { BuiltInDefinition } from './kind.ts';
 
 /** Calls of coding agents also name their folder, their client and their run. */
@@ -33,7 +32,7 @@ const MAX_TITLE_LENGTH = 150;
 
 /** Returns one line with a tool and its arguments, such as `refund(order: "A-17", amount: 90)`. */
 export function summarizeCall(tool: string, input: JsonObject): string {
-  return toValidTitle(shortenText(`${tool}(${summarizeValues(input)})`, MAX_TITLE_LENGTH));
+  return toValidTitle(shorten(`${tool}(${summarizeValues(input)})`, MAX_TITLE_LENGTH));
 }
 
 /** Returns, for example, `order: "A-17", amount: 90`. */
@@ -50,5 +49,9 @@ function summarizeValue(value: Json): string {
   );
   // The start of a long list or object is hard to read, and says little.
   if (typeof value === 'object' && text.length > MAX_VALUE_LENGTH / 2) return Array.isArray(value) ? '[…]' : '{…}';
-  return shortenText(text, MAX_VALUE_LENGTH);
+  return shorten(text, MAX_VALUE_LENGTH);
+}
+
+function shorten(text: string, length: number): string {
+  return text.length > length ? `${truncate(text, length - 1)}…` : text;
 }

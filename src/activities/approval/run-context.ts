@@ -1,4 +1,3 @@
-import { findLatestPlanForAgent, readClarifiedPlans } from '../../agent-runtime/clarified-plans.ts';
 import { readPlanText } from '../../contract/agent/plan.ts';
 import { agentWorkflowId } from '../../contract/ids.ts';
 import type { JsonObject } from '../../contract/json.ts';
@@ -7,6 +6,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { explainTextPlan } from '../../policy/plan/text-plan.ts';
 import type { Store } from '../../store/open.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
+import { readShownObjective } from '../run/shown-objective.ts';
 import { listRunActions, type RunAction } from './run-actions.ts';
 
 /**
@@ -30,7 +30,7 @@ export interface RunContext {
   readonly textPlanNotice: string | undefined;
 }
 
-type ContextStore = Pick<Store, 'agents' | 'ledger' | 'standingApprovals'>;
+type ContextStore = Pick<Store, 'agents' | 'ledger' | 'runs' | 'standingApprovals'>;
 
 /** Returns undefined for tool calls and outside runs. The number of queries doesn't depend on the number of actions. */
 export async function readRunContext(state: RequestState, store: ContextStore): Promise<RunContext | undefined> {
@@ -43,7 +43,7 @@ export async function readRunContext(state: RequestState, store: ContextStore): 
   const isPlan = state.draft === undefined && state.question?.approval.action.kind === 'plan';
   const plan = isPlan ? undefined : agent?.plan;
   return {
-    objective: agent && redactSecretsIn(await readObjective(agent, store)),
+    objective: agent && (await readShownObjective(agent.spec, store)),
     plan: plan && redactSecretsIn(readPlanText(plan) ?? plan),
     planId: isPlan ? undefined : agent?.planProgress?.requestId,
     actions,
@@ -51,12 +51,6 @@ export async function readRunContext(state: RequestState, store: ContextStore): 
     stepNotice: describeStep(state),
     textPlanNotice: agent?.requestId === state.requestId ? await readTextPlanNotice(agent, store) : undefined,
   };
-}
-
-/** An operator may have redirected the agent. */
-async function readObjective({ spec: { runId, stage } }: AgentRecord, store: ContextStore): Promise<string> {
-  const instructions = findLatestPlanForAgent(await readClarifiedPlans(runId, store), stage.agent.id, stage.name);
-  return instructions?.objective.trim() || stage.agent.objective;
 }
 
 async function readTextPlanNotice({ asking, spec }: AgentRecord, store: ContextStore): Promise<string | undefined> {

@@ -1,6 +1,7 @@
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { toValidTitle, truncate } from '../../contract/text.ts';
 import { REDACTED, redactKnownSecrets, redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
+import { shortenText } from '../../values/truncate.ts';
 import { nameRun } from '../display-names.ts';
 import type { RunLabel, RunRecord } from './record.ts';
 import { listAllStages } from './stage-paths.ts';
@@ -37,11 +38,13 @@ function isTask({ name, stages: [first, ...others] }: Pipeline): boolean {
 
 function renderLine(template: string | undefined, names: TemplateContext): string {
   if (template === undefined) return '';
-  // In a sentence, nothing shows that a value came from an input named `password`. A variable may have copied it.
-  const redacted = redactSecretsIn(names);
-  const rendered = previewTemplate(template, redacted, MAX_SEARCHED);
-  const text = redactSecrets(redactKnownSecrets(rendered, listRemovedTexts(names, redacted)));
+  const text = redactRendered(previewTemplate(template, redactSecretsIn(names), MAX_SEARCHED), names);
   return text.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
+}
+
+/** In a sentence, nothing shows that a value came from an input named `password`. A variable may have copied it. */
+export function redactRendered(text: string, names: TemplateContext): string {
+  return redactSecrets(redactKnownSecrets(text, listRemovedTexts(names, redactSecretsIn(names))));
 }
 
 function listRemovedTexts(names: TemplateContext, redacted: TemplateContext): string[] {
@@ -50,5 +53,5 @@ function listRemovedTexts(names: TemplateContext, redacted: TemplateContext): st
 }
 
 function shortenLine(line: string): string {
-  return toValidTitle(line.length > MAX_SHOWN ? `${truncate(line, MAX_SHOWN - 1).trimEnd()}…` : line);
+  return toValidTitle(shortenText(line, MAX_SHOWN).replace(/ …$/, '…'));
 }

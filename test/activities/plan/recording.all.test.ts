@@ -151,6 +151,16 @@ describe("a plan's request", () => {
     expect(bank.paid).toEqual([1]);
   });
 
+  it('hides a secret input that its objective quotes', async () => {
+    const agent = { id: 'clerk', workflow: 'clerk', objective: 'Log in with correct-horse, and pay.' };
+    const run = await (
+      await openPaymentRuns()
+    ).plan([], { stage: { agent }, input: { inputs: { password: 'correct-horse' } } });
+
+    expect(run.objective).toContain('Log in with');
+    expect(JSON.stringify(await run.readPlan())).not.toContain('correct-horse');
+  });
+
   it('leaves its facts in the facts store', async () => {
     const { plan, desk, bank } = await openPaymentRuns();
     const run = await plan([invoice(900)]);
