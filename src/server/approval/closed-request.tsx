@@ -2,9 +2,11 @@ import { mayTakeBack } from '../../activities/order/take-back.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
+import type { AppliedPlan } from '../../contract/run/applied-plan.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import { adviseOnUnused, explainUnused, isLongUnused } from '../../policy/call/unused-approval.ts';
+import { summarizeSteps } from '../../policy/run/step-text.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -12,6 +14,7 @@ import { Fold } from '../frame/fold.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
+import { PlanStopNotice } from '../run/plan-progress.tsx';
 import { TakeBackForm } from './decide-form.tsx';
 import { requestPath } from './request-summary.ts';
 import { Result } from './result.tsx';
@@ -20,13 +23,14 @@ interface ClosedProps {
   readonly item: InboxItem;
   readonly state: RequestState;
   readonly viewer: Viewer;
+  readonly progress: AppliedPlan | undefined;
   readonly unused: UnusedApproval | undefined;
   /** The action that has taken over from an interrupted one. */
   readonly continuation: RequestState | undefined;
 }
 
 /** Says what became of a request, and what happens next. */
-export function ClosedRequest({ item, state, viewer, unused, continuation }: ClosedProps): Html {
+export function ClosedRequest({ item, state, viewer, progress, unused, continuation }: ClosedProps): Html {
   const { group, detail } = getRequestOutcome(state);
   const details = [detail, unused && explainUnusedCall(state, unused, viewer.clock)].filter(
     (each) => each !== undefined,
@@ -36,6 +40,8 @@ export function ClosedRequest({ item, state, viewer, unused, continuation }: Clo
       <p>
         <Result state={state} viewer={viewer} />
       </p>
+      {progress !== undefined && progress.steps.length > 0 && <p>Steps: {summarizeSteps(progress)}</p>}
+      {progress !== undefined && <PlanStopNotice plan={progress} viewer={viewer} />}
       {continuation !== undefined && (
         <p>
           <a href={requestPath(continuation.requestId)}>Tried again</a>: <Result state={continuation} viewer={viewer} />

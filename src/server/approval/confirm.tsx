@@ -28,6 +28,7 @@ import { ValueRows } from './value-rows.tsx';
 import { Values } from './values.tsx';
 import { Warnings } from './warnings.tsx';
 import { approvePlanText, PlanConfirmation } from './plan-decision.tsx';
+import { PlanTotals } from './plan-totals.tsx';
 import { EarlierProblems } from './run-context.tsx';
 
 interface ConfirmProps extends FormProps {
@@ -104,6 +105,7 @@ export function ConfirmIrreversibleActionPage({
         </h1>
         <Warnings item={item} warnings={warnings} />
         <EarlierProblems job={job} />
+        {plan !== undefined && <PlanTotals item={item} steps={plan.steps} />}
         <p>
           {escapeMisleadingCharacters(
             plan === undefined

@@ -66,6 +66,11 @@ export function DecidedRow({ decided: { row, state }, call, run, viewer }: RowPr
   );
 }
 
+/** A step that its plan's approval covers has no question of its own. */
+export function findRunId({ state }: ListedRequest): string | undefined {
+  return state.question?.subject.run ?? state.draft?.request.run;
+}
+
 /** An allowed call has no page of its own, so it links to the ledger of its run or session. */
 function findRowPath({ row, state }: ListedRequest): string {
   if (state.draft?.step !== undefined) return requestPath(row.requestId);

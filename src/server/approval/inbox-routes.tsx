@@ -17,6 +17,7 @@ import { createSettledNotice, loadBlockingCalls } from '../run/unknown-calls.tsx
 import { loadAlarmsExceptGlobalStop } from './alarms.tsx';
 import { loadBatchContexts } from './batch-contexts.ts';
 import { listDecided, listDecidedChoices, sendDecidedCsv } from './decided-list.ts';
+import { findRunId } from './decided-row.tsx';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm, isFormError } from './decision-form.ts';
 import { inboxPath, listOpenChoices, readSelection } from './inbox-filters.tsx';
 import { InboxPage } from './inbox.tsx';
@@ -132,7 +133,7 @@ export function addInboxRoutes(app: Page, options: ServerOptions): void {
     // Only operators can answer whether something happened.
     const unknowns = isWholeList && viewer.isOperator ? viewer.counts.unknown : 0;
     const blocking = unknowns > 0 ? await loadBlockingCalls(store, viewer.clock) : [];
-    const runIds = [...rows.map(({ runId }) => runId), ...decided.map(({ state }) => state.question?.subject.run)];
+    const runIds = [...rows.map(({ runId }) => runId), ...decided.map(findRunId)];
     const hasDecided = (await store.requestPages.listClosedRows(1)).length > 0;
     const isEmpty = isWholeList && viewer.counts.all + blocking.length === 0;
     const firstSteps = isEmpty ? await listFirstSteps(viewer, options, { isInUse: hasDecided }) : [];

@@ -10,7 +10,7 @@ import type { Html } from '../frame/icon.tsx';
 import { BlockingCalls, UnknownOutcomesHint, type BlockedCall } from '../run/unknown-calls.tsx';
 import { AlarmList, type Alarms } from './alarms.tsx';
 import { DecidedNotes } from './decided-notes.tsx';
-import { DecidedRow } from './decided-row.tsx';
+import { DecidedRow, findRunId } from './decided-row.tsx';
 import { FilterMenus, inboxPath, listSelected, type FilterChoices, type InboxSelection } from './inbox-filters.tsx';
 import { InboxGroups } from './inbox-groups.tsx';
 import type { ShownItem } from './requests.tsx';
@@ -103,7 +103,7 @@ export function InboxPage(props: InboxProps): Html {
               <DecidedRow
                 decided={each}
                 call={props.calls.get(each.row.requestId)}
-                run={runs.get(each.state.question?.subject.run ?? '')}
+                run={runs.get(findRunId(each) ?? '')}
                 viewer={viewer}
               />
             ))}

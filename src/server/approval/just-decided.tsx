@@ -16,6 +16,7 @@ import type { PageEnv } from '../routes.ts';
 import { runPath } from '../run/run-text.ts';
 import { TakeBackForm } from './decide-form.tsx';
 import { missingApprovalsText } from './decision-state.ts';
+import { readFinding } from './finding.tsx';
 import { countMissingApprovals, requestPath, summarizeRequest, verdictText } from './request-summary.ts';
 import { findApprovalRequest, ROWS_PER_PAGE, type FoundRequest } from './requests.tsx';
 import { Result } from './result.tsx';
@@ -49,6 +50,9 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
   const standingApproval = mandate === undefined ? undefined : await store.standingApprovals.get(mandate);
   const repetitions = countAllowedRepetitions(standingApproval, first);
   const plan = verdict === 'approve' ? readRequestedPlan(item) : undefined;
+  const finding = readFinding(item);
+  const verb = hasRequestedChanges(own) ? 'requested changes to' : verdictText(verdict);
+  const title = finding?.title ?? summarizeRequest(item).sentence;
   const missing = countMissingApprovals(item.needs);
   return (
     <Notice
@@ -56,12 +60,10 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
       action={mayTakeBack(state, person) && <TakeBackForm item={item} viewer={viewer} />}
     >
       <>
-        You {hasRequestedChanges(own) ? 'requested changes to' : verdictText(verdict)}{' '}
+        You {finding === undefined ? verb : `chose to ${verdict === 'approve' ? 'continue' : 'stop'}:`}{' '}
         {plan !== undefined && `${countTickedText(plan.steps.length, plan.skip.length)} in `}
-        <a href={requestPath(item.requestId)}>
-          {escapeMisleadingCharacters(summarizeRequest(item).sentence.replace(/(?<=\p{L})\.$/u, ''))}
-        </a>
-        . {isOpen(item) && missingApprovalsText(missing)}
+        <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(title.replace(/(?<=\p{L})\.$/u, ''))}</a>.{' '}
+        {isOpen(item) && missingApprovalsText(missing)}
         {item.status === 'approved' && state.draft !== undefined && <Result state={state} viewer={viewer} />}
         {repetitions > 0 && (
           <>

@@ -39,7 +39,9 @@ export function RequestBody(props: BodyProps): Html {
       <PatchSections patches={patches} requestId={item.requestId} />
       {sentBack !== undefined && <SentBackSection {...{ sentBack, state, setting }} />}
       {isPlan(item) && objective}
-      {plan !== undefined && <PlanSections {...{ item, plan, author }} unticked={isMine ? unticked : undefined} />}
+      {plan !== undefined && (
+        <PlanSections {...{ item, plan, author }} lastPlan={props.lastPlan} unticked={isMine ? unticked : undefined} />
+      )}
       {finding !== undefined && <FindingSection finding={finding} author={author} />}
       {plan === undefined && finding === undefined && <ActionSections {...props} />}
       <RequestFiles

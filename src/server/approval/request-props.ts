@@ -1,7 +1,9 @@
 import type { RunContext } from '../../activities/approval/run-context.ts';
 import type { Patch } from '../../activities/review/read-patches.ts';
+import type { InboxItem } from '../../contract/approval/request.ts';
 import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
+import type { AppliedPlan } from '../../contract/run/applied-plan.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { RunName } from '../../policy/display-names.ts';
@@ -26,6 +28,9 @@ export interface RequestProps {
   readonly plan: ShownPlan | undefined;
   /** The plan's steps that start unticked in the viewer's form. */
   readonly unticked: readonly number[];
+  readonly progress: AppliedPlan | undefined;
+  /** The plan that this one revises. */
+  readonly lastPlan: InboxItem | undefined;
   readonly job: RunContext | undefined;
   readonly rules: RequestRules;
   readonly warnings: readonly ShownWarning[];

@@ -90,7 +90,9 @@ export function RequestPage(props: RequestProps): Html {
           {item.undelivered !== undefined && (
             <Fold label="Not every approver could be notified">{escapeMisleadingCharacters(item.undelivered)}</Fold>
           )}
-          {isOpen(item) || <ClosedRequest {...{ item, state, viewer, unused, continuation }} />}
+          {isOpen(item) || (
+            <ClosedRequest {...{ item, state, viewer, unused, continuation }} progress={props.progress} />
+          )}
         </header>
         <RequestBody {...props} title={summary.sentence} isMine={isMine} />
         <div class="request-more">

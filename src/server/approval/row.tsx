@@ -51,8 +51,16 @@ export function OpenRequestRow({ row, item, run, clock }: RowProps): Html {
       </p>
       <Age since={createdAt} clock={clock} />
       <TaskLine run={run} title={row.title} />
+      {run?.objective !== undefined && plan !== undefined && <FirstStep plan={plan} />}
     </li>
   );
+}
+
+/** Without a title, the plans of one pipeline often start with the same words. */
+function FirstStep({ plan: { steps, skip } }: { plan: ExactPlan }): Html {
+  const [first] = selectTicked(steps, skip);
+  if (first === undefined) return <></>;
+  return <p class="row-task small">First step: {escapeMisleadingCharacters(first.title)}</p>;
 }
 
 function PlanBadges({ plan: { steps, skip, removed } }: { plan: ExactPlan }): Html {
@@ -95,7 +103,7 @@ export function Origin({ row, run }: { row: Source; run?: RunName | undefined })
 /** Names a request's task or objective if its title doesn't, because two runs can ask the same thing. */
 export function TaskLine({ run, title }: { run: RunName | undefined; title: string }): Html {
   const text = run?.isTask === true ? run.title : run?.objective;
-  if (text === undefined || title.includes(text)) return <></>;
+  if (text === undefined || title.includes(text.replace(/…$/, ''))) return <></>;
   return (
     <p class="row-task small">
       {run?.isTask === true && 'Task: '}

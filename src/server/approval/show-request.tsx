@@ -41,6 +41,7 @@ import type { PageEnv, ServerOptions } from '../routes.ts';
 import { findAgentNamedInRequest, doesMandateExecuteAction, summarizeRequest } from './request-summary.ts';
 import type { EarlierWork } from '../record/track-record.tsx';
 import { toEditSetting, type EditSetting } from './value-editors.ts';
+import { findLastPlan, findProgress } from './plan-history.ts';
 import { readTickEdits, restoreUnticked } from './plan-ticks.ts';
 import { showStepPage } from './step-page.tsx';
 
@@ -176,6 +177,8 @@ export async function showRequest(
       viewer={viewer}
       item={shown}
       plan={await showPlanToViewer(context, item, options)}
+      progress={await findProgress(item, store)}
+      lastPlan={await findLastPlan(item, store)}
       unticked={restoreUnticked(item, entered ?? {}, context.req.query('skip'))}
       job={await readRunContext(state, store)}
       rules={rules}

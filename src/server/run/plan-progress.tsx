@@ -59,14 +59,14 @@ function toStepResult(step: AppliedStep): ActionResult {
   return { kind: STEP_KINDS[status], text: labelStep(step) };
 }
 
-function PlanStopNotice({ plan: { stop }, viewer }: { plan: AppliedPlan; viewer: Viewer }): Html {
+export function PlanStopNotice({ plan: { stop }, viewer }: { plan: AppliedPlan; viewer: Viewer }): Html {
   if (stop === undefined) return <></>;
   const explained = stop.cause === 'rejected' ? { reason: stop.reason } : explainOtherError(stop.reason);
   return (
     <div class="notice">
       <div>
         <p>
-          <b>The plan stopped at step {stop.step}.</b>{' '}
+          <b class="danger">The plan stopped at step {stop.step}.</b>{' '}
           {escapeMisleadingCharacters(capitalizeFirstLetter(explained.reason ?? ''))}
         </p>
         <ActionErrorDetail outcome={explained} viewer={viewer} />
