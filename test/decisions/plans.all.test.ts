@@ -118,10 +118,8 @@ describe('an exact plan', () => {
 
     for (const text of ['Offboard Jonas', 'He loses all access', 'files to Mira', '1,204 files', 'He left'])
       expect(view.text).toContain(text);
-    if (way !== 'web' && way !== 'signal') {
-      expect(view.text).toMatch(/1\. Transfer.*Keep days: 90.*2\. Revoke/s);
-      expect(view.text).toContain('| 99. Forged step');
-    }
+    const inPlainText = [/1\. Transfer.*Keep days: 90.*2\. Revoke/s, '| 99. Forged step'];
+    for (const text of way === 'web' || way === 'signal' ? [] : inPlainText) expect(view.text).toMatch(text);
     expect(await view.decide()).toBe('accepted');
     expect(await library.result(run)).toMatchObject({ status: 'completed', effects: [{}, {}] });
   });

@@ -9,9 +9,12 @@ import type { Store } from '../../store/open.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import type { NewAction } from '../approval/action-request.ts';
 
+export function explainRestricted({ input: { declared }, admitted }: NewAction): string | undefined {
+  return admitted.nonDelegable.length + declared.length > 0 ? "A plan can't approve a restricted action." : undefined;
+}
+
 /** Returns why a list can't show everything that the action's own request would. */
-export function explainOwnPage({ input: { action, declared }, admitted }: NewAction): string | undefined {
-  if (admitted.nonDelegable.length > 0 || declared.length > 0) return "A plan can't approve a restricted action.";
+export function explainHiddenValues({ input: { action }, admitted }: NewAction): string | undefined {
   if (hasDiff(action) || listNamedFiles(action).length > 0) return "A plan can't show this action's files.";
   const values = [action, admitted.adjustments ?? null];
   const isRedacted = digestOf(redactSecretsIn(values)) !== digestOf(values);

@@ -68,23 +68,35 @@ export function predictOtherApprovers(own: ApprovalState, plan: ApprovalState): 
   return { code: 'approvers', text, isUncertain: true, unlessBy: enough.slice(0, MAX_NAMED) };
 }
 
+/** Returns whether any votes that approve a request would also be enough for the plan. */
+function includesPlanApprovers({ approval, askedAs = [] }: ApprovalQuestion, plan: ApprovalQuestion): boolean {
+  const { terms } = approval;
+  if (digestOf([askedAs, terms.rule]) === digestOf([plan.askedAs ?? [], plan.approval.terms.rule])) return true;
+  const ownNeeds = listNeeds(approval, mergeApprovers(...listLevels(terms)));
+  return listNeeds(plan.approval, currentApprovers(plan.approval)).every((need) => isImplied(need, ownNeeds));
+}
+
+/** An edited step is no longer the one in the list, so only the plan's approvers can make that edit. */
+export function restrictEdits(own: ApprovalQuestion, plan: ApprovalQuestion): ApprovalQuestion {
+  if (includesPlanApprovers(own, plan)) return own;
+  return { ...own, approval: { ...own.approval, terms: { ...own.approval.terms, editable: [] } } };
+}
+
 /** Returns a new request that needs the plan's approvers as well as its own, or why there can't be one. */
 export function addPlanApprovers(own: ApprovalQuestion, plan: ApprovalQuestion): ApprovalQuestion | string {
   const { terms, clockMs } = own.approval;
   const { rule, approvers } = terms;
   const planRule = plan.approval.terms.rule;
-  if (digestOf([own.askedAs ?? [], rule]) === digestOf([plan.askedAs ?? [], planRule])) return own;
+  if (includesPlanApprovers(own, plan) && (rule.needsReason || !planRule.needsReason)) return own;
 
   const everyone = mergeApprovers(...listLevels(terms));
   const added = eligibleApprovers({ ...plan.approval, approvers: currentApprovers(plan.approval) });
-  const ownNeeds = listNeeds(own.approval, everyone);
-  const planNeeds = listNeeds(plan.approval, plan.approval.approvers);
-  if (planNeeds.every((need) => isImplied(need, ownNeeds))) return own;
-
-  const sets = [...ownNeeds, ...planNeeds].map(({ approvals, from }) => ({
-    quorum: approvals,
-    approvers: from.map((id) => ({ id })),
-  }));
+  const sets = [...listNeeds(own.approval, everyone), ...listNeeds(plan.approval, added)].map(
+    ({ approvals, from }) => ({
+      quorum: approvals,
+      approvers: from.map((id) => ({ id })),
+    }),
+  );
   const barsRequester = everyone.some(({ id }) => isBarredFromDeciding(terms, id));
   const joinedRule = {
     ...rule,

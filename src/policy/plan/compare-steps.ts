@@ -18,9 +18,13 @@ export function warnOfSimilarStep(own: RecordedStep, before: readonly RecordedSt
     return { code: 'possible_duplicate', text };
   }
 
-  // All actions of a kind without a target would match. They only do if the model may have started over.
+  // Many steps can share a target, as the refunds for one event do. They only match if they also read the same, or if
+  // the model may have started over.
   const hasTarget = Object.keys(own.step.action.target).length > 0;
-  const alike = findNumber(({ step, sender }) => hasSameTarget(step, own.step) && (hasTarget || sender !== own.sender));
+  const alike = findNumber(
+    ({ step, sender }) =>
+      hasSameTarget(step, own.step) && ((hasTarget && step.title === own.step.title) || sender !== own.sender),
+  );
   return alike > 0 ? { code: 'same_target', text: `Similar to step ${alike}.` } : undefined;
 }
 

@@ -3,7 +3,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { applyDecision } from '../approval/decide.ts';
 import { quorumGroups } from '../approval/quorum.ts';
 import { listLevels } from '../approval/rights.ts';
-import { mergeApprovers, type ApprovalState, type Vote } from '../approval/state.ts';
+import { getAppliedEdits, mergeApprovers, type ApprovalState, type Vote } from '../approval/state.ts';
 
 type CastVote = Pick<Vote, 'by' | 'decisionId'> & {
   readonly reason?: string | undefined;
@@ -11,7 +11,7 @@ type CastVote = Pick<Vote, 'by' | 'decisionId'> & {
 };
 
 /** Returns whether the votes on a plan would also have approved a step's own request. */
-export function wouldVotesApprove(plan: ApprovalState, own: ApprovalState): boolean {
+export function wouldVotesApprove(plan: ApprovalState, own: ApprovalState, step: number): boolean {
   const { terms, digest, clockMs } = own;
   // Someone from an escalation only counts if the step's request would have reached them in the same way.
   const level = digestLevels(own) === digestLevels(plan) ? plan.level : 0;
@@ -23,14 +23,18 @@ export function wouldVotesApprove(plan: ApprovalState, own: ApprovalState): bool
   };
 
   // Rejections go first, so that someone who was outvoted on the plan keeps their veto on the step.
-  for (const vote of listDissent(plan)) cast('reject', vote);
+  for (const vote of listDissent(plan, step)) cast('reject', vote);
   for (const vote of plan.approvals) cast('approve', vote);
   return state.status === 'approved';
 }
 
-/** Includes the rejections that an edit has removed, because unticking one step says nothing about the others. */
-export function listDissent({ accepted, rejections, approvals }: ApprovalState): CastVote[] {
-  const everCast = accepted.map(({ decision }) => decision).filter(({ verdict }) => verdict === 'reject');
+/** Returns the votes against a step, including those that a later edit has removed: rejections, and unticking it. */
+export function listDissent({ accepted, rejections, approvals }: ApprovalState, step: number): CastVote[] {
+  const everCast = accepted.flatMap((each) => {
+    const skip = getAppliedEdits(each)?.['skip'];
+    if (Array.isArray(skip) && skip.includes(step)) return { ...each.decision, reason: 'unticked' };
+    return each.decision.verdict === 'reject' ? each.decision : [];
+  });
   return [...rejections, ...everCast].filter(({ by }) => !approvals.some((vote) => vote.by === by));
 }
 

@@ -9,6 +9,7 @@ import { createStartContext, readValueByName, type TemplateContext } from './tem
 import { listPlaceholders, listTexts, previewTemplate } from './template.ts';
 
 const MAX_SHOWN = 120;
+const LEAD_IN = 40;
 const MAX_SEARCHED = 2_000;
 
 /** Returns undefined if the run has neither a title nor an objective, or is a task, which is named after its text. */
@@ -16,10 +17,18 @@ export function createRunLabel(run: RunRecord): RunLabel | undefined {
   const { pipeline } = run.request;
   const names = createStartContext(run);
   const title = renderLine(pipeline.title, names);
-  const objective = renderLine(chooseObjective(pipeline, names), names);
+  const template = chooseObjective(pipeline, names) ?? '';
+  const objective = renderLine(template, names);
   const searchText = truncate(`${title} ${objective}`.trim().toLowerCase(), MAX_SEARCHED);
   if (title !== '') return { title: shortenLine(title), searchText };
-  return objective === '' ? undefined : { objective: shortenLine(objective), searchText };
+  return objective === ''
+    ? undefined
+    : {
+        objective: shortenLine(
+          objective.length > MAX_SHOWN ? renderLine(skipToPlaceholder(template), names) : objective,
+        ),
+        searchText,
+      };
 }
 
 /** Prefers an objective that differs from run to run. */
@@ -29,6 +38,13 @@ function chooseObjective(pipeline: Pipeline, names: TemplateContext): string | u
   const objectives = stages.flatMap(({ stage }) => (stage.kind === 'agent' ? stage.agent.objective : []));
   const isKnown = (name: string): boolean => readValueByName(names, name) !== undefined;
   return objectives.find((objective) => listPlaceholders(objective).some(isKnown)) ?? objectives[0];
+}
+
+/** Drops the start of an objective if the part that tells runs apart would be cut off. */
+function skipToPlaceholder(template: string): string {
+  const position = template.indexOf('{{');
+  if (position < MAX_SHOWN - LEAD_IN) return template;
+  return `…${template.slice(position - LEAD_IN, position).replace(/^\S*/, '')}${template.slice(position)}`;
 }
 
 function isTask({ name, stages: [first, ...others] }: Pipeline): boolean {

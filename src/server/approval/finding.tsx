@@ -1,19 +1,12 @@
 import { z } from 'zod';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { Finding } from '../../policy/approval/finding-text.ts';
 import { escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { isRunQuestion } from './request-summary.ts';
 
 // These are strict, so that a request with any other field is shown in full.
-const Finding = z.strictObject({
-  title: z.string(),
-  details: z.string(),
-  category: z.string().optional(),
-  recommendation: z.string().optional(),
-});
-type Finding = z.infer<typeof Finding>;
-
 const Doubt = z.strictObject({ title: z.string(), value: z.number(), minConfidence: z.number() });
 
 /** Returns what an overseer reads before they let an agent continue: a finding, or its low confidence. */

@@ -18,7 +18,7 @@ describe("a step that the list can't vouch for asks, as the list says", () => {
   ])('$cause', async ({ cause, values }) => {
     const payload = z.looseObject({ invoice: z.string(), amount: z.number() });
     const { plan, approve } = await openPaymentRuns({ kind: { payload } });
-    const run = await plan([invoice(1, values as never)]);
+    const run = await plan([invoice(1, values)]);
     await run.vote('lea');
     const step = (await run.apply())!;
 

@@ -77,7 +77,7 @@ export async function openPaymentRuns({
       },
       ...input,
     });
-    const { requestId: planId } = await ensureAgentRecord(id, spec, store);
+    let { requestId: planId } = await ensureAgentRecord(id, spec, store);
     await store.agents.update(id, (changing) => {
       changing.enterPhase('PREFLIGHT');
       changing.beginWork();
@@ -91,9 +91,11 @@ export async function openPaymentRuns({
     const readPlan = async () => (await payables.readRequest({ draftId: planId }))!;
     let events = 0;
 
-    function send(event: object, number = (events += 1)) {
+    const readTurnNumber = async () => (await readAgent()).workflowTurn!.number;
+
+    async function send(event: object, number = (events += 1)) {
       const origin = { numbering: 'turn', historyEventId: number, lineage: [], eventWorkflowId: '' };
-      const sender = { ...origin, id, turnNumber: 1, eventKey: String(number) };
+      const sender = { ...origin, id, turnNumber: await readTurnNumber(), eventKey: String(number) };
       return asActivity(() => judgeWorkflowEvent(event, sender, deps)) as Promise<EventAnswer>;
     }
 
@@ -119,10 +121,13 @@ export async function openPaymentRuns({
       add: (action: Action, more: object = {}, number = (events += 1)) =>
         send({ type: 'proposal', id: String(number), action, seen: [JSON.stringify(action)], ...more }, number),
       /** Ends PLAN, and returns the list in the plan's request. */
-      async submit() {
-        await asActivity(() => checkWorkflowTurn(id, 1, { outcome: 'These are due.' }, deps));
+      submit: async () => {
+        await asActivity(async () =>
+          checkWorkflowTurn(id, await readTurnNumber(), { outcome: 'These are due.' }, deps),
+        );
         const next = redactSecretsIn(nextAgentStep(await readAgent()));
         if (next.do !== 'ask') throw new Error((await readAgent()).error);
+        planId = next.requestId;
         await openApprovalRequest(next.request, { ...call(), execution: planId, isNew: true }, workerDeps);
         return readExactPlan((await readPlan()).action)!;
       },
@@ -142,7 +147,7 @@ export async function openPaymentRuns({
         return readPlan();
       },
       /** Runs steps until the plan ends, or returns the one that waits, with its request. */
-      async apply() {
+      apply: async () => {
         for (let step = await openStep(); step !== undefined; step = await openStep()) {
           const { status } = await payables.proceed(step);
           if (status === 'pending' || status === 'approved') return { ...step, ...(await payables.readRequest(step)) };

@@ -87,7 +87,7 @@ describe('a proposal in PLAN', () => {
     await run.vote('lea');
     await run.apply();
 
-    expect(run.steps.map(codes)).toEqual([[], ['possible_duplicate'], ['same_target'], []]);
+    expect(run.steps.map(codes)).toEqual([[], ['possible_duplicate'], [], []]);
     expect(bank.paid).toEqual([1, 1, 2, 3]);
   });
 

@@ -168,7 +168,9 @@ describe('verification fails', () => {
 });
 
 describe('verification passes', () => {
-  const BY_FAY = { approval: { approvers: [{ id: 'fay' }], editable: ['reason'] } };
+  const BY_BOTH = {
+    approval: { approvers: [{ id: 'fay' }, { id: 'ana' }], rule: { quorum: 2 }, editable: ['reason'] },
+  };
 
   async function listVerifiedAnswers(run: Run): Promise<string[]> {
     await finish(run);
@@ -181,14 +183,17 @@ describe('verification passes', () => {
     const secret = `ghp_${'a1B2'.repeat(9)}`;
     const { run, planId } = await world.plan(
       [payExpenses('large', 2_000), revoke('Slack', 'leaves'), revoke('Jira', `had ${secret}`)],
-      BY_FAY,
+      BY_BOTH,
     );
     await world.approve(planId);
     const payment = await run.request();
     await world.approve(payment, {}, 'fay');
     if ((await run.state(payment))?.draft?.status === 'pending') await world.approve(payment);
-    await world.approve(await run.request(), { edits: { reason: 'has left' } }, 'fay');
-    await world.approve(await run.request(), {}, 'fay');
+    for (const changes of [{ edits: { reason: 'has left' } }, {}]) {
+      const step = await run.request();
+      await world.approve(step, changes, 'fay');
+      await world.approve(step, { digest: (await world.client.request(step)).digest });
+    }
 
     expect(await listVerifiedAnswers(run)).toEqual(['approved', 'approved', 'edited', 'approved']);
   });

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { digestOf } from '../../../src/contract/canonical.ts';
-import { compareLists } from '../../../src/policy/plan/compare-steps.ts';
+import { compareLists, warnOfSimilarStep } from '../../../src/policy/plan/compare-steps.ts';
+import { nameSteps } from '../../../src/policy/plan/skip.ts';
 import { validateExactPlan } from '../../../src/policy/run/workflow-agents.ts';
 import { anAgentInput } from '../../support/agent-record.ts';
 
@@ -21,6 +22,29 @@ it('a revised list marks what is new, changed, moved and gone', () => {
 
 it("a revised list doesn't guess which of two steps has changed", () => {
   expect(compareLists([scale('web', 1), scale('web', 2)], [scale('web', 3)]).changes).toEqual([{ change: 'added' }]);
+});
+
+it('steps with one target are only similar if they read the same, or the model has started over', () => {
+  const record = (add: number, title: string, sender = 'first') => ({
+    step: { ...scale('web', add), title },
+    sender,
+    proposalId: '1',
+    gists: [],
+    duplicateOf: [],
+    isRepeatable: false,
+    needsReason: false,
+  });
+  const later = [record(2, 'Add two'), record(2, 'Add some'), record(2, 'Add two', 'second')];
+
+  expect(later.map((each) => warnOfSimilarStep(each, [record(1, 'Add some')])?.code)).toEqual([
+    undefined,
+    'same_target',
+    'same_target',
+  ]);
+});
+
+it('names many steps in a row as a range', () => {
+  expect(nameSteps([1, 2, 5, 6, 7, 8, 10])).toBe('steps 1, 2, 5–8 and 10');
 });
 
 const approval = { approvers: [{ id: 'ana' }] };

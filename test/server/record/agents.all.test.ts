@@ -143,7 +143,9 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     expect(listRows(page, 'event')).toEqual([
       expect.stringMatching(/^npm test Allowed Run: flaky-cart/),
       expect.stringMatching(/^git commit -n Denied Session in shop Details Rule skip-checks/),
-      expect.stringMatching(/^Comment on acme\/site#7 Failed No approval needed Run: flaky-cart Details 404/),
+      expect.stringMatching(
+        /^Comment on acme\/site#7 Failed No approval needed Run: flaky-cart: Do what the test says\. Details 404/,
+      ),
     ]);
     expect(page.match(/(?<=row event is-)\w+/g)).toEqual(['done', 'rejected', 'failed']);
     for (const path of ['/sessions/claude/s1', `/runs/${stage.runId}`]) expect(page).toContain(`href="${path}"`);

@@ -40,7 +40,9 @@ describeOnEachDatabase('the page of an agent', (fresh) => {
 
     expect(week).toContain('Calls and actions in the last 7 days');
     expect(week).toContain('Comment on acme/site#7');
-    expect(week).toContain('Failed No approval needed Run: triage Details 404 Not Found: acme/site has no issue 8');
+    expect(week).toMatch(
+      /Failed No approval needed Run: triage: [^:]+ Details 404 Not Found: acme\/site has no issue 8/,
+    );
     // Proposed weeks ago, and executed now.
     expect(week).toContain('acme/site#10');
     expect(week).not.toContain('acme/site#11');

@@ -33,6 +33,16 @@ it.each([
   expect(prepareStageInput(run, run.stages[0]!)).toMatchObject({ input: { stage: { plan: { approval: { title } } } } });
 });
 
+it('shows the part of a long objective that tells runs apart', () => {
+  const objective = `${'Follow the handbook. '.repeat(8)}Then offboard {{inputs.employee}}.`;
+  const stage = anAgentStage([], { agent: { ...anAgentStage().agent, objective } });
+  const request = aRunRequest([stage], { inputs: { employee: { type: 'string' } } });
+
+  const { label } = openRun({ ...request, inputs: { employee: 'Jonas' } }).run;
+
+  expect(label?.objective).toBe('… Follow the handbook. Then offboard Jonas.');
+});
+
 it('refuses a title that uses a name which is unknown at the start', () => {
   expect(() => openRun(offboard('Jonas', '{{stages.work.status}}'))).toThrow(/title.*is not defined/);
 });

@@ -17,7 +17,7 @@ afterAll(() => world.close());
 const revoked = (...systems: string[]) => systems.map((system) => `Revoke Jonas's access to ${system}`);
 const signal = (run: Run, more: object = {}) =>
   world.mandate.client.workflow.getHandle(runWorkflowId(run.id)).signal('approve', { by: 'ana', ...more });
-const readRequest = async (run: Run) => (await world.client.request(await run.request()))!;
+const readRequest = async (run: Run) => world.client.request(await run.request());
 const readList = async (run: Run) => readExactPlan((await readRequest(run)).action)!;
 const readStops = async (run: Run) =>
   (await run.entries('agent.event')).filter(({ event }) => event === 'plan_stopped');
