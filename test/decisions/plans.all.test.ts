@@ -239,7 +239,7 @@ describe('skipping steps in the terminal', () => {
     const { item } = await plan(revokeEach('AB'));
 
     for (const args of [[''], ['0'], ['3'], ['2-1'], ['1.5'], ['1 2'], ['1', '2'], ['1', '--edit', 'skip=[]']])
-      expect(await runAs('ana', 'approve', item.requestId, '--skip', ...args), args.join()).toMatchObject({
+      expect(await runAs('ana', 'approve', item.requestId, '--skip', ...args)).toMatchObject({
         exitCode: 2,
       });
 

@@ -14,7 +14,9 @@ describe('a proposal in PLAN', () => {
     const answers = [await run.add(first, {}, 3), await run.add(second, {}, 2), await run.add(second, {}, 2)];
     const copy = await run.add(first, {}, 1);
 
-    expect(answers).toMatchObject(Array(3).fill({ outcome: 'planned', message: expect.stringMatching(/^Planned/) }));
+    expect(answers).toMatchObject(
+      Array.from({ length: 3 }, () => ({ outcome: 'planned', message: expect.stringMatching(/^Planned/) })),
+    );
     expect(copy).toMatchObject({ outcome: 'planned', message: expect.stringContaining('was not added') });
     expect((await run.submit()).steps.map(({ action }) => action)).toEqual([first, second]);
     expect(bank.paid).toEqual([]);
@@ -43,9 +45,10 @@ describe('a proposal in PLAN', () => {
     const run = await start({ stage: { scope: [{ vendor: 'globex' }] } });
     const action = invoice(1);
 
-    expect([await run.add(action, {}, 1), await run.add(action, {}, 1)]).toMatchObject(
-      Array(2).fill({ outcome: 'refused' }),
-    );
+    expect([await run.add(action, {}, 1), await run.add(action, {}, 1)]).toMatchObject([
+      { outcome: 'refused' },
+      { outcome: 'refused' },
+    ]);
     expect(await desk.store.ledger.listEntries({ type: 'violation' })).toHaveLength(1);
   });
 
