@@ -91,7 +91,8 @@ describe.concurrent('the progress of an exact plan', () => {
   });
 
   it('tells an edited step and a rejected one from what was planned', async () => {
-    const { run } = await world.plan([revoke('Slack', 'left'), revoke('Jira')], BY_FAY);
+    const plan = { agent: true as const, exact: true, approval: { approvers: [{ id: 'ana' }, { id: 'fay' }] } };
+    const { run } = await world.plan([revoke('Slack', 'left'), revoke('Jira')], { ...BY_FAY, stage: { plan } });
     await run.decide('approve');
     await run.decide('approve', { by: 'fay', edits: { reason: 'retired' } });
     await run.decide('reject', { by: 'fay' });

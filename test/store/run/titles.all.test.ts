@@ -35,12 +35,19 @@ it.each([
 
 it('shows the part of a long objective that tells runs apart', () => {
   const objective = `${'Follow the handbook. '.repeat(8)}Then offboard {{inputs.employee}}.`;
-  const stage = anAgentStage([], { agent: { ...anAgentStage().agent, objective } });
+  const plan = { agent: true as const, exact: true, approval: { approvers: [{ id: 'ana' }] } };
+  const stage = anAgentStage([], {
+    actions: [{ kind: 'webhook', approval: 'none' }],
+    agent: { id: 'hr', workflow: 'offboard', objective },
+    plan,
+  });
   const request = aRunRequest([stage], { inputs: { employee: { type: 'string' } } });
 
-  const { label } = openRun({ ...request, inputs: { employee: 'Jonas' } }).run;
+  const { run } = openRun({ ...request, inputs: { employee: 'Jonas' } });
 
-  expect(label?.objective).toBe('… Follow the handbook. Then offboard Jonas.');
+  const shown = '… Follow the handbook. Then offboard Jonas.';
+  expect(run.label?.objective).toBe(shown);
+  expect(prepareStageInput(run, run.stages[0]!)).toHaveProperty('input.stage.plan.approval.title', `Plan: ${shown}`);
 });
 
 it('refuses a title that uses a name which is unknown at the start', () => {
