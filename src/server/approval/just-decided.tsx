@@ -62,8 +62,9 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
       <>
         You {finding === undefined ? verb : `chose to ${verdict === 'approve' ? 'continue' : 'stop'}:`}{' '}
         {plan !== undefined && `${countTickedText(plan.steps.length, plan.skip.length)} in `}
-        <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(title.replace(/(?<=\p{L})\.$/u, ''))}</a>.{' '}
-        {isOpen(item) && missingApprovalsText(missing)}
+        <a href={requestPath(item.requestId)}>
+          {escapeMisleadingCharacters(title.replace(/(?<=\p{L})\.$/u, ''))}
+        </a>. {isOpen(item) && missingApprovalsText(missing)}
         {item.status === 'approved' && state.draft !== undefined && <Result state={state} viewer={viewer} />}
         {repetitions > 0 && (
           <>
