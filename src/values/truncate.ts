@@ -22,6 +22,6 @@ function cut(text: string, maxLength: number): string {
 }
 
 /** Marks the cut with an ellipsis, which counts toward `maxLength`. */
-export function shortenText(text: string, maxLength: number): string {
+export function truncateWithEllipsis(text: string, maxLength: number): string {
   return text.length > maxLength ? `${truncateBeforeNumber(text, maxLength - 1)}…` : text;
 }

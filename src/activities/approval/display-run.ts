@@ -5,7 +5,7 @@ import { valuesText } from '../../policy/review/values-text.ts';
 import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
-import { shortenText } from '../../values/truncate.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
 import type { RunAction } from './run-actions.ts';
 import { readRunContext, type RunContext } from './run-context.ts';
 
@@ -45,5 +45,5 @@ function describeAction({ label, title, error }: RunAction): LabelledText {
 }
 
 function shorten(text: string): string {
-  return shortenText(text.trim(), MAX_TEXT);
+  return truncateWithEllipsis(text.trim(), MAX_TEXT);
 }

@@ -1,6 +1,6 @@
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { sessionIdOfLedgerRun } from '../../contract/ids.ts';
-import { shortenText } from '../../values/truncate.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { missingVotesText } from '../../policy/approval/request-text.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { shortenId } from '../ids.ts';
@@ -85,5 +85,5 @@ function measure(text: string): number {
 }
 
 function shorten(text: string, width: number): string {
-  return shortenText(escapeControls(text), width);
+  return truncateWithEllipsis(escapeControls(text), width);
 }

@@ -4,7 +4,7 @@ import { describeEncodedData, isEncodedData } from '../../values/encoded-data.ts
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isRecord } from '../../values/own-value.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { shortenText } from '../../values/truncate.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
 import type { ShowField } from '../rule-line.ts';
 import { findCurrency, findLink, formatField, readPath, type CallValues } from '../show.ts';
 import { toLabel } from '../../values/label.ts';
@@ -151,7 +151,7 @@ const MAX_SHORTENED = 60;
 /** Fits a text into one line of a list. */
 export function shortenValue(text: string, length = MAX_SHORTENED): string {
   const line = text.replaceAll(/\r?\n/g, ' ↵ ');
-  return shortenText(line, length);
+  return truncateWithEllipsis(line, length);
 }
 
 function isFact({ path = '' }: ShowField): boolean {

@@ -1,7 +1,7 @@
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { toValidTitle, truncate } from '../../contract/text.ts';
 import { REDACTED, redactKnownSecrets, redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
-import { shortenText } from '../../values/truncate.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { nameRun } from '../display-names.ts';
 import type { RunLabel, RunRecord } from './record.ts';
 import { listAllStages } from './stage-paths.ts';
@@ -69,5 +69,5 @@ function listRemovedTexts(names: TemplateContext, redacted: TemplateContext): st
 }
 
 function shortenLine(line: string): string {
-  return toValidTitle(shortenText(line, MAX_SHOWN).replace(/ …$/, '…'));
+  return toValidTitle(truncateWithEllipsis(line, MAX_SHOWN).replace(/ …$/, '…'));
 }

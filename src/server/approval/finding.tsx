@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { Finding } from '../../policy/approval/finding-text.ts';
+import { FindingPayload } from '../../policy/approval/finding-text.ts';
 import { escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { CollapsibleText } from './long-text.tsx';
@@ -10,10 +10,10 @@ import { isRunQuestion } from './request-summary.ts';
 const Doubt = z.strictObject({ title: z.string(), value: z.number(), minConfidence: z.number() });
 
 /** Returns what an overseer reads before they let an agent continue: a finding, or its low confidence. */
-export function readFinding(item: InboxItem): Finding | undefined {
+export function readFinding(item: InboxItem): FindingPayload | undefined {
   const { kind, payload } = item.action;
   if (!isRunQuestion(item) || item.editable.length > 0) return undefined;
-  if (kind === 'finding') return Finding.safeParse(payload).data;
+  if (kind === 'finding') return FindingPayload.safeParse(payload).data;
   const doubt = kind === 'confidence' ? Doubt.safeParse(payload).data : undefined;
   if (doubt === undefined) return undefined;
   const details = `The agent is ${toPercent(doubt.value)} sure, and has to ask below ${toPercent(doubt.minConfidence)}.`;
@@ -25,7 +25,7 @@ function toPercent(share: number): string {
 }
 
 /** A check can report a finding too, so its text isn't read as Markdown. */
-export function FindingSection({ finding, author }: { finding: Finding; author: string }): Html {
+export function FindingSection({ finding, author }: { finding: FindingPayload; author: string }): Html {
   const { title, details, recommendation = '' } = finding;
   return (
     <Quote who={`Reported during the work of ${author}`} look="finding">
