@@ -20,6 +20,7 @@ export const NotificationClass = z.enum([
   'everything_stopped',
   'executor_missing',
   'executor_returned',
+  'worker_missing',
   'limit_near',
   'pause_lasting',
   'unhandled_rejection',

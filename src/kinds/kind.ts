@@ -40,6 +40,13 @@ export interface EffectContext<Target, Payload> extends Omit<KindContext<Target,
   readonly settings: ExecutorSettings;
   /** Set for the `check` that directly precedes the claim. */
   readonly isApproved?: boolean;
+  /** Set for `execute`. The effect must start by `beginByMs`, or not at all. */
+  readonly attempt?: { readonly number: number; readonly beginByMs: number; readonly timeoutSeconds: number };
+}
+
+/** Thrown by an activity kind's `context` if no worker takes the lookup. The action then waits. */
+export class MissingWorker extends Error {
+  override readonly name = 'MissingWorker';
 }
 
 type Definition<Target, Payload> = KindDefinition<Target, Payload, EffectContext<Target, Payload>>;

@@ -1,3 +1,4 @@
+import { getKindInputs } from '../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../contract/json.ts';
 import type { TrialInput, TrialReader } from '../contract/rules.ts';
 import { isRecord, ownValue } from '../values/own-value.ts';
@@ -22,7 +23,9 @@ function applySchemas(kind: string, input: JsonObject): ReadResult<TrialInput> {
   if (parse === undefined) return { ok: false, reason: "its module isn't loaded here" };
   const targetFields = listTargetFields(kind);
   if (targetFields === undefined) return { ok: false, reason: "its schema doesn't list the target's fields" };
-  const fields = Object.entries(input);
+  const isFromRun = ([name]: [string, unknown]): boolean => getKindInputs(kind).includes(name);
+  const inputs = Object.fromEntries(Object.entries(input).filter(isFromRun));
+  const fields = Object.entries(input).filter((field) => !isFromRun(field));
   const action = {
     kind,
     target: Object.fromEntries(fields.filter(([name]) => targetFields.includes(name))),
@@ -31,7 +34,8 @@ function applySchemas(kind: string, input: JsonObject): ReadResult<TrialInput> {
   const parsed = parse(action);
   if (!parsed.ok) return parsed;
   const values = parsed.value as Record<'target' | 'payload', unknown>;
-  return readRuleInput(action, values, findAdjustments(action, values));
+  const read = readRuleInput(action, values, findAdjustments(action, values));
+  return read.ok ? { ok: true, value: { input: { ...read.value.input, ...inputs } } } : read;
 }
 
 function listTargetFields(kind: string): string[] | undefined {

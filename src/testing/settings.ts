@@ -60,10 +60,9 @@ export async function createTestConfig(options: TestMandateOptions, around: Surr
 
 function readConfigOption({ config = {}, kinds = {} }: TestMandateOptions, workingFolder: string): ConfigFile {
   const given = Object.keys(kinds).map((name) => ({ name, module: KINDS_OPTION }));
-  const addGiven = (others: readonly ConfigFile['kinds'][number][] = []): ConfigFile['kinds'] => [
-    ...given,
-    ...others.filter(({ name }) => !Object.hasOwn(kinds, name)),
-  ];
+  const addGiven = <Other extends { name: string }>(
+    others: readonly Other[] = [],
+  ): (Other | (typeof given)[number])[] => [...given, ...others.filter(({ name }) => !Object.hasOwn(kinds, name))];
   try {
     if (!isPathOrUrl(config)) return parseWrittenConfig({ ...config, kinds: addGiven(config.kinds) }, workingFolder);
     // Rejects reserved names of kinds.
@@ -77,7 +76,11 @@ function readConfigOption({ config = {}, kinds = {} }: TestMandateOptions, worki
 }
 
 /** Ends the calls of a kind when the test closes its Mandate, because an executor would wait for them. */
-function endCallsOnClose({ name, definition }: LoadedKind, closing: AbortSignal, closed: Promise<unknown>): KindSource {
+function endCallsOnClose(
+  { name, definition, activity }: LoadedKind,
+  closing: AbortSignal,
+  closed: Promise<unknown>,
+): KindSource {
   const wrapped: Record<string, unknown> = Object.create(definition);
   for (const method of ['check', 'inspect', 'context', 'execute', 'lookUp'] as const) {
     if (definition[method] === undefined) continue;
@@ -88,7 +91,7 @@ function endCallsOnClose({ name, definition }: LoadedKind, closing: AbortSignal,
       return Promise.race([result, closed.then(() => closing.throwIfAborted())]);
     };
   }
-  return { name, module: KINDS_OPTION, definition: wrapped };
+  return { ...(activity ?? { name, module: KINDS_OPTION }), definition: wrapped };
 }
 
 function listChannels({ notifications }: Config, further: readonly string[]): string[] {

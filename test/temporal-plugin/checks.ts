@@ -3,6 +3,8 @@ import { Client } from '@temporalio/client';
 import type { PayloadCodec } from '@temporalio/common';
 import { describe, expect, it } from 'vitest';
 import { withdraw } from '../../packages/tools/index.ts';
+import { effectActivityId } from '../../src/contract/ids.ts';
+import { runActivityOnce } from '../../src/kinds/activity/run-once.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { resetPoints } from '../support/resets.ts';
 import { until } from '../support/until.ts';
@@ -321,6 +323,23 @@ export function checkStandaloneActivities(shop: Shop): void {
     const [result] = await Promise.all([execute(approved.workflowId, 250), shop.approve(approved, { amount: 200 })]);
 
     expect([result, shop.paidBy(approved), shop.paidBy(denied)]).toEqual([200, ['200'], []]);
+  });
+
+  it.for([
+    ['refund', 5, { is: 'completed', result: { result: 5 } }, ['5']],
+    ['refund', 250, { is: 'not_started', message: saying('without the plugin'), isFinal: true }, []],
+    ['tool', 9_000, { is: 'not_started', message: saying('it is too much'), isFinal: true }, []],
+  ] as const)('runs or refuses an activity kind at once: %s of %d', async ([activity, amount, state, paid]) => {
+    const actionId = randomUUID();
+    const id = effectActivityId(actionId, 1);
+    const options = { id, activity, args: [{ amount }], taskQueue: shop.taskQueue, startToCloseTimeout: 100_000 };
+    const signal = AbortSignal.timeout(100_000);
+
+    const attempt = await runActivityOnce(shop.client, { ...options, scheduleByMs: Date.now() + 60_000 }, signal);
+
+    expect(attempt).toMatchObject(state);
+    expect(shop.paidBy({ workflowId: id })).toEqual(paid);
+    await until('no open request', async () => !JSON.stringify(await shop.world.client.inbox()).includes(actionId));
   });
 
   it('fails an activity without a workflow with its own error', async () => {

@@ -13,7 +13,15 @@ import { readActivityCall, type PluginCall } from './activity-call.ts';
 import type { OpenRequests } from './open-requests.ts';
 import { DEFAULT_POLL_SECONDS, type PluginOptions } from './options.ts';
 import { findOwnError, rememberOwnError } from './own-error.ts';
-import { FAILURE_PREFIX, WAIT_SUFFIX, WAITING_FAILURE, WITHDRAW_SUFFIX, type WaitOrder } from './protocol.ts';
+import {
+  ACTION_ID_PREFIX,
+  FAILURE_PREFIX,
+  NOT_STARTED_FAILURE,
+  WAIT_SUFFIX,
+  WAITING_FAILURE,
+  WITHDRAW_SUFFIX,
+  type WaitOrder,
+} from './protocol.ts';
 import { Heartbeats } from './timeouts.ts';
 
 type Activity = (...args: unknown[]) => Promise<unknown>;
@@ -23,6 +31,8 @@ type Options = PluginOptions<never>;
 const ANSWER_SECONDS = 30;
 const UNCONFIRMED_RETRY =
   'Not confirmed. Mandate is unavailable, and an earlier attempt of this activity may have taken effect. Do not try it in another way.';
+const ACTION_CANNOT_WAIT =
+  "MandatePlugin also governs this activity, and would make it wait. Run the kind's task queue on a worker without the plugin.";
 
 /** Returns the governed activity, and the two with which its workflow waits and withdraws the request. */
 export function governActivity(
@@ -57,8 +67,10 @@ async function executeActivity(
   const heartbeats = new Heartbeats(context);
   heartbeats.beforeActivity();
   const thrown: unknown[] = [];
+  let hasStarted = false;
   const run = async (input: unknown, actionId: string): Promise<unknown> => {
     heartbeats.stop();
+    hasStarted = true;
     setActivityActionId(actionId);
     try {
       return await activity(...toArgs(input));
@@ -77,6 +89,7 @@ async function executeActivity(
     if (thrown.length > 0) throwOwnError(callId, thrown[0]);
     context.cancellationSignal.throwIfAborted();
     if (!(error instanceof CallError)) throw error;
+    if (!hasStarted && context.info.activityId.startsWith(ACTION_ID_PREFIX)) await refuseAction(error, options);
     const earlier = error.status === 'unknown' ? await findOwnError(context, callId) : undefined;
     if (earlier !== undefined) {
       context.log.warn(`Mandate: this retry executes nothing, and repeats the last error. ${error.message}`);
@@ -92,6 +105,18 @@ async function executeActivity(
 function throwOwnError(callId: string, error: unknown): never {
   rememberOwnError(Context.current(), callId, error);
   throw error;
+}
+
+/** The executor doesn't wait for a second approval, and would take a returned message for a success. */
+async function refuseAction({ status, actionId, message }: CallError, options: PluginCall['options']): Promise<never> {
+  const reason = status === 'waiting' ? ACTION_CANNOT_WAIT : message;
+  if (status === 'waiting' && actionId !== undefined)
+    await withdrawQuietly(options, actionId, { session: String(evaluate(options.session)), reason });
+  throw ApplicationFailure.create({
+    message: reason,
+    type: NOT_STARTED_FAILURE,
+    nonRetryable: status !== 'unreachable',
+  });
 }
 
 function refuseActivity(error: CallError, { callId, canWait }: PluginCall, given: Options): unknown {

@@ -124,6 +124,8 @@ async function reconcileAction(
       await deps.store.ledger.append([createRefusedOrderFact({ ...order, by: verified.by, run: name.run })]);
       return { outcome: refused, status, message: verified.message };
     }
+    const objection = outcome === 'did_not_happen' ? await deps.explainPossibleEffect?.(id) : undefined;
+    if (objection !== undefined) return { outcome: 'NotUnknown', status, message: objection };
     const { by } = verified;
     if (status === 'approved' && outcome === 'did_not_happen') {
       nextStep = await confirmHeldDraft(existing, { by, reason }, call, deps);

@@ -27,6 +27,11 @@ export interface LastAttempt {
   readonly whyNoRetry?: string;
 }
 
+interface NextAttempt {
+  readonly entry: AttemptEntry;
+  readonly beginByMs: number;
+}
+
 interface FailedAttempt {
   readonly number: number;
   readonly failure: ExecutionFailure;
@@ -39,28 +44,36 @@ interface FailedAttempt {
  * the outcome is unknown.
  */
 export async function runAttempts(claimed: ClaimedDraft, deps: ExecutorDeps, link: ActivityLink): Promise<LastAttempt> {
-  let entry = createAttemptEntry(claimed.draft, 1, deps.store);
+  let attempt: NextAttempt = {
+    entry: createAttemptEntry(claimed.draft, 1, deps.store),
+    beginByMs: claimed.claimedMs + BEGIN_WITHIN_MS,
+  };
   for (let number = 1; ; number += 1) {
     const startedMs = Date.now();
-    const result = await runAttempt(claimed, number, entry, deps);
+    const result = await runAttempt(claimed, number, attempt, deps);
     if (!isTemporary(result) || claimed.action.retry.attempts === 1) return { result };
 
     const failed = { number, failure: result, startedMs, endedMs: Date.now() };
     if (number >= claimed.action.retry.attempts) return giveUp(failed);
     const next = await prepareRetry(failed, claimed, deps, link).catch(describeFailedCheck);
     if (typeof next === 'string') return giveUp(failed, next);
-    entry = next;
+    attempt = next;
   }
 }
 
 async function runAttempt(
-  { draft, action, dueMs }: ClaimedDraft,
+  { draft, action, claimedMs, dueMs }: ClaimedDraft,
   number: number,
-  entry: AttemptEntry,
+  { entry, beginByMs }: NextAttempt,
   deps: ExecutorDeps,
 ): Promise<ExecutionResult> {
   const signal = abortAfter(Math.max(dueMs - Date.now(), 0));
-  const result = await action.execute({ ...deps, draft, signal }).catch(async (error: unknown) => {
+  const attempt = {
+    number,
+    beginByMs: Math.min(beginByMs, dueMs, Date.parse(draft.expiresAt)),
+    timeoutSeconds: (dueMs - claimedMs) / 1_000,
+  };
+  const result = await action.execute({ ...deps, draft, signal, attempt }).catch(async (error: unknown) => {
     if (number > 1) await entry.saveEnd('unknown', errorMessage(error));
     throw error;
   });
@@ -70,13 +83,13 @@ async function runAttempt(
   return result;
 }
 
-/** Waits until the next attempt may start, and returns its log entry. Returns a reason instead if it must not start. */
+/** Waits until the next attempt may start. Returns a reason instead if it must not start. */
 async function prepareRetry(
   failed: FailedAttempt,
   claimed: ClaimedDraft,
   deps: ExecutorDeps,
   link: ActivityLink,
-): Promise<AttemptEntry | string> {
+): Promise<NextAttempt | string> {
   const { draft, action } = claimed;
   const { store } = deps;
   const { number, failure, startedMs, endedMs } = failed;
@@ -111,7 +124,7 @@ async function prepareRetry(
   await entry.saveStart();
   // That write may have waited for the transaction of a stop, and the process may have been suspended at any `await`.
   const lastObstacle = (await findStopReason(draft, deps).catch(describeFailedCheck)) ?? findLocalObstacle();
-  if (lastObstacle === undefined) return entry;
+  if (lastObstacle === undefined) return { entry, beginByMs };
   await entry.saveEnd('failed', `Not started, because ${lastObstacle}.`);
   return lastObstacle;
 }

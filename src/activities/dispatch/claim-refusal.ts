@@ -35,6 +35,8 @@ export function applyRefusal(
       return draft.endWithoutExecution('rejected', { error, errorCause });
     case 'postponed':
       return draft.deferExecution({ result: 'frozen', awaits: 'rules', error }, nowMs);
+    case 'no_worker':
+      return draft.awaitWorker(error, nowMs);
     case 'not_covered':
       return draft.reopenUncoveredDraft(error);
   }

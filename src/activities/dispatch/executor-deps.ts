@@ -24,4 +24,6 @@ export interface ExecutorDeps extends ApprovalRulesDeps {
   readonly tierRules: TierRules;
   /** Asks Temporal whether a governed run has ended. Rejects if Temporal is unreachable. */
   readonly hasRunEnded: (runId: string) => Promise<boolean>;
+  /** Asks Temporal whether a worker polls the task queue of an activity kind. */
+  readonly hasWorker?: (taskQueue: string) => Promise<boolean>;
 }

@@ -6,6 +6,7 @@ import { summarizeIssues } from '../../contract/issues.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { toStoredValue } from '../../kinds/adjustments/stored-value.ts';
+import { MissingWorker } from '../../kinds/kind.ts';
 import type { ReadResult } from '../../kinds/read-with.ts';
 import { parseActionWithItsKind, type ReadyAction } from '../../kinds/table.ts';
 import { abortAfter } from '../../lib/abort-after.ts';
@@ -23,7 +24,7 @@ export async function lookUpFacts(
   { context }: ReadyAction,
   draft: Draft,
   deps: ExecutorDeps,
-): Promise<ReadResult<JsonObject | undefined>> {
+): Promise<ReadResult<JsonObject | undefined> & { readonly lacksWorker?: true }> {
   if (context === undefined) return { ok: true, value: undefined };
   const signal = abortAfter(LOOKUP_SECONDS * 1_000);
   const tooSlow = `it took longer than ${LOOKUP_SECONDS} seconds`;
@@ -36,6 +37,7 @@ export async function lookUpFacts(
     const { error } = GivenFacts.safeParse(facts);
     return error === undefined ? { ok: true, value: facts } : fail(summarizeIssues(error, undefined));
   } catch (error) {
+    if (error instanceof MissingWorker) return { ...fail(error.message), lacksWorker: true };
     return fail(signal.aborted ? tooSlow : sanitizeError(errorMessage(error)));
   }
 }
@@ -49,7 +51,7 @@ export async function provideFacts(draft: Draft, deps: ExecutorDeps): Promise<Fa
   const { kind, target, payload } = draft;
   const action = parseActionWithItsKind({ kind, target, payload }, draft.adjustments);
   const found = action.ok ? await lookUpFacts(action, draft, deps) : action;
-  if (!found.ok) return { failed: found.reason };
+  if (!found.ok) return 'lacksWorker' in found ? { postponed: found.reason } : { failed: found.reason };
   const facts = found.value ?? {};
   await deps.store.callLog.offerFacts(draft.id, facts);
   return { digest: digestOf(facts) };

@@ -208,7 +208,12 @@ async function checkConfiguredActionKinds(config: Config): Promise<CheckOutcome>
     return unusedFeature('built-in action kinds only; add your own in the configuration file');
   const credentials = await loadConfiguredKinds(config);
   const needed = credentials.length === 0 ? '' : `; the executor needs ${credentials.join(', ')}`;
-  return passedCheck(`${config.kinds.map(({ name, module }) => `${name} from ${module}`).join(', ')}${needed}`);
+  const sources = config.kinds.map((kind) =>
+    'module' in kind
+      ? `${kind.name} from ${kind.module}`
+      : `${kind.name} as the activity ${kind.activity} on ${kind.taskQueue}`,
+  );
+  return passedCheck(`${sources.join(', ')}${needed}`);
 }
 
 function checkWebhooks({ webhookUrls, webhookSecret }: Config): CheckOutcome {

@@ -15,5 +15,7 @@ export const Adjustments = z.strictObject({
   dropped: z.array(z.array(z.string())),
   /** The digest of the schemas' whole output, if they've added anything. */
   outputDigest: z.string().exactOptional(),
+  /** The run's inputs that an activity kind adds. They bypass the schemas, so that no value of the agent affects them. */
+  inputs: JsonObject.exactOptional(),
 });
 export type Adjustments = z.infer<typeof Adjustments>;

@@ -16,6 +16,8 @@ export const Draft = z
     payload: JsonObject,
     /** What the schemas of a configured kind have added and dropped. */
     adjustments: Adjustments.exactOptional(),
+    /** The workflow ID of the agent that is planning this action. Only set until its plan is complete. */
+    plannedBy: z.string().exactOptional(),
     agent: z.string().min(1),
     run: z.string().min(1),
     createdAt: Instant,

@@ -59,6 +59,8 @@ export function formatReversibility({ possible, how }: Reversibility): string {
 /** Holds configured kinds. Those whose module is not loaded here have a name but no definition. */
 export interface KindScope {
   configured: ReadonlyMap<Kind, Reversibility | undefined>;
+  /** The run's inputs that each loaded activity kind needs. */
+  inputs?: ReadonlyMap<Kind, readonly string[]>;
 }
 
 const PROCESS_SCOPE: KindScope = { configured: new Map() };
@@ -75,6 +77,10 @@ export function getKindScope(): KindScope {
 
 export function setConfiguredKinds(kinds: ReadonlyMap<Kind, Reversibility | undefined>): void {
   getKindScope().configured = kinds;
+}
+
+export function getKindInputs(kind: string): readonly string[] {
+  return getKindScope().inputs?.get(kind) ?? [];
 }
 
 /** Returns the built-in kind of this name, unless a configured kind replaces it. */

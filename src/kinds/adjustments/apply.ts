@@ -22,7 +22,7 @@ import { restoreValue } from './stored-value.ts';
 export function parseAsStored<Output>(
   parse: ValuesParser<Output>,
   given: ActionValues,
-  stored: Adjustments,
+  { inputs: _inputs, ...stored }: Adjustments,
 ): ReadResult<Output> {
   const fresh = parse(given);
   if (!fresh.ok) return fresh;

@@ -56,7 +56,8 @@ export function adjustEdit(
   const probe = parseWithDefaults(parse, edited, replaced, fresh.value);
   const computed = probe.ok ? listDifferingValues(replaced, findAdjustments(edited, probe.value)) : [];
   const unseen = [...added, ...replaced.filter((each) => !computed.includes(each)).map(({ path }) => path)];
-  if (unseen.length === 0) return { ok: true, value: adjustments };
+  if (unseen.length === 0)
+    return { ok: true, value: { ...adjustments, ...(shown.inputs && { inputs: shown.inputs }) } };
   return {
     ok: false,
     reason: `${namePaths(unseen)} would be filled in with a value that you haven't seen. Set it in your edit, or reject the request.`,

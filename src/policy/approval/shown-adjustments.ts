@@ -28,9 +28,12 @@ export function labelAdjustments(request: ShownRequest): LabelledAdjustments {
 }
 
 export function labelActionAdjustments(action: Action, adjustments: Adjustments | undefined): LabelledAdjustments {
-  const { added = {}, dropped = [] } = adjustments ?? {};
+  const { added = {}, dropped = [], inputs = {} } = adjustments ?? {};
   return {
-    added: listAddedValues(added).map(({ path, value }) => [labelPath(path, action), value]),
+    added: [
+      ...Object.entries(inputs).map(([name, value]) => [toLabel(name), value] as const),
+      ...listAddedValues(added).map(({ path, value }) => [labelPath(path, action), value] as const),
+    ],
     dropped: dropped.map((path) => labelPath(path, action)),
   };
 }

@@ -41,6 +41,14 @@ export function withAddedValues<Values extends ActionValues>(values: Values, add
   return mergeValues(values, added) as Values;
 }
 
+/** Adds the run's inputs to the target, which approvers can't edit. */
+export function withRunInputs<Values extends { readonly target: unknown }>(
+  values: Values,
+  { inputs }: Partial<Adjustments> = {},
+): Values {
+  return inputs === undefined ? values : { ...values, target: { ...(values.target as object), ...inputs } };
+}
+
 function mergeValues(given: Json | undefined, added: Json): Json {
   if (!isRecord(added)) return given ?? added;
   if (Array.isArray(given))
@@ -55,7 +63,8 @@ function mergeValues(given: Json | undefined, added: Json): Json {
 /** Returns the field of a request's context that shows adjustments, if there are any. */
 export function toAdjustmentsField(adjustments: Adjustments | undefined): JsonObject {
   if (adjustments === undefined) return {};
-  const isEmpty = Object.keys(adjustments.added).length === 0 && adjustments.dropped.length === 0;
+  const { added, dropped, inputs } = adjustments;
+  const isEmpty = Object.keys(added).length === 0 && dropped.length === 0 && inputs === undefined;
   return isEmpty ? {} : { schemaAdjustments: adjustments };
 }
 

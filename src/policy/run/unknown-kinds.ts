@@ -1,5 +1,5 @@
 import { findClosestName } from '../../values/closest-name.ts';
-import { isKnownKind, listKindNames } from '../../contract/dispatch/kinds.ts';
+import { getKindInputs, isKnownKind, listKindNames } from '../../contract/dispatch/kinds.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { quoteInvalidValue } from '../../values/plain-text.ts';
@@ -19,6 +19,18 @@ export function findUnknownActionKinds(pipeline: Pipeline, { onlyTypos = false }
           ? 'define the kind under "kinds" in the configuration file, then restart Mandate with this file in MANDATE_CONFIG'
           : `did you mean ${meant}?`;
       const message = `the kind of action must be one of ${listKindNames().join(', ')}, given ${quoteInvalidValue(kind)}; ${advice}`;
+      return [createFault([...toPipelineSegments(path), 'actions', index, 'kind'], message)];
+    }),
+  );
+}
+
+/** Finds actions whose kind needs an input that the pipeline doesn't have. */
+export function findMissingKindInputs(pipeline: Pipeline): Fault[] {
+  return listAllStages(pipeline, 1).flatMap(({ path, stage }) =>
+    (stage.kind === 'agent' ? stage.actions : []).flatMap(({ kind }, index) => {
+      const missing = getKindInputs(kind).find((name) => !Object.hasOwn(pipeline.inputs, name));
+      if (missing === undefined) return [];
+      const message = `${kind} needs the run's input ${missing}; declare it under the pipeline's "inputs"`;
       return [createFault([...toPipelineSegments(path), 'actions', index, 'kind'], message)];
     }),
   );

@@ -7,7 +7,7 @@ import { readJudgedCall } from '../../policy/approval/agent-call-request.ts';
 import { hasDiff, listNamedFiles } from '../../policy/approval/request-files.ts';
 import { findActionReversibility } from '../../policy/approval/request-undo.ts';
 import { findShownAdjustments } from '../../policy/approval/shown-adjustments.ts';
-import { listAddedValues, readNested, withAddedValues } from '../../policy/dispatch/adjustments.ts';
+import { listAddedValues, readNested, withAddedValues, withRunInputs } from '../../policy/dispatch/adjustments.ts';
 import { readRequestedPlan } from '../../policy/plan/requested-plan.ts';
 import { isAgentText, isIrreversible } from './request-summary.ts';
 
@@ -52,9 +52,10 @@ function isReshaped(item: InboxItem): boolean {
   return dropped.length > 0 || listAddedValues(added).some(({ path, value }) => readNested(shown, path) !== value);
 }
 
-/** Returns an action as a batch shows it, with the values that its schemas have added. */
+/** Returns an action as a batch shows it, with the values that its kind has added. */
 export function toBatchAction(item: InboxItem): Action {
-  return withAddedValues(item.action, findShownAdjustments(item)?.added);
+  const adjustments = findShownAdjustments(item);
+  return withRunInputs(withAddedValues(item.action, adjustments?.added), adjustments);
 }
 
 /** Groups similar rows. Each group takes the place of its first row. */

@@ -80,7 +80,7 @@ export async function readStatus(database: Database, nowMs: number): Promise<Sta
 
 async function countOpenWork(db: Kysely<Tables>, kind: DatabaseKind): Promise<Row[]> {
   const deferral = readStateField(kind, ['draft', 'deferred', 'result']);
-  // The executor keeps trying an action whose rules or facts are unavailable, so that is no pause.
+  // The executor keeps trying an action whose rules, facts or worker are unavailable, so that is no pause.
   const awaited = readStateField(kind, ['draft', 'deferred', 'awaits']);
   const actionKind = readStateField(kind, ['draft', 'request', 'action', 'kind']);
   // Literal conditions, because databases do not use a partial index for parameters.

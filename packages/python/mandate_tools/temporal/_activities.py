@@ -9,7 +9,7 @@ import inspect
 import math
 import time
 from collections.abc import Callable, Mapping
-from typing import Any
+from typing import Any, NoReturn
 
 from temporalio import activity
 from temporalio.client import Client
@@ -30,7 +30,14 @@ from .._watch import watch_call_async
 from ._activity_call import ActivityCall, PluginOptions
 from ._open_requests import OpenRequest, OpenRequests
 from ._own_error import find_own_error, remember_own_error
-from ._protocol import FAILURE_PREFIX, WAIT_SUFFIX, WAITING_FAILURE, WITHDRAW_SUFFIX
+from ._protocol import (
+    ACTION_ID_PREFIX,
+    FAILURE_PREFIX,
+    NOT_STARTED_FAILURE,
+    WAIT_SUFFIX,
+    WAITING_FAILURE,
+    WITHDRAW_SUFFIX,
+)
 from ._timeouts import Heartbeats
 
 # Mandate may need 15 seconds to open a request.
@@ -39,6 +46,10 @@ _BENIGN = ApplicationErrorCategory.BENIGN
 _UNCONFIRMED_RETRY = (
     "Not confirmed. Mandate is unavailable, and an earlier attempt of this activity may have taken effect. "
     "Do not try it in another way."
+)
+_ACTION_CANNOT_WAIT = (
+    "MandatePlugin also governs this activity, and would make it wait. "
+    "Run the kind's task queue on a worker without the plugin."
 )
 
 
@@ -110,8 +121,11 @@ class _Inbound(ActivityInboundInterceptor):
         self.requests.delete(call.call_id)
         guard = asyncio.create_task(_guard_wait(asyncio.current_task()))
         raised: list[Exception] = []
+        has_started = False
 
         async def run(judged: Arguments) -> Any:
+            nonlocal has_started
+            has_started = True
             guard.cancel()
             try:
                 return await self.next.execute_activity(dataclasses.replace(input, args=call.to_args(judged)))
@@ -134,6 +148,8 @@ class _Inbound(ActivityInboundInterceptor):
         if raised:
             remember_own_error(call.call_id, raised[0])
             raise raised[0]
+        if not has_started and activity.info().activity_id.startswith(ACTION_ID_PREFIX):
+            await _refuse_action(refusal, call)
         if refusal.status == "unknown" and (earlier := await find_own_error(self._get_client(), call.call_id)):
             activity.logger.warning("Mandate: this retry executes nothing, and repeats the last error. %s", refusal)
             remember_own_error(call.call_id, earlier)
@@ -164,6 +180,15 @@ async def _guard_wait(task: asyncio.Task[Any] | None) -> None:
             activity.heartbeat(*info.heartbeat_details)
     if task is not None:
         task.cancel()
+
+
+async def _refuse_action(error: CallError, call: ActivityCall) -> NoReturn:
+    """The executor doesn't wait for a second approval, and would take a returned message for a success."""
+    reason = _ACTION_CANNOT_WAIT if error.status == "waiting" else error.message
+    if error.status == "waiting" and error.action_id:
+        session = Attempt(call.options, call.call).body["session"]
+        await in_thread(withdraw_abandoned, call.options, error.action_id, session, reason)
+    raise ApplicationError(reason, type=NOT_STARTED_FAILURE, non_retryable=error.status != "unreachable")
 
 
 def _refuse(error: CallError, call: ActivityCall, options: PluginOptions) -> str | None:

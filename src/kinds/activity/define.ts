@@ -1,0 +1,142 @@
+import { randomUUID } from 'node:crypto';
+import { Context } from '@temporalio/activity';
+import { canonicalize } from '../../contract/canonical.ts';
+import type { ActivityKind } from '../../contract/dispatch/activity-kind.ts';
+import type { UndoText } from '../../contract/dispatch/kinds.ts';
+import { effectActivityId } from '../../contract/ids.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { DEFAULT_RETRY } from '../../contract/retry.ts';
+import { toLabel } from '../../values/label.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { ownValue } from '../../values/own-value.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
+import type { ExecutionResult, KindContext, KindDefinition, LookUpResult } from '../define-kind.ts';
+import { MissingWorker, type EffectContext } from '../kind.ts';
+import { findDecisiveAttempt, type AttemptState } from './attempt-state.ts';
+import { runActivityOnce } from './run-once.ts';
+import { createActivitySchemas } from './schemas.ts';
+
+type ActivityContext = KindContext<JsonObject, JsonObject> & Pick<EffectContext<never, never>, 'attempt'>;
+
+// A lookup of facts has four seconds in all.
+const FACTS_PICKUP_MS = 2_000;
+const FACTS_TIMEOUT_MS = 4_000;
+const MAX_SUMMARY = 160;
+
+/** Defines a kind that runs the user's activity. Temporal keeps each result, so an outcome can always be looked up. */
+export function defineActivityKind(kind: ActivityKind): KindDefinition<JsonObject, JsonObject, ActivityContext> {
+  const { key, context: factsActivity } = kind;
+  return {
+    ...createActivitySchemas(kind),
+    ...omitUndefined({ description: kind.description }),
+    undo: kind.undo as UndoText,
+    repeatable: kind.repeatable,
+    // `execute` applies the user's limit, because it doesn't cover attempts that no worker took.
+    retry: { maxSeconds: 5, ...omitUndefined(kind.retry ?? {}), attempts: Infinity },
+    summarize: (target, payload) => summarizeFields(kind, { ...target, ...payload }),
+    ...(key && { key: (target, payload) => joinKeyFields(key, { ...target, ...payload }) }),
+    ...(factsActivity !== undefined && { context: (context) => runFactsActivity(kind, factsActivity, context) }),
+    execute: (context) => runEffectActivity(kind, context),
+    async lookUp({ draft }) {
+      const attempt = await findDecisiveAttempt(Context.current().client, draft.id);
+      return attempt ? toLookUpResult(kind, attempt) : { unknown: 'Temporal has no activity for this action.' };
+    },
+  };
+}
+
+async function runEffectActivity(kind: ActivityKind, context: ActivityContext): Promise<ExecutionResult> {
+  const { activity, taskQueue, nothingHappened, retry } = kind;
+  if (context.attempt === undefined) throw new Error('Only the executor can run an activity kind.');
+  const { number, beginByMs, timeoutSeconds } = context.attempt;
+  // A stop can't hold an activity that is in the queue, so reaching Temporal and reaching a worker share the time in
+  // which an effect may start.
+  const shareMs = Math.floor((beginByMs - Date.now()) / 2);
+  if (shareMs <= 0) return { failed: `The activity ${activity} wasn't started, because the executor was delayed.` };
+
+  const options = {
+    activity,
+    id: effectActivityId(context.draft.id, number),
+    taskQueue,
+    args: listArguments(kind, context),
+    scheduleByMs: Date.now() + shareMs,
+    scheduleToStartTimeout: shareMs,
+    startToCloseTimeout: timeoutSeconds * 1_000,
+  };
+  const attempt = await runActivityOnce(Context.current().client, options, context.signal);
+  const found = toLookUpResult(kind, attempt);
+  if ('happened' in found) return found;
+
+  if (attempt.is === 'missed') return { failed: found.unknown, temporary: true };
+  if (attempt.is === 'not_started' || (attempt.is === 'failed' && nothingHappened.includes(attempt.type))) {
+    const temporary = !attempt.isFinal && number < (retry?.attempts ?? DEFAULT_RETRY.attempts);
+    // The user's own error, such as "Jonas has no leave left", explains itself.
+    return { failed: (attempt.is === 'failed' && attempt.message) || found.unknown, temporary };
+  }
+  throw new Error(found.unknown);
+}
+
+async function runFactsActivity(kind: ActivityKind, activity: string, context: ActivityContext): Promise<JsonObject> {
+  const { taskQueue } = kind;
+  const options = {
+    activity,
+    id: `context/${context.draft.id}/${randomUUID()}`,
+    taskQueue,
+    args: listArguments(kind, context),
+    scheduleByMs: Date.now() + FACTS_TIMEOUT_MS,
+    scheduleToStartTimeout: FACTS_PICKUP_MS,
+    startToCloseTimeout: FACTS_TIMEOUT_MS,
+  };
+  const attempt = await runActivityOnce(Context.current().client, options, context.signal);
+  if (attempt.is === 'completed') return attempt.result;
+  const message = describeAttempt({ activity, taskQueue }, attempt);
+  throw attempt.is === 'missed' ? new MissingWorker(message) : new Error(message);
+}
+
+function toLookUpResult(kind: ActivityKind, attempt: AttemptState): LookUpResult {
+  if (attempt.is === 'completed') return { happened: attempt.result };
+  const message = describeAttempt(kind, attempt);
+  return attempt.is === 'unreadable' ? { happened: { activityId: attempt.id, note: message } } : { unknown: message };
+}
+
+function describeAttempt(
+  { activity, taskQueue }: Pick<ActivityKind, 'activity' | 'taskQueue'>,
+  attempt: Exclude<AttemptState, { is: 'completed' }>,
+): string {
+  if (attempt.is === 'open') return `The activity ${activity} hasn't finished yet.`;
+  if (attempt.is === 'missed') return `No worker on the task queue ${taskQueue} picked up the activity ${activity}.`;
+  const cause = ensureEndPunctuation(attempt.message);
+  if (attempt.is === 'unreadable')
+    return `The activity ${activity} completed, but Mandate can't read its result: ${cause}`;
+  if (attempt.is === 'not_started') return `The activity ${activity} didn't start: ${cause}`;
+  return `The activity ${activity} failed${attempt.type && ` with ${attempt.type}`}: ${cause}`;
+}
+
+/** Leaves out missing arguments at the end, so that the activity's own defaults apply. */
+function listArguments({ args }: ActivityKind, { target, payload }: ActivityContext): (Json | undefined)[] {
+  const fields = { ...target, ...payload };
+  if (args === undefined) return [fields];
+  const values = args.map((name) => ownValue(fields, name));
+  return values.slice(0, values.findLastIndex((value) => value !== undefined) + 1);
+}
+
+/** `42` and `"42"` are the same invoice. A single field gives the same key as a module that returns it. */
+function joinKeyFields(names: readonly string[], fields: JsonObject): string {
+  const texts = names.map((name) => toFieldText(ownValue(fields, name) ?? null));
+  return (texts.length === 1 && texts[0]) || JSON.stringify(texts);
+}
+
+/** Only lists whole values, because a number that's cut short is another number. */
+function summarizeFields({ name, inputs }: ActivityKind, fields: JsonObject): string {
+  const parts = Object.entries(redactSecretsIn(fields))
+    .filter(([field]) => !inputs.includes(field))
+    .map(([field, value]) => `${toLabel(field).toLowerCase()} ${toFieldText(value)}`);
+  const shown: string[] = [];
+  for (const part of parts) if ([name, ...shown, part].join(', ').length <= MAX_SUMMARY) shown.push(part);
+  if (shown.length === 0) return toLabel(name);
+  return `${toLabel(name)}: ${shown.join(', ')}${shown.length < parts.length ? ', …' : ''}`;
+}
+
+function toFieldText(value: Json): string {
+  return typeof value === 'string' ? value : canonicalize(value);
+}
