@@ -8,6 +8,7 @@ import { TASK_QUEUES } from '../../src/contract/ids.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import { auditDatabase, type Audit } from '../../src/server/record/audit.ts';
 import { openStore, type Store } from '../../src/store/open.ts';
+import { loadExtensions } from '../../src/temporal/extensions.ts';
 import { installQuietRuntime } from '../../src/testing/runtime.ts';
 import { ROLES, type WorkerRole } from '../../src/worker/required-settings.ts';
 import { createWorkers } from '../../src/worker/create-workers.ts';
@@ -81,7 +82,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
   );
   await store.migrate();
   const connection = await Connection.connect({ address });
-  const client = new Client({ connection, namespace });
+  const client = new Client({ connection, namespace, ...(await loadExtensions(config)).options });
   const nativeConnection = await NativeConnection.connect({ address });
   const place = `${address}/${namespace}`;
   const atWork = new Map<WorkerRole, () => Promise<void>>();

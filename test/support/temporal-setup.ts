@@ -35,6 +35,7 @@ const SPARE = [
   'monitoring',
   'pods',
   'private-files',
+  'encrypted',
   ...KILLED,
 ];
 

@@ -1,0 +1,126 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { createUnsignedDraft } from '../../src/activities/approval/approval-path.ts';
+import { adjustNewAction } from '../../src/activities/dispatch/admission.ts';
+import { parseWrittenConfig } from '../../src/config/file.ts';
+import { loadConfiguredKinds } from '../../src/config/kinds.ts';
+import { DispatchInput } from '../../src/contract/dispatch/dispatch.ts';
+import type { JsonObject } from '../../src/contract/json.ts';
+import {
+  describeKindForModel,
+  parseActionWithItsKind,
+  replaceConfiguredKinds,
+  type ReadyAction,
+} from '../../src/kinds/table.ts';
+import { createTrialReader } from '../../src/kinds/trial-input.ts';
+import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';
+import { DraftLifecycle } from '../../src/policy/dispatch/draft-lifecycle.ts';
+import { createDraft } from '../../src/policy/dispatch/draft-state.ts';
+import { aDispatch } from '../support/dispatches.ts';
+
+afterEach(() => replaceConfiguredKinds([]));
+
+const load = async (settings: object) =>
+  loadConfiguredKinds(
+    parseWrittenConfig({ kinds: [{ name: 'pay', activity: 'Pay', taskQueue: 'bank', ...settings }] }, '/'),
+  );
+const toAction = (payload: JsonObject, target: JsonObject = {}) => ({ kind: 'pay', target, payload });
+const parse = (payload: JsonObject) => parseActionWithItsKind(toAction(payload)) as ReadyAction;
+const AMOUNT = { properties: { amount: { maximum: 5 } } };
+
+describe("an activity kind's settings", () => {
+  it.for<[object, string]>([
+    [{ taskQueue: undefined }, 'kinds[0].taskQueue: is missing'],
+    [{ taskQueue: 'mandate-effects' }, "one of Mandate's task queues"],
+    [{ input: ['tenant'] }, 'kinds[0].input: unknown field'],
+    [{ module: './pay.ts' }, 'kinds[0].module: unknown field'],
+    [{ undo: 'maybe' }, 'kinds[0].undo'],
+    [{ context: 'Pay' }, 'runs without approval'],
+    [{ payload: { amount: { type: 'number' } } }, 'under "properties"'],
+    [{ payload: { properties: { amount: { maximun: 5 } } } }, 'maximun'],
+    [{ payload: { type: 'string' } }, 'use "args"'],
+    [{ target: { additionalProperties: true } }, 'target must list'],
+    [{ payload: AMOUNT, inputs: ['Amount'] }, 'only appear once'],
+    [{ payload: AMOUNT, key: ['invoice'] }, 'names invoice'],
+    [{ payload: AMOUNT, inputs: ['tenant'], args: ['amount'] }, "tenant wouldn't reach"],
+    [{ payload: {}, args: ['amount'] }, 'payload must list'],
+  ])('are refused with the cause: %j', async ([settings, cause]) => {
+    await expect(load(settings)).rejects.toThrow(cause);
+  });
+
+  it.for<[object, JsonObject, string]>([
+    [{ payload: AMOUNT }, { amount: 6 }, 'amount: must be <= 5'],
+    [{ payload: AMOUNT }, { amuont: 1 }, 'amuont: unknown field'],
+    [{ payload: { properties: { on: { format: 'date' } } } }, { on: 'Friday' }, 'format'],
+    [{ key: ['invoice'] }, {}, 'invoice'],
+    [{ args: ['invoice'] }, {}, 'invoice'],
+    [{ inputs: ['tenant_id'] }, { TenantID: 'other' }, 'TenantID: the run or another field'],
+    [{ target: { properties: { account: {} } } }, { account: 'other' }, 'account: the run or another field'],
+    [{}, { amount: 1, Amount: 9_000 }, 'Amount: the run or another field'],
+  ])('%j refuse the payload %j', async ([settings, payload, cause]) => {
+    await load(settings);
+
+    expect(parse(payload)).toEqual({ ok: false, reason: expect.stringContaining(cause) });
+  });
+
+  it("take a Pydantic model's schema, and hide the inputs from the model", async () => {
+    const $defs = { Address: { type: 'object', title: 'Address', properties: { country: { default: 'DE' } } } };
+    const properties = { to: { anyOf: [{ $ref: '#/$defs/Address' }, { type: 'null' }], default: null } };
+    await load({ payload: { $defs, properties, title: 'Payment', type: 'object' }, inputs: ['tenant'] });
+
+    expect(adjustNewAction(toAction({ to: {} }), { tenant: 'acme', other: 1 }).adjustments).toMatchObject({
+      added: { payload: { to: { country: 'DE' } } },
+      inputs: { tenant: 'acme' },
+    });
+    expect(JSON.stringify(describeKindForModel('pay'))).toMatch(/^(?!.*tenant).*country/);
+  });
+});
+
+describe('an action of an activity kind', () => {
+  it('has the same key for a number and its text, and keeps its fields apart', async () => {
+    await load({ key: ['a', 'b'] });
+
+    expect(parse({ a: 42, b: 'x' }).key).toBe(parse({ b: 'x', a: '42', note: 'again' }).key);
+    expect(parse({ a: '1,2', b: '3' }).key).not.toBe(parse({ a: '1', b: '2,3' }).key);
+  });
+
+  it('has a title without secrets or partial values', async () => {
+    await load({});
+
+    const { summary } = parse({ text: 'x'.repeat(200), dueDate: '2030-01-31', password: 'hunter2hunter2' });
+
+    expect(summary).toBe('Pay: due date 2030-01-31, password [removed], …');
+  });
+
+  it("doesn't run if its kind has gained an input during the wait", async () => {
+    await load({});
+    const action = toAction({});
+    const draft = createUnsignedDraft(
+      DispatchInput.parse(aDispatch('', { action })),
+      adjustNewAction(action).adjustments,
+      0,
+    );
+    await load({ inputs: ['tenant'] });
+
+    expect(await parse({}).check({ draft, settings: {} } as never)).toContain('have changed');
+  });
+
+  it("has its inputs and defaults in a rule's test", async () => {
+    await load({ inputs: ['tenant'], payload: { properties: { currency: { default: 'EUR' } } } });
+
+    expect(createTrialReader(['pay'])('pay', { tenant: 'acme' })).toEqual({
+      input: { tenant: 'acme', currency: 'EUR' },
+    });
+  });
+
+  it('alerts operators once, after three minutes without a worker', () => {
+    const changes = createEmptyChanges();
+    const lifecycle = new DraftLifecycle(createDraft(DispatchInput.parse(aDispatch('')), 0), changes);
+    const waitUntil = (endMs: number) => {
+      for (let nowMs = lifecycle.draft.deferred?.untilMs ?? 0; nowMs < endMs; nowMs = lifecycle.draft.deferred!.untilMs)
+        lifecycle.awaitWorker('No worker is polling.', nowMs);
+      return changes.notices.map((notice) => notice.class);
+    };
+
+    expect([180_000, 200_000, 3_600_000].map(waitUntil)).toEqual([[], ['worker_missing'], ['worker_missing']]);
+  });
+});

@@ -1,0 +1,158 @@
+import { randomUUID } from 'node:crypto';
+import { Context } from '@temporalio/activity';
+import type { Client } from '@temporalio/client';
+import { ApplicationFailure } from '@temporalio/common';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { effectActivityId } from '../../../src/contract/ids.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
+import { explainPossibleEffect } from '../../../src/kinds/activity/attempt-state.ts';
+import { hasActivityWorker } from '../../../src/lib/pollers.ts';
+import { createDataConverter } from '../../../src/temporal/encryption.ts';
+import { aDispatch, dispatchApproved } from '../../support/dispatches.ts';
+import { until } from '../../support/until.ts';
+import { World } from '../workflow-agent/world.ts';
+
+// All of this runs with encrypted payloads, which also hide the messages of errors.
+const KEYS = `test:${'cd'.repeat(32)}`;
+const dataConverter = createDataConverter(KEYS);
+
+const world = new World();
+const { taskQueue } = world;
+const laterQueue = randomUUID();
+const started: string[] = [];
+let client: Client;
+
+const activities = {
+  /** Throws the listed errors in turn, and then returns `result`. */
+  async Pay({ errors = [], result }: { errors?: { type: string; nonRetryable?: boolean }[]; result?: unknown }) {
+    const { activityId } = Context.current().info;
+    started.push(activityId);
+    const error = errors[Number(activityId.split('/').at(-1)) - 1];
+    if (error !== undefined) throw ApplicationFailure.create({ message: 'The bank said no.', ...error });
+    return result === 'huge' ? { id: 2 ** 60 } : result;
+  },
+  Echo: async (...args: unknown[]) => args,
+};
+const serve = (queue: string) => world.startWorker({ taskQueue: queue, activities, dataConverter });
+
+beforeAll(async () => {
+  const pay = { activity: 'Pay', taskQueue, nothingHappened: ['Busy'], retry: { initialSeconds: 0.1 } };
+  const payload = { properties: { a: {}, b: {}, c: {}, d: {} } };
+  const kinds = [
+    { ...pay, name: 'pay' },
+    { ...pay, name: 'pay_later', taskQueue: laterQueue },
+    { ...pay, name: 'misspelt', activity: 'Pya' },
+    { name: 'echo', activity: 'Echo', taskQueue, payload, args: ['a', 'b', 'c', 'd'] },
+  ];
+  const options = { config: { kinds }, env: { MANDATE_PAYLOAD_KEYS: KEYS }, namespace: 'encrypted' };
+  await world.open(options);
+  ({ client } = world.mandate);
+  await serve(taskQueue);
+});
+afterAll(() => world.close());
+
+async function dispatch(kind: string, payload: JsonObject, draftId = randomUUID()) {
+  await dispatchApproved(client, aDispatch('', { draftId, action: { kind, target: {}, payload } }));
+  const read = async () => (await world.mandate.store.requests.get(draftId))?.state.draft;
+  const reach = (status: string) =>
+    until(`the status ${status}`, async () => {
+      const draft = await read();
+      return draft?.status === status && draft;
+    });
+  return { draftId, read, reach, countStarts: () => started.filter((id) => id.includes(draftId)).length };
+}
+
+const BUSY = { type: 'Busy' };
+
+describe.concurrent('an activity kind', () => {
+  it.for<[JsonObject, object]>([
+    [{ result: { error: 'declined' } }, { error: 'declined' }],
+    [{ result: false }, { result: false }],
+    [{}, {}],
+    [{ result: 'huge' }, { activityId: expect.any(String), note: expect.stringContaining('2^53') }],
+  ])('succeeds with any returned value: %j', async ([payload, receipt]) => {
+    const action = await dispatch('pay', payload);
+
+    expect((await action.reach('completed')).receipt).toEqual(receipt);
+  });
+
+  it('passes separate arguments in their order, and encrypts them', async () => {
+    const action = await dispatch('echo', { c: [3], a: 'one' });
+
+    expect((await action.reach('completed')).receipt).toEqual({ result: ['one', null, [3]] });
+    const query = {
+      namespace: world.mandate.namespace,
+      activityId: effectActivityId(action.draftId, 1),
+      includeInput: true,
+    };
+    const { input } = await client.workflowService.describeActivityExecution(query);
+    expect(String(input?.payloads?.[0]?.metadata?.['encoding'])).toBe('binary/encrypted');
+  });
+
+  it.for<[JsonObject[], string, number]>([
+    [[{ type: 'Other' }], 'needs_reconciliation', 1],
+    [[{ type: 'NotFoundError' }], 'needs_reconciliation', 1],
+    [[{ type: 'Mandate.denied' }], 'needs_reconciliation', 1],
+    [[BUSY, { type: 'Other' }], 'needs_reconciliation', 2],
+    [[{ ...BUSY, nonRetryable: true }], 'completed_with_error', 1],
+    [[BUSY, BUSY, BUSY], 'completed_with_error', 3],
+  ])('after the errors %j is %s', async ([errors, status, starts]) => {
+    const action = await dispatch('pay', { errors });
+
+    expect((await action.reach(status)).error).toContain('The bank said no.');
+    expect(action.countStarts()).toBe(starts);
+  });
+
+  it('is known to have happened in a later attempt', async () => {
+    const action = await dispatch('pay', { errors: [BUSY] });
+    await action.reach('completed');
+
+    expect(await explainPossibleEffect(client, action.draftId)).toContain('/2 has completed');
+  });
+
+  it("never reuses an attempt's ID, even one that has failed", async () => {
+    const draftId = randomUUID();
+    const options = { id: effectActivityId(draftId, 1), taskQueue, startToCloseTimeout: 60_000 };
+    const earlier = client.activity.execute('Pay', {
+      ...options,
+      args: [{ errors: [{ type: 'Other', nonRetryable: true }] }],
+    });
+    await expect(earlier).rejects.toThrow('failed');
+
+    const action = await dispatch('pay', {}, draftId);
+
+    await action.reach('needs_reconciliation');
+    expect(action.countStarts()).toBe(1);
+  });
+
+  it("fails without an effect if the worker doesn't have the activity", async () => {
+    const action = await dispatch('misspelt', {});
+
+    expect((await action.reach('completed_with_error')).error).toContain('not registered');
+  });
+
+  it("isn't claimed before its worker starts, or right after it has shut down", async () => {
+    const waitUnclaimed = async () => {
+      const action = await dispatch('pay_later', {});
+      await until('the delay', async () => (await action.read())?.deferred);
+      const { status, deferred } = await world.client.draft(action.draftId);
+      expect([status, deferred?.awaits]).toEqual(['approved', 'worker']);
+      return action;
+    };
+
+    const first = await waitUnclaimed();
+    const stop = await serve(laterQueue);
+    await first.reach('completed');
+    await stop();
+    await until(
+      'the shutdown',
+      async () => !(await hasActivityWorker(client, world.mandate.namespace, laterQueue)),
+      10,
+    );
+    const second = await waitUnclaimed();
+    await serve(laterQueue);
+
+    await second.reach('completed');
+    expect([first.countStarts(), second.countStarts()]).toEqual([1, 1]);
+  });
+});

@@ -1,0 +1,94 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createMandate } from '../../../src/client.ts';
+import { effectActivityId, requestIdOf } from '../../../src/contract/ids.ts';
+import { readAttempt } from '../../../src/kinds/activity/attempt-state.ts';
+import { becomes, reconcile, type DispatchHandle } from '../../support/dispatches.ts';
+import { startChildWorker } from '../../support/start-child-worker.ts';
+import { until } from '../../support/until.ts';
+import { Team } from './team.ts';
+
+const team = new Team();
+let quick: DispatchHandle;
+let slow: DispatchHandle;
+
+beforeAll(async () => {
+  await team.open(['steady', 'crashing', 'restarting', 'paused'].map((name) => ({ name })));
+  const executor = await startChildWorker(team.mandate, { roles: ['executor'], env: team.env });
+  try {
+    await team.startWorker('steady');
+    [quick, slow] = await Promise.all([
+      team.startBooking('steady', 'Ada', 600),
+      team.startBooking('steady', 'Ben', 600),
+    ]);
+  } finally {
+    await executor.kill();
+  }
+  team.release('Ada');
+  await team.mandate.work(['executor']);
+});
+afterAll(async () => {
+  const verified = await team.mandate.verifyLedger();
+  await team.close();
+  if (!verified.ok) throw new Error(JSON.stringify(verified));
+});
+
+const attemptOf = (handle: DispatchHandle, number: number) =>
+  readAttempt(team.mandate.client, effectActivityId(requestIdOf(handle.workflowId), number));
+
+describe.concurrent('an activity kind', () => {
+  it('gets its receipt from Temporal after the executor was killed', async () => {
+    expect(await quick.result()).toMatchObject({ status: 'completed', receipt: { booked: 'Ada' } });
+    expect(team.count('Ada')).toBe(1);
+  });
+
+  it("that outlives the executor can't be recorded as not having happened", async () => {
+    await becomes(slow, 'needs_reconciliation');
+    const answer = await reconcile(slow, 'did_not_happen');
+    team.release('Ben');
+
+    expect(answer).toMatchObject({ outcome: 'NotUnknown', message: expect.stringContaining('may still happen') });
+    expect(await slow.result()).toMatchObject({ status: 'completed', receipt: { booked: 'Ben' } });
+    expect(team.count('Ben')).toBe(1);
+  });
+
+  it("has an unknown outcome if the user's worker is killed, and doesn't run on the next one", async () => {
+    const kill = await team.startWorker('crashing');
+    const handle = await team.startBooking('crashing', 'Cem', 15);
+    await kill();
+    await team.startWorker('crashing');
+
+    await becomes(handle, 'needs_reconciliation');
+    await until('the timeout', async () => (await attemptOf(handle, 1))?.is === 'failed');
+
+    expect(await reconcile(handle, 'did_not_happen')).toMatchObject({ outcome: 'accepted' });
+    expect(team.count('Cem')).toBe(1);
+  });
+
+  it('keeps its approval while a killed worker restarts, whatever its retry policy', async () => {
+    await (
+      await team.startWorker('restarting')
+    )();
+    const handle = await team.dispatch('restarting', { employee: 'Dora' }, { timeoutSeconds: 600 });
+    await until('a second offer', () => attemptOf(handle, 2));
+    await team.startWorker('restarting');
+
+    expect(await handle.result()).toMatchObject({ status: 'completed' });
+    expect(team.count('Dora')).toBe(1);
+  });
+
+  it("doesn't stay in the queue after a pause", async () => {
+    await (
+      await team.startWorker('paused')
+    )();
+    const handle = await team.dispatch('paused', { employee: 'Eli' }, { timeoutSeconds: 600 });
+    const { id } = await until('the first offer', () => attemptOf(handle, 1));
+    const { client, store } = team.mandate;
+    await createMandate(client).pause({ scope: 'tool', tool: 'paused' }, { by: 'olga', reason: 'wrong dates' });
+
+    const { draftId, status, error } = await handle.result();
+    const { scheduleTime, scheduleToStartTimeoutMs } = await client.activity.getHandle(id).describe();
+    const claimedMs = (await store.requests.get(draftId))!.state.draft!.begunAtMs!;
+    expect([status, error]).toEqual(['completed_with_error', expect.stringContaining('olga paused')]);
+    expect(scheduleTime!.getTime() + scheduleToStartTimeoutMs!).toBeLessThanOrEqual(claimedMs + 10_000);
+  });
+});

@@ -1,0 +1,146 @@
+import { randomUUID } from 'node:crypto';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
+import { labelAdjustments } from '../../../src/policy/approval/shown-adjustments.ts';
+import { aDispatch, dispatchApproved } from '../../support/dispatches.ts';
+import { until } from '../../support/until.ts';
+import { tool } from '../workflow-agent/model.ts';
+import { ANA, World, type Setup } from '../workflow-agent/world.ts';
+import { fixture } from './team.ts';
+
+const world = new World();
+const [taskQueue, laterQueue] = [randomUUID(), randomUUID()];
+const booked: { tenant: string }[] = [];
+const activities = {
+  BookLeave: async (leave: { tenant: string }) => void booked.push(leave),
+  GetBalance: async ({ tenant }: { tenant: string }) => ({ daysLeft: tenant === 'strict' ? 1 : 30 }),
+};
+
+beforeAll(async () => {
+  const leave = {
+    activity: 'BookLeave',
+    context: 'GetBalance',
+    payload: { properties: { employee: { type: 'string' }, days: { type: 'integer' }, isPaid: { default: true } } },
+    inputs: ['tenant'],
+    key: ['tenant', 'employee'],
+  };
+  const kinds = [
+    { ...leave, name: 'book_leave', taskQueue },
+    { ...leave, name: 'book_later', taskQueue: laterQueue },
+    { name: 'whoami', module: fixture('whoami.mjs') },
+  ];
+  const rules = { kinds: ['book_leave', 'book_later'], file: fixture('mandate.rules.yaml') };
+  await world.open({ config: { kinds, rules } });
+  await world.startWorker();
+  await world.startWorker({ taskQueue, activities });
+});
+afterAll(() => world.close());
+
+const ACTIONS = [
+  { kind: 'book_leave', approval: 'rules' },
+  { kind: 'book_later', approval: 'rules' },
+  { kind: 'whoami', approval: 'none' },
+] as const;
+const EXACT = { plan: { agent: true, exact: true, approval: ANA } };
+
+const start = (tenant: string, stage?: Setup['stage']) =>
+  world.start({ inputs: { tenant }, stage: { actions: [...ACTIONS], ...stage } });
+const book = (more = {}, kind = 'book_leave') =>
+  tool(kind, { target: {}, payload: { employee: 'Jonas', days: 3, ...more } });
+const bookedFor = (tenant: string) => booked.filter((each) => each.tenant === tenant);
+
+describe.concurrent("a run's inputs", () => {
+  it('reach the approver and the activity, and survive an edit that cannot set them', async () => {
+    const run = await start('acme');
+    (await run.next()).call(book());
+    const request = await world.client.request(await run.request());
+
+    await expect(run.decide('approve', { edits: { tenant: 'other' } })).rejects.toThrow('tenant');
+    await run.decide('approve', { edits: { days: 2 } });
+    (await run.next()).finish();
+
+    expect(labelAdjustments(request).added).toContainEqual(['Tenant', 'acme']);
+    expect(await run.result()).toMatchObject({ status: 'completed' });
+    expect(bookedFor('acme')).toEqual([{ tenant: 'acme', employee: 'Jonas', days: 2, isPaid: true }]);
+  });
+
+  it.for([
+    ['closed', {}, 'this tenant has left'],
+    ['strict', {}, "there aren't enough days left"],
+    ['own', { tenant: 'other' }, 'leave it out'],
+  ] as const)('are read by rules and facts, and not set by the agent: %s', async ([tenant, fields, cause]) => {
+    const run = await start(tenant);
+
+    const answered = await (await run.next()).step(book(fields));
+    answered.finish();
+
+    expect(JSON.stringify(answered.results)).toContain(cause);
+    expect([...bookedFor(tenant), ...bookedFor('other')]).toEqual([]);
+  });
+
+  it('are part of an exact plan and of a key', async () => {
+    const plan = async (tenant: string) => {
+      const run = await start(tenant, EXACT);
+      const planned = await (await run.next()).step(book(), tool('whoami', { target: {}, payload: {} }));
+      planned.finish('');
+      const { steps } = readExactPlan((await world.client.request(await run.request())).action)!;
+      await run.decide('approve');
+      (await run.next()).finish();
+      await run.result();
+      return { run, steps };
+    };
+
+    const [{ run, steps }] = await Promise.all([plan('north'), plan('south')]);
+    const repeated = await plan('north');
+
+    expect(steps[0]).toMatchObject({ adjustments: { inputs: { tenant: 'north' } } });
+    expect(JSON.stringify(steps[1])).toContain('For the tenant north');
+    expect((await run.entries('effect.settled'))[1]).toMatchObject({
+      receipt: { run: { requester: expect.any(String), inputs: { tenant: 'north' } } },
+    });
+    expect(repeated.steps).toHaveLength(1);
+    expect([bookedFor('north').length, bookedFor('south').length]).toEqual([1, 1]);
+  });
+
+  it("aren't given to a client that only names the run", async () => {
+    const run = await start('named');
+    const prompt = await run.next();
+    const dispatch = async (kind: string, payload = {}) => {
+      const request = aDispatch('', {
+        run: run.id,
+        agent: 'oncall',
+        stage: 'work',
+        action: { kind, target: {}, payload },
+      });
+      return (await dispatchApproved(world.mandate.client, request)).result();
+    };
+
+    expect(await dispatch('book_leave', { employee: 'Jonas' })).toMatchObject({
+      status: 'rejected',
+      error: expect.stringContaining('the input tenant'),
+    });
+    expect(await dispatch('whoami')).toMatchObject({ receipt: { run: null } });
+    prompt.finish();
+  });
+
+  it('must be declared by the pipeline', async () => {
+    const run = world.start({ stage: { actions: [...ACTIONS] } });
+
+    await expect(run.then((started) => started.result())).rejects.toThrow("needs the run's input tenant");
+  });
+
+  it('stay with an action whose facts wait for the worker', async () => {
+    const run = await start('patient');
+    (await run.next()).call(book({}, 'book_later'));
+    const deferral = await until('the delay', async () => (await run.entries('draft.deferred'))[0]);
+    await world.startWorker({ taskQueue: laterQueue, activities });
+    (await run.next()).finish();
+
+    expect(deferral['reason']).toContain(laterQueue);
+    expect(bookedFor('patient')).toHaveLength(1);
+  });
+});
+
+it('leaves a ledger that verifies', async () => {
+  expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+});
