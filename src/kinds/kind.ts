@@ -44,7 +44,7 @@ export interface EffectContext<Target, Payload> extends Omit<KindContext<Target,
   readonly attempt?: { readonly number: number; readonly beginByMs: number; readonly timeoutSeconds: number };
 }
 
-/** Thrown by an activity kind's `context` if no worker takes the lookup. The action then waits. */
+/** Thrown by an activity kind if no worker has taken its activity, which now can't start. The action keeps waiting. */
 export class MissingWorker extends Error {
   override readonly name = 'MissingWorker';
 }

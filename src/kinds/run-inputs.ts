@@ -1,6 +1,8 @@
+import type { Action } from '../contract/action.ts';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { getKindInputs } from '../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../contract/json.ts';
+import { withRunInputs } from '../policy/dispatch/adjustments.ts';
 import type { Store } from '../store/open.ts';
 import type { ProposingRun } from './define-kind.ts';
 import type { ReadResult } from './read-with.ts';
@@ -13,6 +15,12 @@ export function pickKindInputs(kind: string, runInputs: JsonObject = {}): ReadRe
   if (missing !== undefined)
     return { ok: false, reason: `${kind} can only be proposed in a run that has the input ${missing}.` };
   return { ok: true, value: Object.fromEntries(names.map((name) => [name, runInputs[name] ?? null])) };
+}
+
+/** Returns a proposed action with the target that tiers and scopes apply to. */
+export function addKindInputs(action: Action, runInputs: JsonObject): Action {
+  const picked = pickKindInputs(action.kind, runInputs);
+  return picked.ok ? withRunInputs(action, picked.value && { inputs: picked.value }) : action;
 }
 
 /** An action must neither lack an input that its kind now needs, nor pass one that it no longer expects. */
@@ -28,5 +36,5 @@ export async function readProposingRun({ id, plannedBy }: Draft, store: Store): 
   const agent = await (plannedBy === undefined ? store.agents.findProposingAgent(id) : store.agents.get(plannedBy));
   if (agent === undefined) return undefined;
   const { runId, requester, inputs } = agent.spec;
-  return { requester, isRequesterProven: (await store.runs.get(runId))?.isRequesterProven === true, inputs };
+  return { requester, isRequesterTrusted: (await store.runs.get(runId))?.isRequesterProven === true, inputs };
 }

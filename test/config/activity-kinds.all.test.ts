@@ -25,7 +25,7 @@ const load = async (settings: object) =>
   );
 const toAction = (payload: JsonObject, target: JsonObject = {}) => ({ kind: 'pay', target, payload });
 const parse = (payload: JsonObject) => parseActionWithItsKind(toAction(payload)) as ReadyAction;
-const AMOUNT = { properties: { amount: { maximum: 5 } } };
+const AMOUNT = { type: 'object', properties: { amount: { type: 'number', maximum: 50, multipleOf: 0.01 } } };
 
 describe("an activity kind's settings", () => {
   it.for<[object, string]>([
@@ -37,6 +37,7 @@ describe("an activity kind's settings", () => {
     [{ context: 'Pay' }, 'runs without approval'],
     [{ payload: { amount: { type: 'number' } } }, 'under "properties"'],
     [{ payload: { properties: { amount: { maximun: 5 } } } }, 'maximun'],
+    [{ payload: { properties: { amount: { maximum: 5 } } } }, 'missing type'],
     [{ payload: { type: 'string' } }, 'use "args"'],
     [{ target: { additionalProperties: true } }, 'target must list'],
     [{ payload: AMOUNT, inputs: ['Amount'] }, 'only appear once'],
@@ -48,18 +49,30 @@ describe("an activity kind's settings", () => {
   });
 
   it.for<[object, JsonObject, string]>([
-    [{ payload: AMOUNT }, { amount: 6 }, 'amount: must be <= 5'],
+    [{ payload: AMOUNT }, { amount: 60 }, 'amount: must be <= 50'],
+    [{ payload: { ...AMOUNT, additionalProperties: true } }, { Amount: 60 }, 'Amount: the run sets'],
+    [
+      { payload: { properties: { lines: { type: 'array', items: AMOUNT } } } },
+      { lines: [{ Amount: 60 }] },
+      'lines.0.Amount: unknown field',
+    ],
     [{ payload: AMOUNT }, { amuont: 1 }, 'amuont: unknown field'],
-    [{ payload: { properties: { on: { format: 'date' } } } }, { on: 'Friday' }, 'format'],
+    [{ payload: { properties: { on: { type: 'string', format: 'date' } } } }, { on: 'Friday' }, 'format'],
     [{ key: ['invoice'] }, {}, 'invoice'],
     [{ args: ['invoice'] }, {}, 'invoice'],
-    [{ inputs: ['tenant_id'] }, { TenantID: 'other' }, 'TenantID: the run or another field'],
-    [{ target: { properties: { account: {} } } }, { account: 'other' }, 'account: the run or another field'],
-    [{}, { amount: 1, Amount: 9_000 }, 'Amount: the run or another field'],
+    [{ inputs: ['tenant_id'] }, { TenantID: 'other' }, 'TenantID: the run sets'],
+    [{ target: { properties: { account: {} } } }, { account: 'other' }, 'account: the run sets'],
+    [{}, { amount: 1, Amount: 9_000 }, 'Amount: the run sets'],
   ])('%j refuse the payload %j', async ([settings, payload, cause]) => {
     await load(settings);
 
     expect(parse(payload)).toEqual({ ok: false, reason: expect.stringContaining(cause) });
+  });
+
+  it('accept an amount in cents', async () => {
+    await load({ payload: AMOUNT });
+
+    expect(parse({ amount: 19.99 }).ok).toBe(true);
   });
 
   it("take a Pydantic model's schema, and hide the inputs from the model", async () => {

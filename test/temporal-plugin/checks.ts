@@ -331,7 +331,7 @@ export function checkStandaloneActivities(shop: Shop): void {
     ['tool', 9_000, { is: 'not_started', message: saying('it is too much'), isFinal: true }, []],
   ] as const)('runs or refuses an activity kind at once: %s of %d', async ([activity, amount, state, paid]) => {
     const actionId = randomUUID();
-    const id = effectActivityId(actionId, 1);
+    const id = effectActivityId({ id: actionId, digest: '0' }, 1);
     const options = { id, activity, args: [{ amount }], taskQueue: shop.taskQueue, startToCloseTimeout: 100_000 };
     const signal = AbortSignal.timeout(100_000);
 

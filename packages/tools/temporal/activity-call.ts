@@ -5,7 +5,7 @@ import { findKey, type Call } from '../call.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, tryTo, typeOf } from '../values.ts';
 import type { PluginOptions } from './options.ts';
-import { CALL_HEADER, type CallHeader } from './protocol.ts';
+import { ACTION_ID_PREFIX, CALL_HEADER, type CallHeader } from './protocol.ts';
 import { getReportMs } from './timeouts.ts';
 
 /** The running activity as a call of a tool. */
@@ -44,6 +44,8 @@ export function readActivityCall(tool: string, args: unknown[], given: PluginOpt
       shared.timeoutSeconds ?? Math.min(MAX_TIMEOUT_SECONDS, Math.max(10, Math.ceil(startToCloseTimeoutMs / 1_000))),
     // The activity must learn of an outage before its own timeout, to pass the wait on to the workflow.
     retrySeconds: shared.retrySeconds ?? Math.min(20, startToCloseTimeoutMs / 2_000 || 20),
+    // The executor retries by itself, after it has checked that the run wasn't stopped.
+    ...(activityId.startsWith(ACTION_ID_PREFIX) && { retrySeconds: 0 }),
     session: () =>
       (session === undefined
         ? toSession(workflowExecution?.workflowId || activityId)

@@ -24,7 +24,7 @@ export async function choosePath(proposed: NewAction, nowMs: number, deps: Reque
     // The configured approval rules remain the minimum, and turn `allow` into a request.
     const isAllowed = judged?.verdict === 'allow' && findMinimumForRules(proposed, deps).allowNone;
     if (approval === 'rules' && !lacksProof && isAllowed) return { kind: 'free' };
-    const covered = { draftId, action, agent, run, declared, ready: admitted };
+    const covered = { draftId, action, agent, run, declared, ready: admitted, adjustments: admitted.adjustments };
     const sets = judged?.verdict === 'ask' ? toNamedSets(judged.terms).sets : [];
     const mandate = mayUseStandingApproval ? await findStandingApproval(deps, covered, notCoveredBy, sets) : undefined;
     if (mandate !== undefined) return { kind: 'covered', mandate };

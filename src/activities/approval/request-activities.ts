@@ -4,7 +4,7 @@ import { requestIdOf } from '../../contract/ids.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createFailure } from '../../failures.ts';
-import { draftIdentity, isFinalStatus } from '../../policy/dispatch/draft-state.ts';
+import { currentDigest, draftIdentity, isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import { createRefusedOrderFact } from '../run/refused-order.ts';
 import { verifyOperator } from '../run/verify-order.ts';
 import { recordOutcome } from '../dispatch/settle-outcome.ts';
@@ -111,6 +111,7 @@ async function reconcileAction(
   const times = { createdAtMs: state.createdAtMs, arrivedAtMs: call.nowMs };
   const verified = await verifyOperator(parsed.data, proven, times, deps);
   const name = draftIdentity(existing.state.draft);
+  const digest = currentDigest(existing.state.draft);
   const answer = await deps.store.proofs.answerOnce<ReconcileAnswer>(verified.genuine, id, async () => {
     // If this call is repeated after it settled the outcome, it continues and gets its first answer.
     const isHeld = restoredFrom !== undefined && status === 'approved';
@@ -124,7 +125,7 @@ async function reconcileAction(
       await deps.store.ledger.append([createRefusedOrderFact({ ...order, by: verified.by, run: name.run })]);
       return { outcome: refused, status, message: verified.message };
     }
-    const objection = outcome === 'did_not_happen' ? await deps.explainPossibleEffect?.(id) : undefined;
+    const objection = outcome === 'did_not_happen' ? await deps.explainPossibleEffect?.({ id, digest }) : undefined;
     if (objection !== undefined) return { outcome: 'NotUnknown', status, message: objection };
     const { by } = verified;
     if (status === 'approved' && outcome === 'did_not_happen') {

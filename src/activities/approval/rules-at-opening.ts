@@ -43,7 +43,8 @@ async function requestFacts(
 ): Promise<{ readonly context: JsonObject } | Unjudged> {
   const answer = await askForFacts?.(draft);
   if (answer !== undefined && 'failed' in answer) return { kind: 'refused', reason: answer.failed };
-  if (answer !== undefined && 'postponed' in answer) return { kind: 'postponed', reason: answer.postponed };
+  if (answer !== undefined && 'postponed' in answer)
+    return { kind: 'postponed', reason: answer.postponed, lacksWorker: true };
   const context = answer && (await store.callLog.findFacts(draft.id, answer.digest));
   return context === undefined
     ? { kind: 'postponed', reason: 'No executor has looked up its facts yet.' }

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { retryDelayMs } from '../../contract/retry.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { ExecutionFailure, ExecutionResult } from '../../kinds/define-kind.ts';
+import { MissingWorker } from '../../kinds/kind.ts';
 import { abortAfter } from '../../lib/abort-after.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import { BEGIN_WITHIN_MS, type ActivityLink } from './activity-link.ts';
@@ -20,6 +21,8 @@ import {
 // An attempt that the timeout cuts short turns a certain failure into an unknown outcome. A retry therefore needs at
 // least this long, or as long as the previous attempt took.
 const MIN_ATTEMPT_MS = 1_000;
+// The retry policy doesn't apply to an activity that no worker has taken. It's offered until the action's timeout.
+const NEXT_OFFER_MS = 1_000;
 
 export interface LastAttempt {
   readonly result: ExecutionResult;
@@ -48,14 +51,18 @@ export async function runAttempts(claimed: ClaimedDraft, deps: ExecutorDeps, lin
     entry: createAttemptEntry(claimed.draft, 1, deps.store),
     beginByMs: claimed.claimedMs + BEGIN_WITHIN_MS,
   };
+  const { retry } = claimed.action;
+  let failures = 0;
   for (let number = 1; ; number += 1) {
     const startedMs = Date.now();
-    const result = await runAttempt(claimed, number, attempt, deps);
-    if (!isTemporary(result) || claimed.action.retry.attempts === 1) return { result };
+    const { lacksWorker = false, ...result } = await runAttempt(claimed, number, attempt, deps);
+    if (!isTemporary(result)) return { result };
 
     const failed = { number, failure: result, startedMs, endedMs: Date.now() };
-    if (number >= claimed.action.retry.attempts) return giveUp(failed);
-    const next = await prepareRetry(failed, claimed, deps, link).catch(describeFailedCheck);
+    if (!lacksWorker) failures += 1;
+    if (failures >= retry.attempts) return number === 1 ? { result } : giveUp(failed);
+    const delayMs = lacksWorker ? NEXT_OFFER_MS : retryDelayMs(retry, failures);
+    const next = await prepareRetry(failed, delayMs, claimed, deps, link).catch(describeFailedCheck);
     if (typeof next === 'string') return giveUp(failed, next);
     attempt = next;
   }
@@ -66,7 +73,7 @@ async function runAttempt(
   number: number,
   { entry, beginByMs }: NextAttempt,
   deps: ExecutorDeps,
-): Promise<ExecutionResult> {
+): Promise<ExecutionResult & { readonly lacksWorker?: boolean }> {
   const signal = abortAfter(Math.max(dueMs - Date.now(), 0));
   const attempt = {
     number,
@@ -74,6 +81,7 @@ async function runAttempt(
     timeoutSeconds: (dueMs - claimedMs) / 1_000,
   };
   const result = await action.execute({ ...deps, draft, signal, attempt }).catch(async (error: unknown) => {
+    if (error instanceof MissingWorker) return { failed: error.message, temporary: true, lacksWorker: true };
     if (number > 1) await entry.saveEnd('unknown', errorMessage(error));
     throw error;
   });
@@ -86,6 +94,7 @@ async function runAttempt(
 /** Waits until the next attempt may start. Returns a reason instead if it must not start. */
 async function prepareRetry(
   failed: FailedAttempt,
+  delayMs: number,
   claimed: ClaimedDraft,
   deps: ExecutorDeps,
   link: ActivityLink,
@@ -102,7 +111,7 @@ async function prepareRetry(
   }
 
   const neededMs = Math.max(endedMs - startedMs, MIN_ATTEMPT_MS);
-  let retryAtMs = Math.max(endedMs + retryDelayMs(action.retry, number), holdEndMs);
+  let retryAtMs = Math.max(endedMs + delayMs, holdEndMs);
   for (;;) {
     const tooLate = findLateStart(claimed, retryAtMs, neededMs);
     if (tooLate !== undefined) return tooLate;

@@ -1,9 +1,8 @@
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
-import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import { findScopeViolation, pickLowerTier, type TierRules } from '../../policy/agent/tier.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
-import { withAddedValues } from '../../policy/dispatch/adjustments.ts';
+import { withAddedValues, withRunInputs } from '../../policy/dispatch/adjustments.ts';
 import type { ClaimFacts } from '../../policy/dispatch/obstacle.ts';
 import type { Store } from '../../store/open.ts';
 import { explainApprovalRuleViolation, type ApprovalRulesDeps } from '../approval/approval-rules.ts';
@@ -11,7 +10,6 @@ import { checkDraftCoverage, type DraftToCover } from '../standing-approval.ts';
 
 export interface ApprovedAction extends DraftToCover {
   readonly expiresAtMs: number;
-  readonly adjustments?: Adjustments | undefined;
   /** The terms under which people were asked. */
   readonly asked: ApprovalTerms | 'none';
   /** The standing approval that covers the action, if people were not asked. */
@@ -32,7 +30,7 @@ export async function readClaimFacts(approved: ApprovedAction, deps: Deps): Prom
   // Trust tiers apply to the actions that coding agents propose, not to their commands.
   const tier = isHookCall(action) ? undefined : pickLowerTier((await store.trust.get(agent)).tier, stage?.agent.tier);
   // A default in the target, such as `environment: production`, counts like a proposed value.
-  const completed = adjustments === undefined ? action : withAddedValues(action, adjustments.added);
+  const completed = withRunInputs(withAddedValues(action, adjustments?.added), adjustments);
   const scopeViolation = tier && findScopeViolation(tierRules, tier, stage?.scope, completed)?.[1];
   return mandate === undefined
     ? { expiresAtMs, scopeViolation, ruleViolation: await explainApprovalRuleViolation(action, asked, deps) }

@@ -1,8 +1,9 @@
 import { ActivityNotFoundError, type ActivityExecutionDescription, type Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
+import type { Draft } from '../../contract/dispatch/draft.ts';
 import { effectActivityId } from '../../contract/ids.ts';
-import type { JsonObject } from '../../contract/json.ts';
-import { findLargeInteger } from '../../contract/large-integer.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { validateIntegerSize } from '../../contract/large-integer.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { isRecord } from '../../values/own-value.ts';
 import { toStoredValue } from '../adjustments/stored-value.ts';
@@ -11,7 +12,7 @@ import { toStoredValue } from '../adjustments/stored-value.ts';
 export type AttemptState = { readonly id: string } & (
   | { readonly is: 'open' }
   | { readonly is: 'completed'; readonly result: JsonObject }
-  // It has completed, but its result can't be used.
+  // It has completed, but its result can't be decoded.
   | { readonly is: 'unreadable'; readonly message: string }
   // No worker took it in time.
   | { readonly is: 'missed' }
@@ -41,11 +42,14 @@ export async function readAttempt(client: Client, id: string): Promise<AttemptSt
 }
 
 /** Returns the attempt that determines an action's outcome: one that has completed or is open, or else the last. */
-export async function findDecisiveAttempt(client: Client, draftId: string): Promise<AttemptState | undefined> {
+export async function findDecisiveAttempt(
+  client: Client,
+  draft: Pick<Draft, 'id' | 'digest'>,
+): Promise<AttemptState | undefined> {
   let last: AttemptState | undefined;
   // The numbers have no gaps, because an attempt only follows one that Temporal has closed.
   for (let number = 1; ; number += 1) {
-    const attempt = await readAttempt(client, effectActivityId(draftId, number));
+    const attempt = await readAttempt(client, effectActivityId(draft, number));
     if (attempt === undefined) return last;
     if (attempt.is === 'open' || hasCompleted(attempt)) return attempt;
     last = attempt;
@@ -53,8 +57,11 @@ export async function findDecisiveAttempt(client: Client, draftId: string): Prom
 }
 
 /** Returns why nobody can say that an action didn't happen. It needs no settings, which may have changed since. */
-export async function explainPossibleEffect(client: Client, draftId: string): Promise<string | undefined> {
-  const attempt = await findDecisiveAttempt(client, draftId);
+export async function explainPossibleEffect(
+  client: Client,
+  draft: Pick<Draft, 'id' | 'digest'>,
+): Promise<string | undefined> {
+  const attempt = await findDecisiveAttempt(client, draft);
   if (attempt?.is === 'open')
     return `The action may still happen, because its Temporal activity ${attempt.id} hasn't ended. Try again once it has finished or timed out.`;
   return attempt && hasCompleted(attempt)
@@ -89,14 +96,19 @@ const UNDECODABLE_ERROR = "Mandate can't decode its error. Give your worker the 
 async function readResult(described: ActivityExecutionDescription): Promise<AttemptState> {
   const id = described.activityId;
   try {
-    const value = toStoredValue((await described.getResult()) ?? {});
-    // Decoding has rounded it, so it could name another payment.
-    if (findLargeInteger(value) !== undefined)
-      return { id, is: 'unreadable', message: 'it contains an integer above 2^53, which must be a string' };
+    const value = omitRoundedIntegers(toStoredValue((await described.getResult()) ?? {}));
     return { id, is: 'completed', result: isRecord(value) ? value : { result: value } };
   } catch (error) {
     return { id, is: 'unreadable', message: errorMessage(error) };
   }
+}
+
+/** Decoding has rounded a 64-bit ID, so it could name another payment. */
+function omitRoundedIntegers(result: Json): Json {
+  const isRounded = (value: unknown): boolean => typeof value === 'number' && validateIntegerSize(value) !== undefined;
+  return JSON.parse(
+    JSON.stringify(result, (_name, value: unknown) => (isRounded(value) ? '(an integer above 2^53)' : value)),
+  ) as Json;
 }
 
 /** Recognizes the errors that MandatePlugin and the TypeScript and Python SDKs report instead of calling an activity. */

@@ -5,7 +5,6 @@ import type { ActivityKind } from '../../contract/dispatch/activity-kind.ts';
 import type { UndoText } from '../../contract/dispatch/kinds.ts';
 import { effectActivityId } from '../../contract/ids.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { DEFAULT_RETRY } from '../../contract/retry.ts';
 import { toLabel } from '../../values/label.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { ownValue } from '../../values/own-value.ts';
@@ -32,21 +31,20 @@ export function defineActivityKind(kind: ActivityKind): KindDefinition<JsonObjec
     ...omitUndefined({ description: kind.description }),
     undo: kind.undo as UndoText,
     repeatable: kind.repeatable,
-    // `execute` applies the user's limit, because it doesn't cover attempts that no worker took.
-    retry: { maxSeconds: 5, ...omitUndefined(kind.retry ?? {}), attempts: Infinity },
+    retry: omitUndefined(kind.retry ?? {}),
     summarize: (target, payload) => summarizeFields(kind, { ...target, ...payload }),
     ...(key && { key: (target, payload) => joinKeyFields(key, { ...target, ...payload }) }),
     ...(factsActivity !== undefined && { context: (context) => runFactsActivity(kind, factsActivity, context) }),
     execute: (context) => runEffectActivity(kind, context),
     async lookUp({ draft }) {
-      const attempt = await findDecisiveAttempt(Context.current().client, draft.id);
+      const attempt = await findDecisiveAttempt(Context.current().client, draft);
       return attempt ? toLookUpResult(kind, attempt) : { unknown: 'Temporal has no activity for this action.' };
     },
   };
 }
 
 async function runEffectActivity(kind: ActivityKind, context: ActivityContext): Promise<ExecutionResult> {
-  const { activity, taskQueue, nothingHappened, retry } = kind;
+  const { activity, taskQueue, nothingHappened } = kind;
   if (context.attempt === undefined) throw new Error('Only the executor can run an activity kind.');
   const { number, beginByMs, timeoutSeconds } = context.attempt;
   // A stop can't hold an activity that is in the queue, so reaching Temporal and reaching a worker share the time in
@@ -56,7 +54,7 @@ async function runEffectActivity(kind: ActivityKind, context: ActivityContext): 
 
   const options = {
     activity,
-    id: effectActivityId(context.draft.id, number),
+    id: effectActivityId(context.draft, number),
     taskQueue,
     args: listArguments(kind, context),
     scheduleByMs: Date.now() + shareMs,
@@ -67,11 +65,10 @@ async function runEffectActivity(kind: ActivityKind, context: ActivityContext): 
   const found = toLookUpResult(kind, attempt);
   if ('happened' in found) return found;
 
-  if (attempt.is === 'missed') return { failed: found.unknown, temporary: true };
+  if (attempt.is === 'missed') throw new MissingWorker(found.unknown);
   if (attempt.is === 'not_started' || (attempt.is === 'failed' && nothingHappened.includes(attempt.type))) {
-    const temporary = !attempt.isFinal && number < (retry?.attempts ?? DEFAULT_RETRY.attempts);
     // The user's own error, such as "Jonas has no leave left", explains itself.
-    return { failed: (attempt.is === 'failed' && attempt.message) || found.unknown, temporary };
+    return { failed: (attempt.is === 'failed' && attempt.message) || found.unknown, temporary: !attempt.isFinal };
   }
   throw new Error(found.unknown);
 }

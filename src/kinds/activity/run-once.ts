@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActivityOptions, Client } from '@temporalio/client';
+import { CALLS_QUEUE } from '../../contract/ids.ts';
+import { errorMessage } from '../../contract/text.ts';
 import { readAttempt, type AttemptState } from './attempt-state.ts';
 
 interface SingleAttempt extends Pick<
@@ -13,10 +15,16 @@ interface SingleAttempt extends Pick<
 
 const POLL_MS = 5_000;
 const RECONNECT_MS = 500;
+const ONCE = {
+  // Without this type, Temporal may retry an activity that times out while an operator has paused it.
+  retry: { maximumAttempts: 1, nonRetryableErrorTypes: ['TemporalTimeout:StartToClose'] },
+  idReusePolicy: 'REJECT_DUPLICATE',
+  idConflictPolicy: 'FAIL',
+} satisfies Partial<ActivityOptions>;
 
 /**
  * Runs a standalone activity with one attempt, and returns its state when it ends or `signal` aborts. If the ID was used
- * before, this starts nothing and reports on that activity. Throws if it's unclear whether Temporal has the activity.
+ * before, this starts nothing and reports on that activity. It outlasts an outage of Temporal.
  */
 export async function runActivityOnce(
   client: Client,
@@ -24,29 +32,33 @@ export async function runActivityOnce(
   signal: AbortSignal,
 ): Promise<AttemptState> {
   const { id } = options;
-  try {
-    await client.withDeadline(scheduleByMs, () =>
-      client.activity.start(activity, {
-        ...options,
-        // Without these types, Temporal would retry an activity that times out while an operator has paused it.
-        retry: { maximumAttempts: 1, nonRetryableErrorTypes: ['TemporalTimeout:StartToClose'] },
-        idReusePolicy: 'REJECT_DUPLICATE',
-        idConflictPolicy: 'FAIL',
-      }),
-    );
-  } catch (error) {
-    if ((await readAttempt(client, id)) === undefined) throw error;
-  }
+  const starting = client.withDeadline(scheduleByMs, () => client.activity.start(activity, { ...options, ...ONCE }));
+  const startError = await starting.then(() => undefined, errorMessage);
 
   // A worker's connection ignores abort signals.
   const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
   while (!signal.aborted) {
+    if (startError !== undefined && (await occupyId(client, id)))
+      return { id, is: 'not_started', message: `Temporal didn't accept it (${startError})`, type: '', isFinal: false };
     const result = client.withDeadline(Date.now() + POLL_MS, () => client.activity.getHandle(id).result());
     await Promise.race([result.catch(() => undefined), aborted]);
-    // The activity keeps running while Temporal is unavailable.
     const attempt = await readAttempt(client, id).catch(() => undefined);
     if (attempt !== undefined && attempt.is !== 'open') return attempt;
     await Promise.race([sleep(RECONNECT_MS), aborted]);
   }
   return { id, is: 'open' };
+}
+
+/**
+ * Uses the ID for an activity that no worker runs, so that a start that is still on its way can't succeed later. Returns
+ * false if the ID may already be in use.
+ */
+function occupyId(client: Client, id: string): Promise<boolean> {
+  const options = { ...ONCE, id, taskQueue: CALLS_QUEUE, scheduleToCloseTimeout: 1_000 };
+  return client
+    .withDeadline(Date.now() + POLL_MS, () => client.activity.start('placeholder', options))
+    .then(
+      () => true,
+      () => false,
+    );
 }

@@ -1,19 +1,26 @@
 import { Ajv2020, type ErrorObject, type ValidateFunction } from 'ajv/dist/2020.js';
 import formats from 'ajv-formats';
 import type { ActivityKind } from '../../contract/dispatch/activity-kind.ts';
-import type { JsonObject } from '../../contract/json.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { isRecord } from '../../values/own-value.ts';
 import type { Schema, StandardResult } from '../define-kind.ts';
 
 type Part = 'target' | 'payload';
 
-// Unlike zod's converter, Ajv refuses a misspelt keyword, and enforces a limit on a field that has no type.
+// Unlike zod's converter, Ajv refuses a misspelt keyword instead of ignoring it.
 const ajv = new Ajv2020({
   allErrors: true,
   useDefaults: true,
   addUsedSchema: false,
   logger: false,
+  // Without a type, `maximum: 5` accepts "9000", which Pydantic converts to a number.
+  strictTypes: true,
+  allowUnionTypes: true,
+  // Otherwise 19.99 isn't a multiple of 0.01.
+  multipleOfPrecision: 6,
+  // Pydantic adds this hint to a `oneOf`, which is enforced without it.
+  keywords: ['discriminator'],
   // Inlining would move the defaults of an optional Pydantic model into its `anyOf`, where Ajv refuses them.
   inlineRefs: false,
 });
@@ -38,9 +45,23 @@ export function createActivitySchemas(kind: ActivityKind): Record<Part, Schema<J
   };
 }
 
-/** A schema that lists its fields refuses others, so that the agent can correct a misspelt one. */
 function completeSchema({ $schema: _dialect, ...schema }: JsonObject): JsonObject {
-  return { type: 'object', ...('properties' in schema && { additionalProperties: false }), ...schema };
+  return closeObjects({ type: 'object', ...schema });
+}
+
+/** An object that lists its fields refuses others, so that `Amount` can't get around a limit on `amount`. */
+function closeObjects(schema: JsonObject): JsonObject {
+  const close = (nested: Json): Json => (isRecord(nested) ? closeObjects(nested) : nested);
+  const hasFields = 'properties' in schema;
+  const closed: JsonObject = { ...(hasFields && { additionalProperties: false }), ...schema };
+  for (const [keyword, value] of Object.entries(schema)) {
+    if (keyword === 'items') closed[keyword] = close(value);
+    else if (['anyOf', 'oneOf'].includes(keyword) && Array.isArray(value) && !hasFields)
+      closed[keyword] = value.map(close);
+    else if (['properties', '$defs', 'definitions'].includes(keyword) && isRecord(value))
+      closed[keyword] = Object.fromEntries(Object.entries(value).map(([name, nested]) => [name, close(nested)]));
+  }
+  return closed;
 }
 
 function describeArguments(names: string[] | undefined): JsonObject {
@@ -93,9 +114,17 @@ function findRepeatedName(names: readonly string[]): string | undefined {
 function toSchema(part: Part, schema: JsonObject, taken: readonly string[]): Schema<JsonObject> {
   const isValid = compileSchema(part, schema);
   const validate = (value: unknown): StandardResult<JsonObject> => {
-    const repeated = findRepeatedName([...taken, ...Object.keys(value ?? {})]);
+    const names = new Set([...listFields(schema), ...Object.keys(value ?? {})]);
+    const repeated = findRepeatedName([...taken, ...names]);
     if (repeated !== undefined)
-      return { issues: [{ path: [repeated], message: 'the run or another field already sets this; leave it out' }] };
+      return {
+        issues: [
+          {
+            path: [repeated],
+            message: 'the run sets this field, or another field has nearly the same name; leave it out',
+          },
+        ],
+      };
     return isValid(value) ? { value } : { issues: (isValid.errors ?? []).map(toIssue) };
   };
   const standard = { version: 1, validate, jsonSchema: { input: () => schema } } as const;
@@ -109,9 +138,12 @@ function compileSchema(part: Part, schema: JsonObject): ValidateFunction<JsonObj
     // Ajv's own `$async` would make every value pass.
     return ajv.compile<JsonObject>({ ...schema, $async: false });
   } catch (cause) {
-    throw new Error(`${part} must be a JSON Schema, with its fields under "properties" (${errorMessage(cause)})`, {
-      cause,
-    });
+    throw new Error(
+      `${part} must be a JSON Schema, with its fields and their types under "properties" (${errorMessage(cause)})`,
+      {
+        cause,
+      },
+    );
   }
 }
 

@@ -3,12 +3,15 @@ import { Context } from '@temporalio/activity';
 import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { digestOf } from '../../../src/contract/canonical.ts';
 import { effectActivityId } from '../../../src/contract/ids.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { explainPossibleEffect } from '../../../src/kinds/activity/attempt-state.ts';
+import { runActivityOnce } from '../../../src/kinds/activity/run-once.ts';
 import { hasActivityWorker } from '../../../src/lib/pollers.ts';
+import { holdDraft } from '../../../src/policy/dispatch/draft-state.ts';
 import { createDataConverter } from '../../../src/temporal/encryption.ts';
-import { aDispatch, dispatchApproved } from '../../support/dispatches.ts';
+import { aDispatch, approve, dispatchApproved, startDispatch } from '../../support/dispatches.ts';
 import { until } from '../../support/until.ts';
 import { World } from '../workflow-agent/world.ts';
 
@@ -29,9 +32,9 @@ const activities = {
     started.push(activityId);
     const error = errors[Number(activityId.split('/').at(-1)) - 1];
     if (error !== undefined) throw ApplicationFailure.create({ message: 'The bank said no.', ...error });
-    return result === 'huge' ? { id: 2 ** 60 } : result;
+    return result === 'huge' ? { id: 2 ** 60, fee: 2 } : result;
   },
-  Echo: async (...args: unknown[]) => args,
+  Echo: async (...args: unknown[]) => args.map((each) => typeof each),
 };
 const serve = (queue: string) => world.startWorker({ taskQueue: queue, activities, dataConverter });
 
@@ -41,6 +44,7 @@ beforeAll(async () => {
   const kinds = [
     { ...pay, name: 'pay' },
     { ...pay, name: 'pay_later', taskQueue: laterQueue },
+    { ...pay, name: 'unserved', taskQueue: randomUUID() },
     { ...pay, name: 'misspelt', activity: 'Pya' },
     { name: 'echo', activity: 'Echo', taskQueue, payload, args: ['a', 'b', 'c', 'd'] },
   ];
@@ -51,6 +55,11 @@ beforeAll(async () => {
 });
 afterAll(() => world.close());
 
+const identify = (id: string, payload: JsonObject, kind = 'pay') => ({
+  id,
+  digest: digestOf({ kind, target: {}, payload }),
+});
+
 async function dispatch(kind: string, payload: JsonObject, draftId = randomUUID()) {
   await dispatchApproved(client, aDispatch('', { draftId, action: { kind, target: {}, payload } }));
   const read = async () => (await world.mandate.store.requests.get(draftId))?.state.draft;
@@ -59,7 +68,12 @@ async function dispatch(kind: string, payload: JsonObject, draftId = randomUUID(
       const draft = await read();
       return draft?.status === status && draft;
     });
-  return { draftId, read, reach, countStarts: () => started.filter((id) => id.includes(draftId)).length };
+  return {
+    draft: identify(draftId, payload, kind),
+    read,
+    reach,
+    countStarts: () => started.filter((id) => id.includes(draftId)).length,
+  };
 }
 
 const BUSY = { type: 'Busy' };
@@ -69,7 +83,7 @@ describe.concurrent('an activity kind', () => {
     [{ result: { error: 'declined' } }, { error: 'declined' }],
     [{ result: false }, { result: false }],
     [{}, {}],
-    [{ result: 'huge' }, { activityId: expect.any(String), note: expect.stringContaining('2^53') }],
+    [{ result: 'huge' }, { id: expect.stringContaining('2^53'), fee: 2 }],
   ])('succeeds with any returned value: %j', async ([payload, receipt]) => {
     const action = await dispatch('pay', payload);
 
@@ -79,10 +93,10 @@ describe.concurrent('an activity kind', () => {
   it('passes separate arguments in their order, and encrypts them', async () => {
     const action = await dispatch('echo', { c: [3], a: 'one' });
 
-    expect((await action.reach('completed')).receipt).toEqual({ result: ['one', null, [3]] });
+    expect((await action.reach('completed')).receipt).toEqual({ result: ['string', 'undefined', 'object'] });
     const query = {
       namespace: world.mandate.namespace,
-      activityId: effectActivityId(action.draftId, 1),
+      activityId: effectActivityId(action.draft, 1),
       includeInput: true,
     };
     const { input } = await client.workflowService.describeActivityExecution(query);
@@ -107,12 +121,12 @@ describe.concurrent('an activity kind', () => {
     const action = await dispatch('pay', { errors: [BUSY] });
     await action.reach('completed');
 
-    expect(await explainPossibleEffect(client, action.draftId)).toContain('/2 has completed');
+    expect(await explainPossibleEffect(client, action.draft)).toContain('/2 has completed');
   });
 
   it("never reuses an attempt's ID, even one that has failed", async () => {
     const draftId = randomUUID();
-    const options = { id: effectActivityId(draftId, 1), taskQueue, startToCloseTimeout: 60_000 };
+    const options = { id: effectActivityId(identify(draftId, {}), 1), taskQueue, startToCloseTimeout: 60_000 };
     const earlier = client.activity.execute('Pay', {
       ...options,
       args: [{ errors: [{ type: 'Other', nonRetryable: true }] }],
@@ -125,6 +139,41 @@ describe.concurrent('an activity kind', () => {
     expect(action.countStarts()).toBe(1);
   });
 
+  it("doesn't take the receipt of another action with its ID", async () => {
+    const [draftId, other] = [randomUUID(), { result: 'Ada' }];
+    const id = effectActivityId(identify(draftId, other), 1);
+    await client.activity.execute('Pay', { id, taskQueue, args: [other], startToCloseTimeout: 60_000 });
+
+    const action = await dispatch('pay', { result: 'Ben' }, draftId);
+
+    expect((await action.reach('completed')).receipt).toEqual({ result: 'Ben' });
+  });
+
+  it("can't start late once its start has timed out", async () => {
+    const options = { id: randomUUID(), activity: 'Pay', taskQueue, args: [{}], startToCloseTimeout: 60_000 };
+    const run = (scheduleByMs: number) =>
+      runActivityOnce(client, { ...options, scheduleByMs }, AbortSignal.timeout(60_000));
+
+    expect(await run(Date.now() - 1_000)).toMatchObject({ is: 'not_started', isFinal: false });
+    await run(Date.now() + 60_000);
+    expect(started).not.toContain(options.id);
+  });
+
+  it('asks about a restore before it waits for a worker', async () => {
+    const request = aDispatch('', { action: { kind: 'unserved', target: {}, payload: {} } });
+    const handle = await startDispatch(client, request);
+    const { requests } = world.mandate.store;
+    const { state } = await until('the request', () => requests.get(request.draftId));
+    await requests.updateRequest({ id: request.draftId, call: 'restore', nowMs: Date.now() }, () => ({
+      state: { ...state, draft: holdDraft(state.draft!, new Date().toISOString()) },
+      createCallerAnswer: () => null,
+    }));
+    await approve(client, handle);
+
+    const deferred = await until('the delay', async () => (await requests.get(request.draftId))?.state.draft?.deferred);
+    expect(deferred.reason).toContain('was restored');
+  });
+
   it("fails without an effect if the worker doesn't have the activity", async () => {
     const action = await dispatch('misspelt', {});
 
@@ -135,7 +184,7 @@ describe.concurrent('an activity kind', () => {
     const waitUnclaimed = async () => {
       const action = await dispatch('pay_later', {});
       await until('the delay', async () => (await action.read())?.deferred);
-      const { status, deferred } = await world.client.draft(action.draftId);
+      const { status, deferred } = await world.client.draft(action.draft.id);
       expect([status, deferred?.awaits]).toEqual(['approved', 'worker']);
       return action;
     };

@@ -32,8 +32,11 @@ afterAll(async () => {
   if (!verified.ok) throw new Error(JSON.stringify(verified));
 });
 
-const attemptOf = (handle: DispatchHandle, number: number) =>
-  readAttempt(team.mandate.client, effectActivityId(requestIdOf(handle.workflowId), number));
+async function attemptOf(handle: DispatchHandle, number: number) {
+  const { client, store } = team.mandate;
+  const signed = (await store.claims.get(requestIdOf(handle.workflowId)))?.signed;
+  return signed && readAttempt(client, effectActivityId(signed.draft, number));
+}
 
 describe.concurrent('an activity kind', () => {
   it('gets its receipt from Temporal after the executor was killed', async () => {

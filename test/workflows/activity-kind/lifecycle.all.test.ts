@@ -30,7 +30,7 @@ beforeAll(async () => {
     { name: 'whoami', module: fixture('whoami.mjs') },
   ];
   const rules = { kinds: ['book_leave', 'book_later'], file: fixture('mandate.rules.yaml') };
-  await world.open({ config: { kinds, rules } });
+  await world.open({ config: { kinds, rules, trust: { environments: { production: [{ tenant: 'live' }] } } } });
   await world.startWorker();
   await world.startWorker({ taskQueue, activities });
 });
@@ -51,7 +51,7 @@ const bookedFor = (tenant: string) => booked.filter((each) => each.tenant === te
 
 describe.concurrent("a run's inputs", () => {
   it('reach the approver and the activity, and survive an edit that cannot set them', async () => {
-    const run = await start('acme');
+    const run = await start('acme', { scope: [{ tenant: 'acme' }] });
     (await run.next()).call(book());
     const request = await world.client.request(await run.request());
 
@@ -96,7 +96,7 @@ describe.concurrent("a run's inputs", () => {
     expect(steps[0]).toMatchObject({ adjustments: { inputs: { tenant: 'north' } } });
     expect(JSON.stringify(steps[1])).toContain('For the tenant north');
     expect((await run.entries('effect.settled'))[1]).toMatchObject({
-      receipt: { run: { requester: expect.any(String), inputs: { tenant: 'north' } } },
+      receipt: { run: { requester: 'gus', isRequesterTrusted: true, inputs: { tenant: 'north' } } },
     });
     expect(repeated.steps).toHaveLength(1);
     expect([bookedFor('north').length, bookedFor('south').length]).toEqual([1, 1]);
@@ -121,6 +121,15 @@ describe.concurrent("a run's inputs", () => {
     });
     expect(await dispatch('whoami')).toMatchObject({ receipt: { run: null } });
     prompt.finish();
+  });
+
+  it.for([{}, EXACT])("count as the target for the agent's tier: %j", async (stage) => {
+    const agent = { id: `novice-${randomUUID()}` };
+    const run = await world.start({ inputs: { tenant: 'live' }, agent, stage: { actions: [...ACTIONS], ...stage } });
+    (await run.next()).call(book());
+
+    const violation = await until('the violation', async () => (await run.entries('violation'))[0]);
+    expect(JSON.stringify(violation)).toContain('UNAUTHORIZED_PROD');
   });
 
   it('must be declared by the pipeline', async () => {

@@ -38,7 +38,12 @@ export class Team {
   async open(kinds: readonly { name: string; activity?: string; taskQueue?: string }[]): Promise<void> {
     await once(this.hr.listen(0, '127.0.0.1'), 'listening');
     const file = path.join(await mkdtemp(path.join(os.tmpdir(), 'activity-kind-')), 'mandate.json');
-    const settings = { activity: 'BookLeave', undo: 'yes', nothingHappened: ['NoLeaveLeft'], retry: { attempts: 1 } };
+    const settings = {
+      activity: 'BookLeave',
+      undo: 'yes',
+      nothingHappened: ['NoLeaveLeft'],
+      retry: { attempts: 1, initialSeconds: 600, maxSeconds: 600 },
+    };
     const complete = kinds.map((kind) => ({
       ...settings,
       ...kind,

@@ -24,7 +24,7 @@ from .._call import Call
 from .._hosts.results import find_returned_error
 from .._json import to_json
 from .._options import Options
-from ._protocol import CALL_HEADER
+from ._protocol import ACTION_ID_PREFIX, CALL_HEADER
 from ._timeouts import get_report_seconds
 
 _MAX_SESSION_LENGTH = 200
@@ -142,7 +142,11 @@ def _complete_options(plugin: PluginOptions, arguments: Arguments, info: activit
         "retry_seconds": min(20, timeout / 2 or 20),
         "wait_seconds": 0,
     }
-    return dataclasses.replace(plugin.shared, **{name: defaults[name] for name in defaults.keys() - plugin.given})
+    changes = {name: defaults[name] for name in defaults.keys() - plugin.given}
+    if info.activity_id.startswith(ACTION_ID_PREFIX):
+        # The executor retries by itself, after it has checked that the run wasn't stopped.
+        changes["retry_seconds"] = 0
+    return dataclasses.replace(plugin.shared, **changes)
 
 
 def _choose_repeatable(plugin: PluginOptions, arguments: Arguments) -> bool | str:
