@@ -42,9 +42,8 @@ const LOOKS: readonly Look[] = [
 const SHOWN: readonly (readonly [screen: string, look: Look, file: string])[] = [
   ['overview', { name: '', viewport: { width: 1280, height: 1380 } }, 'overview.png'],
   ['inbox', { name: '', viewport: { width: 1280, height: 1040 } }, 'inbox.png'],
-  ['titled', { name: '', viewport: { width: 1280, height: 800 } }, 'request.png'],
   ['email', { name: '', viewport: { width: 1280, height: 920 } }, 'email.png'],
-  ['plan', { name: '', viewport: { width: 1280, height: 979 } }, 'plan.png'],
+  ['plan', { name: '', viewport: { width: 1280, height: 810 } }, 'plan.png'],
   ['review', { name: '', viewport: { width: 1280, height: 920 } }, 'review.png'],
   ['run', { name: '', viewport: { width: 1280, height: 800 }, colorScheme: 'dark' }, 'run.png'],
   ['tool', { name: '', viewport: { width: 390, height: 760 }, colorScheme: 'dark' }, 'phone.png'],

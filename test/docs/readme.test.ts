@@ -5,11 +5,8 @@ const read = (file: string): string => readFileSync(new URL(`../../${file}`, imp
 
 // Where the performance page states each of the README's figures, in the README's order.
 const SOURCES = [
-  /An allowed call to a governed tool.*\| +([\d.]+ ms)/,
-  /The same call with Mandate running.*\| +([\d.]+ ms)/,
-  /allowed call, with Mandate stopped.*\| +([\d.]+ ms)/,
-  /built-in rules stop ([\d.]+%)/,
-  /Claude Code sessions in.*?\| +([\d,]+)/,
+  /From an approval to its webhook.*\| +([\d.]+ ms)/,
+  /Approved actions, 100 at a time +\|[^|]+\| +([\d.]+)/,
 ];
 
 it("quotes the performance page's figures in the README", () => {

@@ -3,53 +3,102 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { compileFunction } from 'node:vm';
 import type { WorkflowHandle } from '@temporalio/client';
-import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import { listBlocks } from '../../agents/support/readme-agent.ts';
+import { bundleWorkflowCode, DefaultLogger, NativeConnection, Worker } from '@temporalio/worker';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { z } from 'zod';
+import type { RunReport } from '../../../src/contract/run/run.ts';
+import { defineKind } from '../../../src/kinds/define-kind.ts';
+import { startTestMandate, type TestMandate } from '../../../src/testing.ts';
+import { listCodeBlocks } from '../../docs/code-blocks.ts';
 import { until } from '../../support/until.ts';
-import { Run, World } from './world.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-const [AGENT = '', CLIENT = ''] = listBlocks('ts');
+const [AGENT = '', CLIENT = ''] = listCodeBlocks('README.md', 'ts');
+const [RULES = ''] = listCodeBlocks('README.md', 'yaml');
+const KINDS = ['transfer_files', 'revoke_access', 'delete_mailbox'];
 
 /** What the README leaves to its reader. */
 const ACTIVITIES = `import { proxyActivities } from '@temporalio/workflow';
-const { readMetrics, askModel } = proxyActivities({ startToCloseTimeout: '1 minute' });
+const { listAccounts, askModel } = proxyActivities({ startToCloseTimeout: '1 minute' });
 `;
 
-const world = new World();
-beforeAll(() => world.open());
-afterAll(() => world.close());
+let mandate: TestMandate;
+let connection: NativeConnection;
+let workflowBundle: { code: string };
+let effects: string[];
 
-async function startReadmeWorker() {
-  const workflowsPath = join(world.folder, 'workflows.ts');
-  await symlink(join(ROOT, 'node_modules'), join(world.folder, 'node_modules'));
-  await writeFile(workflowsPath, ACTIVITIES + AGENT.replace('mandate-tools/turn', join(ROOT, 'src/turn.ts')));
-  await world.startWorker({
-    workflowBundle: await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') }),
-    activities: {
-      readMetrics: async () => ({ service: 'web-4711' }),
-      askModel: async (prompt: string, actions: { kind: string }[], target: object) => ({
-        kind: actions[0]?.kind,
-        target,
-        payload: { why: prompt.slice(0, 40) },
-      }),
+const createKind = (name: string) =>
+  defineKind({
+    target: z.strictObject({ employee: z.string() }),
+    payload: z.strictObject({ system: z.string().optional() }),
+    undo: name === 'delete_mailbox' ? 'no' : 'yes',
+    summarize: () => name,
+    context: async ({ target }) => ({ onLegalHold: target.employee === 'held' }),
+    async execute() {
+      effects.push(name);
+      return { happened: {} };
     },
   });
+
+beforeAll(async () => {
+  mandate = await startTestMandate({
+    config: { workflows: [{ name: 'offboard', taskQueue: 'hr' }] },
+    kinds: Object.fromEntries(KINDS.map((name) => [name, createKind(name)])),
+    rules: { kinds: KINDS, text: RULES },
+    people: ['ana', 'fay', 'gus'],
+    timeoutSeconds: 120,
+  });
+  connection = await NativeConnection.connect({ address: mandate.address });
+  const workflowsPath = join(mandate.dataFolder, 'workflows.ts');
+  await symlink(join(ROOT, 'node_modules'), join(mandate.dataFolder, 'node_modules'));
+  await writeFile(workflowsPath, ACTIVITIES + AGENT.replace('mandate-tools/turn', join(ROOT, 'src/turn.ts')));
+  workflowBundle = await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') });
+});
+beforeEach(() => {
+  effects = [];
+});
+afterAll(async () => {
+  await connection.close();
+  await mandate.close();
+});
+
+async function waitForPlan(run: WorkflowHandle): Promise<void> {
+  await until('the plan', async () => (await run.query<unknown[]>('openRequests'))[0]);
+  expect(effects).toEqual([]);
 }
 
-it("executes the action of the README's workflow agent once its client has approved it", async () => {
-  await startReadmeWorker();
-  const incident = new Run(world, 'incident-17');
-  async function waitForRequest(run: WorkflowHandle) {
-    await until('the request', async () => (await run.query<unknown[]>('openRequests'))[0]);
-    expect(await incident.effects()).toEqual([]);
-  }
-  const code = CLIENT.replace('await run.signal', 'await waitForRequest(run);\n$&');
-  const runClient = compileFunction(`return (async () => {${code}return report;})();`, ['client', 'waitForRequest']);
+/** Runs the README's client, with a model that plans one action of each kind. The employee is also the run's ID. */
+async function offboard(employee: string, system: string): Promise<RunReport> {
+  const target = { employee };
+  const plans = [KINDS.map((kind) => ({ kind, target, payload: kind === 'revoke_access' ? { system } : {} }))];
+  const activities = {
+    listAccounts: async () => [{ employee, system }],
+    askModel: async () => ({ actions: plans.shift() ?? [], answer: 'The files go first.' }),
+  };
+  const worker = await Worker.create({ connection, taskQueue: 'hr', workflowBundle, activities });
+  const code = CLIENT.replace("'jonas'", `'${employee}'`).replace('await run.signal', 'await waitForPlan(run);\n$&');
+  const runClient = compileFunction(`return (async () => {${code}return report;})();`, ['client', 'waitForPlan']);
+  return worker.runUntil<RunReport>(runClient(mandate.client, waitForPlan));
+}
 
-  const report = await runClient(world.mandate.client, waitForRequest);
+it("runs the README's plan in order after one signal", async () => {
+  expect(await offboard('jonas', 'Slack')).toMatchObject({ status: 'completed', warnings: [] });
+  expect(effects).toEqual(KINDS);
+});
 
-  expect(report).toMatchObject({ runId: incident.id, status: 'completed' });
-  expect(await incident.effects()).toEqual(['scale']);
+it('keeps a mailbox that is on legal hold, although the plan was approved', async () => {
+  expect(await offboard('held', 'Slack')).toMatchObject({ warnings: [{ kind: 'delete_mailbox' }] });
+  expect(effects).toEqual(['transfer_files', 'revoke_access']);
+});
+
+it("waits for the rule's approver at the step that needs them", async () => {
+  const report = offboard('treasurer', 'Banking');
+  await until('the first step', () => effects.length > 0);
+  const request = await mandate.getRun('treasurer').waitForRequest({ kind: 'revoke_access' });
+  expect(effects).toEqual(['transfer_files']);
+
+  await request.approve('fay');
+
+  expect(await report).toMatchObject({ status: 'completed' });
+  expect(effects).toEqual(KINDS);
 });

@@ -1,13 +1,38 @@
-import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { listCodeBlocks } from '../../docs/code-blocks.ts';
 
-const README = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
-export const listBlocks = (language: string) =>
-  [...README.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))].map(([, code = '']) => code);
-const [, , AGENT = ''] = listBlocks('ts');
+export const REFUND_RULES = `
+version: 2
+extends: built-in
+allow:
+  - { tool: refund, when: input.amount > 0 && input.amount <= 100 }
+ask:
+  - { tool: refund, approvers: [lea], editable: [amount] }
+deny:
+  - { tool: refund, when: context.order.customer != context.customer, because: it is another customer's order }
+`;
 
-/** What the README leaves to its reader. Orders that start with A belong to the customer of the chat. */
+const RESPONSE = listCodeBlocks('docs/reference/govern.md', 'ts').find((code) => code.includes('toUIMessageStream'));
+
+const AGENT = `
+import { CallError, govern, runApproved } from 'mandate-tools';
+
+function toolsOf(session) {
+  const { customer } = chats.get(session);
+  const context = async ({ order }) => ({ customer, order: await shop.findOrder(order) });
+  return govern({ refund }, { session, context, later: true });
+}
+
+function reply(chatId, messages) {
+  const result = streamText({ model, messages, tools: toolsOf(chatId), stopWhen: stepCountIs(5) });
+  ${RESPONSE}
+}
+
+await runApproved({ tools: toolsOf, onOutcome }).catch(console.error);
+`;
+
+/** Orders that start with A belong to the customer of the chat. */
 const SHOP = `
 import { writeSync } from 'node:fs';
 import { jsonSchema, stepCountIs, streamText, tool } from 'ai6';
@@ -38,8 +63,8 @@ if (MODEL_URL !== undefined) {
 }
 `;
 
-/** Writes the README's agent as a program. `alias` selects another version of the AI SDK than 6. */
-export async function buildReadmeAgent(outfile: string, alias: Readonly<Record<string, string>> = {}): Promise<void> {
+/** Writes the chat as a program. `alias` selects another version of the AI SDK than 6. */
+export async function buildRefundChat(outfile: string, alias: Readonly<Record<string, string>> = {}): Promise<void> {
   await build({
     stdin: { contents: SHOP + AGENT, loader: 'ts', resolveDir: '.' },
     alias: { ...alias, 'mandate-tools': fileURLToPath(new URL('../../../packages/tools/index.ts', import.meta.url)) },

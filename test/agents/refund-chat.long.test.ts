@@ -14,7 +14,7 @@ import { PageWorld } from '../support/page-world.ts';
 import { until } from '../support/until.ts';
 import { createFrameworkProject } from './support/frameworks.ts';
 import { startModel } from './support/model.ts';
-import { buildReadmeAgent, listBlocks } from './support/readme-agent.ts';
+import { buildRefundChat, REFUND_RULES } from './support/refund-chat.ts';
 
 interface Refund {
   readonly order: string;
@@ -30,7 +30,7 @@ interface AgentEvent {
   readonly news?: string;
 }
 
-const CONFIG = join(tmpdir(), `mandate-readme-${randomUUID()}.yaml`);
+const CONFIG = join(tmpdir(), `mandate-refund-chat-${randomUUID()}.yaml`);
 const CHANGER = { by: 'gus', time: '2020-01-01T00:00:00.000Z' };
 
 let world: CallWorld;
@@ -42,7 +42,7 @@ beforeAll(async () => {
   writeFileSync(CONFIG, 'approvals: { notify: [slack] }');
   const phones = ntfy && { MANDATE_NTFY_URL: ntfy.url, MANDATE_NTFY_TOKEN: ntfy.token };
   const env = { MANDATE_CONFIG: CONFIG, ...slack.env, ...phones };
-  world = await CallWorld.start({ rules: listBlocks('yaml')[0] ?? '', env });
+  world = await CallWorld.start({ rules: REFUND_RULES, env });
   await world.mandate.store.principals.add(
     { id: 'lea', kind: 'person', groups: [], email: 'lea@example.org' },
     CHANGER,
@@ -55,7 +55,7 @@ afterAll(async () => {
   rmSync(CONFIG);
 });
 
-describe("the README's agent, in a new process for each turn", () => {
+describe('a chat that refunds orders, in a new process for each turn', () => {
   const SMALL: Refund = { order: 'A-1', amount: 40, reason: 'wet box' };
   const LARGE: Refund = { order: 'A-2', amount: 900, reason: 'never arrived' };
 
@@ -65,7 +65,7 @@ describe("the README's agent, in a new process for each turn", () => {
 
   beforeAll(async () => {
     ({ folder } = await createFrameworkProject());
-    await buildReadmeAgent(join(folder, 'readme.mjs'));
+    await buildRefundChat(join(folder, 'refund-chat.mjs'));
   });
   beforeEach(() => {
     chatId = randomUUID();
@@ -75,7 +75,7 @@ describe("the README's agent, in a new process for each turn", () => {
 
   async function runAgent(variables: { MODEL_URL?: string; CRASH?: 'payment' | 'answer' | undefined } = {}) {
     const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, CHAT: chatId, ...variables };
-    const ended = await execa(process.execPath, [join(folder, 'readme.mjs')], { env, lines: true, reject: false });
+    const ended = await execa(process.execPath, [join(folder, 'refund-chat.mjs')], { env, lines: true, reject: false });
     expect(ended).toMatchObject(variables.CRASH === undefined ? { exitCode: 0 } : { signal: 'SIGKILL' });
     const events = ended.stdout.map((line) => JSON.parse(line) as AgentEvent);
     paid.push(...events.flatMap((event) => event.paid ?? []));

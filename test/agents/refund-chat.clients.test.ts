@@ -9,11 +9,11 @@ import { installNpmPackages } from '../support/npm-packages.ts';
 import { nodePackage } from '../support/verdaccio.ts';
 import { installFrameworks } from './support/frameworks.ts';
 import { startModel } from './support/model.ts';
-import { buildReadmeAgent, listBlocks } from './support/readme-agent.ts';
+import { buildRefundChat, REFUND_RULES } from './support/refund-chat.ts';
 
 let world: CallWorld;
 beforeAll(async () => {
-  world = await CallWorld.start({ rules: listBlocks('yaml')[0] ?? '' });
+  world = await CallWorld.start({ rules: REFUND_RULES });
 });
 afterAll(() => world.stop());
 
@@ -23,13 +23,13 @@ it.each([
   ['5.0.299', '1.0.61'],
   ['6.0.230', '2.0.92'],
   ['7.1.5', '3.0.103'],
-])("the README's chat saves a waiting call as pending with AI SDK %s", async (ai, provider) => {
-  const folder = mkdtempSync(join(tmpdir(), 'mandate-readme-'));
+])("the manual's onError saves a waiting call as pending with AI SDK %s", async (ai, provider) => {
+  const folder = mkdtempSync(join(tmpdir(), 'mandate-refund-chat-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const modules = await installNpmPackages({ ai, '@ai-sdk/openai-compatible': provider, zod: '3.25.76' });
   symlinkSync(modules, join(folder, 'node_modules'), 'junction');
-  const program = join(folder, 'readme.mjs');
-  await buildReadmeAgent(program, { ai6: 'ai', 'ai6-openai-compatible': '@ai-sdk/openai-compatible' });
+  const program = join(folder, 'refund-chat.mjs');
+  await buildRefundChat(program, { ai6: 'ai', 'ai6-openai-compatible': '@ai-sdk/openai-compatible' });
   const call = { id: randomUUID(), tool: 'refund', input: { order: 'A-1', amount: 900 } };
   const model = await startModel((replies) => (replies === 0 ? call : { text: 'Done.' }));
   onTestFinished(() => model.close());
