@@ -30,6 +30,9 @@ export async function followTemporalClientsGuide(modules: string): Promise<strin
   const [withTokens = '', cleanUp = ''] = withProofs.split(CLEAN_UP);
 
   await reader.follow(withoutProofs);
+  // The example's tests also replay the run that the guide leaves waiting.
+  await reader.run('temporal workflow show --workflow-id order-20 --output json > histories/order-20.json');
+  await reader.run('npm test');
   await checkStraySignals(reader, { hasProofs: false });
   await reader.follow(withTokens);
   await checkStraySignals(reader, { hasProofs: true });
