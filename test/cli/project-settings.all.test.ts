@@ -1,7 +1,10 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { enterProject, toApplicationEnv } from '../../src/cli/project/settings.ts';
+import { readTemporalSettings } from '../../src/temporal/settings.ts';
 
 const PROJECT = fileURLToPath(new URL('../../examples/workflow', import.meta.url));
 const OWN = { MANDATE_CONFIG: path.join(PROJECT, 'mandate.yaml'), MANDATE_DATA: path.join(PROJECT, '.mandate-data') };
@@ -21,7 +24,26 @@ it('gives the worker its own settings, but no credentials for actions', () => {
 
   const env = toApplicationEnv(enterProject({ ...kept, ...secrets }, PROJECT), 'here:1', ['CLOUD_TOKEN']);
 
-  expect(env).toEqual({ ...kept, ...OWN, TEMPORAL_ADDRESS: 'here:1', TEMPORAL_NAMESPACE: 'default' });
+  const temporal = {
+    TEMPORAL_ADDRESS: 'here:1',
+    TEMPORAL_NAMESPACE: 'default',
+    TEMPORAL_CONFIG_FILE: expect.any(String),
+  };
+  expect(env).toEqual({ ...kept, ...OWN, ...temporal });
+});
+
+it("keeps the user's default Temporal profile away from the worker", () => {
+  const home = mkdtempSync(path.join(tmpdir(), 'mandate-home-'));
+  onTestFinished(() => rmSync(home, { recursive: true }));
+  for (const folder of ['.config/temporalio', 'Library/Application Support/temporalio']) {
+    mkdirSync(path.join(home, folder), { recursive: true });
+    writeFileSync(path.join(home, folder, 'temporal.toml'), '[profile.default]\napi_key = "for-the-cloud"\n');
+  }
+
+  const env = toApplicationEnv({ HOME: home }, 'here:1', []);
+
+  expect(readTemporalSettings({ HOME: home }).connectionOptions).toMatchObject({ tls: true });
+  expect(readTemporalSettings(env).connectionOptions).toEqual({ address: 'here:1' });
 });
 
 it('refuses a folder without a configuration file', () => {

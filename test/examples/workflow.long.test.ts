@@ -160,7 +160,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
   });
 
   it("follows the run of a client that doesn't wait, and exits with its failure", async () => {
-    edit('src/client.ts', 'workflow.execute', 'workflow.start');
+    edit('src/client.ts', 'await mandate.result(runId)', "{ status: 'started' }");
     const { child, type } = start();
 
     type('reject because the plan is wrong');

@@ -1,16 +1,21 @@
 import { userInfo } from 'node:os';
 import { Client, Connection } from '@temporalio/client';
-import { loadPipeline, type RunReport } from 'mandate';
+import { createMandate, loadPipeline } from 'mandate';
+import { exitWithError, loadSettings } from './setup.ts';
 
-const client = new Client({ connection: await Connection.connect({ address: process.env.TEMPORAL_ADDRESS }) });
-const pipeline = await loadPipeline('pipeline.yaml').catch((error: Error) => {
-  console.error(error.message);
-  process.exit(1);
-});
+async function main(): Promise<void> {
+  const { connectionOptions, ...options } = loadSettings();
+  const client = new Client({ ...options, connection: await Connection.connect(connectionOptions) });
+  // On a team's server, the token proves who starts the run, and its owner becomes the requester.
+  const mandate = createMandate(client, { token: process.env.MANDATE_TOKEN });
 
-const report: RunReport = await client.workflow.execute('governedRun', {
-  taskQueue: 'mandate',
-  workflowId: `incident-${Date.now()}`,
-  args: [{ pipeline, inputs: { alert: 'Checkout is slow.' }, requester: userInfo().username }],
-});
-console.log(`Run ${report.runId}: ${report.status}`);
+  const pipeline = await loadPipeline('pipeline.yaml');
+  const inputs = { alert: 'Checkout is slow.' };
+  const { runId } = await mandate.start({ pipeline, inputs, requester: userInfo().username });
+  console.log(`Started run ${runId}.`);
+
+  const report = await mandate.result(runId);
+  console.log(`Run ${runId}: ${report.status}`);
+}
+
+await main().catch(exitWithError);

@@ -1,11 +1,17 @@
 import { fileURLToPath } from 'node:url';
 import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import * as activities from './activities.ts';
+import { exitWithError, loadSettings } from './setup.ts';
 
-Runtime.install({ logger: new DefaultLogger('ERROR') });
-console.log(process.env.MODEL_URL ? 'Using the model at MODEL_URL.' : 'Using the scripted model.');
+async function main(): Promise<void> {
+  Runtime.install({ logger: new DefaultLogger('ERROR') });
+  console.log(process.env.MODEL_URL ? 'Using the model at MODEL_URL.' : 'Using the scripted model.');
 
-const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
-const workflowsPath = fileURLToPath(new URL('workflows.ts', import.meta.url));
-const worker = await Worker.create({ connection, taskQueue: 'oncall', workflowsPath, activities });
-await worker.run();
+  const { connectionOptions, ...options } = loadSettings();
+  const connection = await NativeConnection.connect(connectionOptions);
+  const workflowsPath = fileURLToPath(new URL('workflows.ts', import.meta.url));
+  const worker = await Worker.create({ ...options, connection, taskQueue: 'oncall', workflowsPath, activities });
+  await worker.run();
+}
+
+await main().catch(exitWithError);

@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { CODE_FOLDER } from '../../code-folder.ts';
 import { removeCredentialsOfOtherRoles, type Config } from '../../config/config.ts';
 import { takeCredentials } from '../../config/kinds.ts';
 import { quoteForShell } from '../../values/plain-text.ts';
@@ -49,7 +51,12 @@ export function toApplicationEnv(
   address: string,
   credentials: readonly string[],
 ): NodeJS.ProcessEnv {
-  const env: NodeJS.ProcessEnv = { ...projectEnv, TEMPORAL_ADDRESS: address, TEMPORAL_NAMESPACE: 'default' };
+  const env: NodeJS.ProcessEnv = {
+    ...projectEnv,
+    TEMPORAL_ADDRESS: address,
+    TEMPORAL_NAMESPACE: 'default',
+    TEMPORAL_CONFIG_FILE: fileURLToPath(new URL('cli/project/temporal.toml', CODE_FOLDER)),
+  };
   takeCredentials(env, credentials);
   removeCredentialsOfOtherRoles(env, []);
   for (const name of NEEDED_BY_APPLICATION) if (name in projectEnv) env[name] = projectEnv[name];

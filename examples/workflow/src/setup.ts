@@ -1,0 +1,17 @@
+// Shared by the worker and the client.
+import { ServiceError } from '@temporalio/client';
+import { loadClientConnectConfig } from '@temporalio/envconfig';
+import { createDataConverter } from 'mandate';
+
+/** Reads TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and Temporal's other variables. Use the same values as Mandate. */
+export function loadSettings() {
+  const { connectionOptions, namespace } = loadClientConnectConfig();
+  const keys = process.env.MANDATE_PAYLOAD_KEYS;
+  return { connectionOptions, namespace, dataConverter: keys ? createDataConverter(keys) : undefined };
+}
+
+export function exitWithError(error: Error): never {
+  const reason = error instanceof ServiceError && error.cause instanceof Error ? `: ${error.cause.message}` : '';
+  console.error(error.message + reason);
+  process.exit(1);
+}
