@@ -10,12 +10,13 @@ type AddCommands = (program: Command) => void;
 // In the order of `--help --all`. Loaded separately, because many libraries are needed only by some commands.
 const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Promise<AddCommands>>>>> = {
   Start: {
-    do: async () => (await import('./do/do.ts')).addDoCommand,
-    init: async () => (await import('./agent/init.ts')).addInitCommand,
-    mcp: async () => (await import('./mcp/mcp.ts')).addMcpCommands,
     new: async () => (await import('./new/new.ts')).addCreatePipelineCommand,
+    run: async () => (await import('./run/run.ts')).addRunCommand,
     dev: async () => (await import('./setup/dev.ts')).addDevCommand,
     open: async () => (await import('./setup/open.ts')).addOpenCommand,
+    mcp: async () => (await import('./mcp/mcp.ts')).addMcpCommands,
+    init: async () => (await import('./agent/init.ts')).addInitCommand,
+    do: async () => (await import('./do/do.ts')).addDoCommand,
   },
   Watch: {
     status: async () => (await import('./status.ts')).addStatusCommand,
@@ -58,7 +59,6 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     classify: async () => (await import('./dispatch/classify.ts')).addClassifyCommand,
   },
   Pipelines: {
-    run: async () => (await import('./run/run.ts')).addRunCommand,
     check: async () => (await import('./run/check.ts')).addCheckPipelineCommand,
     schedule: async () => (await import('./run/schedule.ts')).addScheduleCommands,
   },

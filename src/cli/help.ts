@@ -4,25 +4,25 @@ import { formatTwoColumns } from '../values/plain-text.ts';
 const WIDTH = 80;
 
 const WAYS_IN = [
-  ['give a coding agent a task', 'mandate do "TASK"'],
-  ['govern your coding agent', 'mandate init'],
+  ['create a project for governed runs', 'mandate new NAME --template workflow'],
+  ['start a governed run', 'mandate run PIPELINE'],
   ['govern your tools or MCP servers', 'govern(tool) in code, mandate mcp wrap'],
+  ['govern your coding agent', 'mandate init'],
+  ['give a coding agent a task', 'mandate do "TASK"'],
 ] as const;
 
 // Some commands share a line, so that the help fits a terminal. A command alone shows its own description.
 const EVERYDAY: readonly (string | readonly [names: string, description: string])[] = [
   ['dev, open', 'start Mandate locally, and open the web UI'],
-  'status',
+  ['status, doctor', 'show what is running or waiting, or check your setup'],
   'inbox',
   ['approve, reject', 'approve or reject a request'],
   ['runs, show', 'list runs and sessions, or show the details of one'],
   'report',
   'rules',
   'judge',
-  'keys',
-  'people',
+  ['people, keys', 'manage approvers and agent keys'],
   ['pause, resume', 'pause an agent, a tool or a run, and resume it'],
-  'doctor',
 ];
 
 const COMMAND_HELP = 'Options and examples: mandate <command> --help';

@@ -16,12 +16,14 @@ const commands = Object.keys(texts).filter((words) => words.endsWith(' --help') 
 const leaves = commands.filter((words) => !texts[words]?.includes('\nCommands:\n'));
 
 describe('the help', () => {
-  it('fits a terminal together with the next prompt, and shows the three ways in', () => {
+  it('fits a terminal together with the next prompt, and leads with governed runs', () => {
     const lines = (texts['--help'] ?? '').split('\n');
 
     expect(lines.length).toBeLessThanOrEqual(HEIGHT);
     expect(lines.filter((line) => line.length > WIDTH)).toEqual([]);
-    expect(texts['--help']).toMatch(/mandate do [^]*mandate init[^]*govern\(tool\).*mandate mcp wrap/);
+    expect(texts['--help']).toMatch(
+      /Get started:\n.*mandate new .*\n.*mandate run [^]*govern\(tool\).*mandate mcp wrap[^]*mandate init[^]*mandate do /,
+    );
   });
 
   it('names the commands that a first agent needs, and only commands that exist', () => {
