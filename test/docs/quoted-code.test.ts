@@ -11,6 +11,7 @@ const PAGES = [
   { page: 'docs/guides/tools.md', languages: ['js'], examples: ['chat-ai-sdk'] },
   { page: 'docs/guides/python.md', section: 'Chats', languages: ['python'], examples: ['chat-langgraph', 'chat-adk'] },
   { page: 'docs/reference/enforcement.md', section: 'Detectors', languages: ['js'], examples: ['agents'] },
+  { page: 'docs/reference/python.md', section: 'Frameworks', languages: ['python'], examples: ['chat-langgraph'] },
 ];
 
 const read = (file: string): string => readFileSync(new URL(file, ROOT), 'utf8');

@@ -3,12 +3,12 @@ import { expect, it, onTestFinished } from 'vitest';
 import { McpWorld } from './support/mcp-world.ts';
 import { installSqliteServer } from './support/real-servers.ts';
 
-const GUIDE = readFileSync(new URL('../../docs/guides/mcp.md', import.meta.url), 'utf8');
-const EXAMPLE = /```yaml\n([^`]*sqlite\/read_query[^`]*)```/.exec(GUIDE)?.[1] ?? '';
+const REFERENCE = readFileSync(new URL('../../docs/reference/mcp.md', import.meta.url), 'utf8');
+const EXAMPLE = /```yaml\n([^`]*sqlite\/read_query[^`]*)```/.exec(REFERENCE)?.[1] ?? '';
 const RULES = `wait: 1s\n${EXAMPLE}`;
 const INCOMPLETE = RULES.replace('  - tool: sqlite/read_query\n', '');
 
-it("fetches the guide's fact from the reference SQLite server once the user has followed Mandate's advice", async () => {
+it("fetches the reference's fact from the reference SQLite server once the user has followed Mandate's advice", async () => {
   const sqlite = { command: await installSqliteServer(), args: ['--db-path', 'shop.db'] };
   const world = await McpWorld.open();
   onTestFinished(() => world.remove());
