@@ -134,7 +134,7 @@ export function showRequestCommand(requestId: string): string {
 }
 
 export function describeOverdueHold(request: string): string {
-  return `${request} is overdue, and the run waits for the decision`;
+  return `${request} is overdue, and the run is waiting for a decision`;
 }
 
 /** Returns whether an overdue request holds the run. Unlike an operator's pause, that ends with a decision. */

@@ -99,7 +99,7 @@ it('controls, follows and reports a run by a prefix', async () => {
   expect(await cli.json(['inbox', '--run', prefix])).toMatchObject([{ runId }]);
   for (const command of ['pause', 'resume', 'cancel'])
     expect(await cli.json([command, prefix])).toMatchObject({ runId, outcome: 'accepted' });
-  expect((await cli.run(['follow', prefix])).stdout).toContain(`Run ${runId} of test cancelled`);
+  expect((await cli.run(['follow', prefix])).stdout).toContain(`Run ${runId} (test) cancelled`);
   expect(await cli.json(['report', prefix])).toMatchObject({ runId });
   expect(await cli.json(['logs', prefix])).toEqual([]);
   expect(await cli.json(['ledger', 'verify', '--run', prefix])).toMatchObject({ ok: true, runs: 1 });
@@ -184,7 +184,7 @@ it('grants for, resumes and continues a run, and signs a decision, by a prefix',
 
   expect(granted).toMatchObject({ scope: { run: runId } });
   expect(decided).toMatchObject({ outcome: 'accepted' });
-  expect(resumed).toMatchObject({ exitCode: 3, stdout: expect.stringContaining(`Run ${runId} of test rejected`) });
+  expect(resumed).toMatchObject({ exitCode: 3, stdout: expect.stringContaining(`Run ${runId} (test) rejected`) });
   expect(await library.show(continued.runId)).toMatchObject({ pipeline: 'test', status: 'running' });
 });
 

@@ -154,14 +154,14 @@ it('pauses, resumes and cancels a run, and records the operator', async () => {
     runId,
     outcome: 'accepted',
     status: 'paused',
-    message: `No stage or effect of the run starts until you resume it with: mandate resume ${runId}`,
+    message: `The run won't start any stages or actions until you resume it with: mandate resume ${runId}`,
     goesOn: [],
   });
   expect(runs).toMatchObject([{ runId, status: 'paused', pause: { by: 'ada', reason: 'lunch' } }]);
   expect(shown.stdout).toMatch(/^paused +by ada since .*: lunch$/m);
   expect(resumed).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringMatching(/^Run .* continues\. ada had paused the run at .*\.$/),
+    stdout: expect.stringMatching(/^Run .* has resumed\. It was paused by ada at .*\.$/),
   });
   expect(cancelled).toMatchObject({ outcome: 'accepted' });
   expect(late).toMatchObject({
@@ -212,6 +212,6 @@ it('promotes, revokes and reinstates an agent', async () => {
   expect(promoted.stdout).toMatch(/^packer .* idle +T4 .* ana +trusted$/m);
   expect(revoked).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('mandate agents reinstate packer') });
   expect(shown.stdout).toMatch(/revoked by ada at .*: it went astray/);
-  expect(reinstated).toMatchObject({ outcome: 'accepted', message: 'Agent packer may work with tier T1.' });
+  expect(reinstated).toMatchObject({ outcome: 'accepted', message: 'Agent packer can work at trust tier T1.' });
   expect(wrong).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('T0, T1, T2, T3, T4') });
 });

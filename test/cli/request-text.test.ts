@@ -22,7 +22,8 @@ describe('the text of a request', () => {
       /^digest +sha256:a{64}$/,
       /^risk +The whole team reads it$/,
       /^reversible +no: the action cannot be undone$/,
-      /^may decide +ana, ben; needed: 2 more approvals$/,
+      /^approvers +ana, ben$/,
+      /^needs +2 more approvals$/,
       /^votes +ben approved$/,
       /^deadline +.*; then the request expires$/,
     ]) {
@@ -97,8 +98,8 @@ describe('the text of a request', () => {
     const text = formatRequest(anItem({ status: 'expired', default: 'approve', onTimeout: 'approve' }));
 
     expect(text).toMatch(/^status +approved automatically: not decided by .*; the request is closed$/m);
-    expect(text).toMatch(/^asked +ana, ben$/m);
-    expect(text).not.toMatch(/needed|may decide|deadline/);
+    expect(text).toMatch(/^approvers +ana, ben$/m);
+    expect(text).not.toMatch(/^needs|deadline/m);
   });
 
   it('escapes line breaks and control characters', () => {

@@ -57,7 +57,7 @@ it('continues a run with an embedded server after mandate dev ends', async () =>
   following.type('approve');
   expect(await following.ended()).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringMatching(/^Run moved of ask completed/),
+    stdout: expect.stringMatching(/^Run moved \(ask\) completed/),
   });
 });
 

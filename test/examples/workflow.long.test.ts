@@ -99,7 +99,7 @@ it('continues on a new worker after kill -9, on its own server, and leaves no pr
   await waitFor(/Restarted your worker/);
   type('approve');
 
-  await waitFor(/of pager completed.*I added servers and posted a status/s);
+  await waitFor(/\(pager\) completed.*I added servers and posted a status/s);
   expect(await child).toMatchObject({ exitCode: 0, all: expect.stringMatching(/\[client] Run .*: completed/) });
   expect(read('cloud.log')).toMatch(EFFECTS);
   expect(readdirSync(folder)).not.toContain('other');

@@ -220,7 +220,7 @@ it('judges recorded calls and open requests again by their stored facts', async 
   expect(replay.stdout).toMatch(/1 allow → ask.*\n.*recorded.*70/);
   await until('the denied request to end', async () => (await world.listRequests('recorded')).length === 1);
   const id = await world.findRequest('recorded');
-  await until('the stand-in', async () => /may decide +max/.test((await world.cli.run(['show', id])).stdout));
+  await until('the stand-in', async () => /approvers +max/.test((await world.cli.run(['show', id])).stdout));
 });
 
 describe('a fetch that fails', () => {

@@ -142,6 +142,6 @@ describe('a request that has ended', () => {
       status: 'rejected',
       message: expect.stringContaining('the notes are wrong') as string,
     });
-    expect(await textOf(requestId)).not.toMatch(/needed|may decide/);
+    expect(await textOf(requestId)).not.toMatch(/^needs/m);
   });
 });

@@ -25,7 +25,7 @@ export async function askAgain(
   if (run === undefined || rejected.length === 0) {
     return {
       outcome: 'unchanged',
-      message: `The action of request ${requestId} is not blocked by a rejection. Agents can already propose it.`,
+      message: `The action in request ${requestId} is not blocked by a rejection. Agents can already propose it.`,
     };
   }
   const own = rejected.filter(({ request }) => listRejecters(request).includes(by));
@@ -41,6 +41,6 @@ export async function askAgain(
   if (other !== undefined) return { outcome: 'NotAnApprover', message: earlierRejectionText(other.request) };
   return {
     outcome: 'accepted',
-    message: `Agents of run ${run} can propose the action of request ${requestId} again. It will need a new approval.`,
+    message: `Agents in run ${run} can propose the action from request ${requestId} again. It will need a new approval.`,
   };
 }

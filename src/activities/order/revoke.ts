@@ -9,7 +9,7 @@ export async function orderAgent(order: Verified<'orderAgent'>, store: Store): P
   const outcome = (await store.trust.setRevoked(order)) ? 'accepted' : 'unchanged';
   const { revocation, tier } = await store.trust.get(agent);
   if (revocation === undefined) {
-    return { outcome, message: `Agent ${agent} may work with tier ${tier}.`, goesOn: [] };
+    return { outcome, message: `Agent ${agent} can work at trust tier ${tier}.`, goesOn: [] };
   }
   // The revocation is already stored and executors check it, so cancelling late or twice is safe.
   const open = [

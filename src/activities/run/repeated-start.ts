@@ -18,9 +18,13 @@ export async function requireRepeatedStart(
 ): Promise<void> {
   requireSameWorkflow(run, call.workflowId);
   const { given, isProven } = await authorizeStart(input, run, call, deps);
-  if (run.isRequesterProven && !isProven) throw createRunExistsError(run, 'This start has no proof of its requester.');
+  if (run.isRequesterProven && !isProven)
+    throw createRunExistsError(run, "Your request doesn't include a proof of identity.");
   if (run.prunedAt !== undefined)
-    throw createRunExistsError(run, "Retention has removed its input, so this start can't be compared with it.");
+    throw createRunExistsError(
+      run,
+      "Retention has removed its input, so Mandate can't tell whether yours is the same.",
+    );
   const started = await deps.store.ledger.listEntries({ run: run.runId, type: 'run.started' });
   if (!isSameStart(given, run, findContinuation(started)))
     throw createRunExistsError(run, 'It has a different requester, pipeline or input.');

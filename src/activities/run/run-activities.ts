@@ -53,11 +53,11 @@ export function createRunActivities(deps: RunDeps): RunActivities {
       const child = client.workflow.getHandle(workflowId);
       const { status, parentExecution } = await child.describe();
       if (parentExecution?.workflowId !== info.workflowExecution?.workflowId) {
-        return { error: `The workflow id ${workflowId} is used by another workflow. Start a new run.` };
+        return { error: `The workflow ID ${workflowId} is used by another workflow. Start a new run.` };
       }
       if (isWorkflowOpen(status.name)) {
         // Benign failures are not logged as errors.
-        const message = `The run waits for its workflow ${workflowId}, which is still running. Mandate checks again until it has ended.`;
+        const message = `The run is waiting for its workflow ${workflowId}, which is still running. Mandate checks again until it has ended.`;
         throw ApplicationFailure.create({ message, category: 'BENIGN' });
       }
       try {

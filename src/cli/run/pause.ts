@@ -63,7 +63,7 @@ export function addStopAllCommand(program: Command): void {
 export function addStartAgainCommand(program: Command): void {
   addGlobalCommand(program, 'start-again', 'resume', 'resume everything step by step after stop-all').addHelpText(
     'after',
-    '\nExample:\n  mandate start-again --reason "found the cause"\n\nRun this once for each step: first decisions, then effects, then runs.\n\nExit codes: 0 resumed, 3 refused',
+    '\nExample:\n  mandate start-again --reason "found the cause"\n\nRun this once for each step: first decisions, then actions, then runs.\n\nExit codes: 0 resumed, 3 refused',
   );
 }
 
@@ -88,7 +88,7 @@ function addTargetCommand(program: Command, change: Change, description: string)
       '--all',
       change === 'pause'
         ? 'pause all runs, agents, actions and decisions'
-        : 'resume the next step after "pause --all": decisions, effects or runs',
+        : 'resume the next step after "pause --all": decisions, actions or runs',
     )
     .option('--json', 'print one JSON document; for a run: {runId, outcome, status, message, goesOn}')
     .action(async (given: string | undefined, options: TargetOptions) => {

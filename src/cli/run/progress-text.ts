@@ -7,7 +7,7 @@ export function appliedPlanLines(plan: AppliedPlan): string[] {
   const { stage, steps, stop } = plan;
   const width = String(steps.length).length + 2;
   return [
-    `Steps of ${stage}: ${summarizeSteps(plan)}`,
+    `Steps in stage ${stage}: ${summarizeSteps(plan)}`,
     ...steps.map((step) => `${String(step.number).padStart(width)}. ${step.title}: ${stepStatusText(step)}`),
     ...(stop === undefined ? [] : [`The plan stopped at step ${stop.step}. ${stop.reason}`]),
   ].map(escapeControls);

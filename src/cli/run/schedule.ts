@@ -236,7 +236,7 @@ function scheduleText(schedule: ScheduleView): string {
     ['when busy', whenBusy],
     ['last run', lastRun && escapeControls(lastRun)],
     ...running.map(
-      (run) => ['not ended', `${escapeControls(run)}; see: mandate show ${quoteIdForShell(run)}`] as const,
+      (run) => ['unfinished', `${escapeControls(run)}; see: mandate show ${quoteIdForShell(run)}`] as const,
     ),
     [
       'skipped',

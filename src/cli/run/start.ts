@@ -107,9 +107,9 @@ async function startRun(
 async function startDetached(mandate: Mandate, order: NewRun): Promise<string> {
   const { request, runId, who, json, headline } = order;
   const { workflowId } = await startRun(mandate, order);
-  const what = 'of' in request ? `${request.of} from ${request.from}` : request.pipeline.name;
+  const what = 'of' in request ? `continuing run ${request.of} from stage ${request.from}` : request.pipeline.name;
   printToStderr(
-    headline ?? `Run ${escapeControls(runId)} of ${escapeControls(what)} started by ${escapeControls(who)}.`,
+    headline ?? `Run ${escapeControls(runId)} (${escapeControls(what)}) started by ${escapeControls(who)}.`,
   );
   if (json) process.stdout.write(`${toEscapedJson({ type: 'started', runId, workflowId })}\n`);
   return runId;

@@ -177,7 +177,7 @@ export class Watcher {
     const names = escapeControls(formatUpToFiveNames(approvers, 'or'));
     const option = `--as ${escapeControls(quoteForShell(first.id))}`;
     screen.printLine(
-      `Request ${toEscapedJson(item.title)} needs a decision by ${names}. An approver can decide with: mandate approve ${escapeControls(requestId)}. If Mandate accepts decisions without a personal token, as with "mandate dev", you can add ${option} to this command and decide yourself.`,
+      `Request ${toEscapedJson(item.title)} needs a decision from ${names}. An approver can decide with: mandate approve ${escapeControls(requestId)}. If Mandate accepts decisions without a personal token, as with "mandate dev", you can add ${option} to this command and decide yourself.`,
     );
   }
 

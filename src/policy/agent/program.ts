@@ -55,6 +55,6 @@ export function describeDeath(
 ): string | undefined {
   const failed = drafts.find(({ status }) => status !== 'completed');
   if (failed === undefined) return undefined;
-  const reason = failed.error ?? `A proposal of the agent has ended with the status ${failed.status}.`;
+  const reason = failed.error ?? `One of the agent's actions ended with the status ${failed.status}.`;
   return `${reason} The agent's program had already died and could not react. ${RESTART_HINT} ${restartStageCommand(runId)}`;
 }

@@ -123,7 +123,7 @@ function findTierViolation(
     const type = environment === PRODUCTION ? 'UNAUTHORIZED_PROD' : 'UNAUTHORIZED_POOL';
     return [
       type,
-      `The agent's trust tier ${tier} does not allow actions in the environment "${environment}" of the target. ${PROMOTION_HINT}`,
+      `The agent's trust tier ${tier} does not allow actions in the environment "${environment}". ${PROMOTION_HINT}`,
     ];
   }
   const pool = findForbiddenPlace(pools, listAllowedPlaces('pools'), target);
@@ -155,7 +155,7 @@ function findStageScopeViolation(
 ): ScopeViolation | undefined {
   if (scope === undefined || scope.some((patterns) => matchesTarget(patterns, target))) return undefined;
   const allowed = truncate(JSON.stringify(scope), 300);
-  return ['SCOPE_VIOLATION', `The target of the action is outside the scope of the stage. Allowed targets: ${allowed}`];
+  return ['SCOPE_VIOLATION', `The action's target is outside the stage's scope. Allowed targets: ${allowed}`];
 }
 
 /** Returns the first pool or environment of the target that is not allowed. */

@@ -21,7 +21,7 @@ export function isHeldOpen({ restoredFrom, status }: DraftState): boolean {
 
 /** Another run may belong to someone else, so the error says nothing about its action besides the status. */
 export function toKeyError({ requestId, draft }: ActionRequest, run: string): ActionError {
-  const holder = draft.request.run === run ? `Action ${requestId}` : 'An action of another run';
+  const holder = draft.request.run === run ? `Action ${requestId}` : 'An action in another run';
   const status = isHeldOpen(draft) ? 'needs_reconciliation' : draft.status;
   const error = `${holder} has the same key, and ${describeEarlierStatus(status)}.`;
   return toActionError(draft.status === 'completed' ? 'key_used' : 'key_held', error);

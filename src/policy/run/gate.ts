@@ -41,7 +41,7 @@ export function findGateFailure({ name, condition, votes }: GateStage, names: Te
     verdict === 'approve' ? [] : [`${stage}: ${verdict === 'reject' ? reason : 'no vote'}`],
   );
   const needed = Math.max(quorum, 1);
-  const error = `${approving} of ${cast.length} agents approve, but gate ${name} needs ${needed}. ${against.join('; ')}`;
+  const error = `${approving} of ${cast.length} agents approved, but gate ${name} needs ${needed}. ${against.join('; ')}`;
   return { status: 'failed', run: 'rejected', error: error.trim() };
 }
 

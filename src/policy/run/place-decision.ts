@@ -20,7 +20,7 @@ export interface SentDecision {
 /** The request that a decision is for, or why it has none. */
 export type Placement = { readonly requestId: string } | { readonly refusal: string };
 
-const NAME_IT = 'Send it again with the "requestId" from the query openRequests.';
+const NAME_IT = 'Send it again with the "requestId" from the openRequests query.';
 
 /**
  * Chooses the request of a decision that was sent to a run. The choice depends on the moment of arrival, so a delayed
@@ -30,22 +30,27 @@ export function placeDecision(decision: SentDecision, requests: readonly OpenedR
   const { verdict, requestId, arrivedAtMs, listed = [] } = decision;
   if (requestId !== undefined) {
     if (requests.some((each) => each.requestId === requestId)) return { requestId };
-    return { refusal: `This run has no request ${JSON.stringify(requestId)}. List them with the query openRequests.` };
+    return { refusal: `This run has no request ${JSON.stringify(requestId)}. List them with the openRequests query.` };
   }
   if (arrivedAtMs === undefined)
-    return { refusal: `The signal names no request, and a reset of the run has repeated it. ${NAME_IT}` };
+    return { refusal: `The signal doesn't specify a request, and was resent when the run was reset. ${NAME_IT}` };
   const opened = requests.filter((each) => each.askedAtMs <= arrivedAtMs || listed.includes(each.requestId));
   const [first] = opened;
   if (first === undefined)
-    return { refusal: 'The signal came before the run had opened a request. Send it again when the run waits.' };
+    return {
+      refusal:
+        'The signal came before the run had opened a request. Send it again once the run is waiting for a decision.',
+    };
   if (verdict === 'approve') {
     // The request explains a late approval, and recognizes a repeated one. That must not open the second gate.
     if (opened.length === 1) return { requestId: first.requestId };
-    return { refusal: `The approval names no request, but the run has opened ${opened.length} so far. ${NAME_IT}` };
+    return {
+      refusal: `The approval doesn't specify a request, and the run has opened ${opened.length} so far. ${NAME_IT}`,
+    };
   }
   const open = opened.filter(({ endedAtMs = Infinity }) => arrivedAtMs <= endedAtMs);
   const [only] = open;
   if (only !== undefined && open.length === 1) return { requestId: only.requestId };
   const state = open.length === 0 ? 'none was' : `${open.length} were`;
-  return { refusal: `The rejection names no request, and ${state} open. ${NAME_IT}` };
+  return { refusal: `The rejection doesn't specify a request, and ${state} open. ${NAME_IT}` };
 }

@@ -151,7 +151,7 @@ export function createRunContinuedFromStage(from: string, earlier: RunRecord, fr
   const before = earlier.stages.filter(({ path }) => endsBeforeStart(path, first.path));
   const open = before.find(({ path, status }) => isTopLevelStage(path) && status !== 'completed');
   if (open !== undefined) {
-    const message = `the earlier stage ${open.name} has the status ${open.status}; start from ${open.name}`;
+    const message = `the earlier stage "${open.name}" didn't complete (${open.status}); start from that stage`;
     return { ok: false, message };
   }
   const rest = fresh.stages.filter(({ path }) => !endsBeforeStart(path, first.path));

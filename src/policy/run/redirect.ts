@@ -16,7 +16,7 @@ export function findStageForNewInstructions(
   if (agents.length === 0) {
     return {
       refusal:
-        'All agents of the run have finished their work and take no instructions. Start a new run with: mandate run PIPELINE',
+        "All of the run's agents have finished, so they can't be redirected. Start a new run with: mandate run PIPELINE",
     };
   }
   if (stageName !== undefined)
@@ -33,10 +33,10 @@ export function describeInstructionDelivery(redirected: {
   readonly agent: AgentSpec | undefined;
 }): string {
   const { agentId, stage, isAtWork, agent } = redirected;
-  if (!isAtWork) return `Agent ${agentId} receives the instructions when stage ${stage} starts.`;
+  if (!isAtWork) return `Agent ${agentId} will receive the instructions when stage ${stage} starts.`;
   if (agent?.workflow !== undefined)
-    return `Agent ${agentId} receives the instructions with its next decision, or at the start of its next turn.`;
+    return `Agent ${agentId} will receive the instructions with its next decision, or at the start of its next turn.`;
   if (agent !== undefined && (agent.repeatable || agent.adapter !== 'command'))
-    return `Agent ${agentId} ends its turn in stage ${stage} and starts its next turn with the instructions.`;
-  return `Agent ${agentId} receives the instructions with the answer to its next proposal, because stage ${stage} is not repeatable. Mandate restarts an agent's program only if the pipeline sets "repeatable: true" for the agent.`;
+    return `Agent ${agentId} will end its turn in stage ${stage} and start a new one with the instructions.`;
+  return `Agent ${agentId} will receive the instructions with the answer to its next proposal, because stage ${stage} is not repeatable. Mandate restarts an agent's program only if the pipeline sets "repeatable: true" for the agent.`;
 }

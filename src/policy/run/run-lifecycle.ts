@@ -80,7 +80,10 @@ export class RunLifecycle {
     if (stage?.status !== 'running') return;
     const around = findFailedSurroundingStage(this.run, path);
     if (end.status === 'failed' && around !== undefined && this.run.stopping === undefined) {
-      return this.endStageSkippingAfterFailure(stage, { ...end, error: `Stopped because ${around.name} failed.` });
+      return this.endStageSkippingAfterFailure(stage, {
+        ...end,
+        error: `Stopped because stage ${around.name} failed.`,
+      });
     }
     this.endStageSkippingAfterFailure(stage, end);
     if (end.status === 'failed' && end.run === 'cancelled') {
@@ -122,14 +125,14 @@ export class RunLifecycle {
       };
     }
     if (pause === undefined) {
-      const message = `No operator has paused run ${run.runId}. Show what the run waits for with "mandate show ${quoteIdForShell(run.runId)}", and other pauses with: mandate paused`;
+      const message = `No operator has paused run ${run.runId}. See what it's waiting for with "mandate show ${quoteIdForShell(run.runId)}", and other pauses with: mandate paused`;
       return { outcome: 'unchanged', message };
     }
     this.run = run;
     this.addFact('run.resumed', { by, reason });
     return {
       outcome: 'accepted',
-      message: `Run ${run.runId} continues. ${pause.by} had paused the run at ${pause.since}.`,
+      message: `Run ${run.runId} has resumed. It was paused by ${pause.by} at ${pause.since}.`,
     };
   }
 
@@ -149,7 +152,7 @@ export class RunLifecycle {
     this.skipPendingStages(() => true);
     return {
       outcome: 'accepted',
-      message: `No more stages or actions of run ${runId} will start. Proposed actions that have not started are withdrawn.`,
+      message: `Run ${runId} won't start any more stages or actions. Proposed actions that have not started are withdrawn.`,
     };
   }
 
@@ -163,7 +166,7 @@ export class RunLifecycle {
   ): OrderResult {
     const { runId, stages, stopping, request } = this.run;
     if (stopping !== undefined) {
-      const message = `Run ${runId} was ${stopping.as}, so its agents take no instructions. Start a new run with: mandate run PIPELINE`;
+      const message = `Run ${runId} was ${stopping.as}, so its agents can't be redirected. Start a new run with: mandate run PIPELINE`;
       return { outcome: 'unchanged', message };
     }
     const open = stages.filter(({ path }) => !workedPaths.includes(path));
@@ -190,7 +193,7 @@ export class RunLifecycle {
   /** Ends a run whose workflow was closed from outside. */
   endExternallyClosedRun(actions?: RunActions): void {
     if (this.run.endedAt !== undefined) return;
-    const error = `The Temporal workflow of this run was ended outside Mandate. Continue with: ${restartStageCommand(this.run.runId)}`;
+    const error = `This run's Temporal workflow was ended outside Mandate. Continue with: ${restartStageCommand(this.run.runId)}`;
     this.beginStoppingRun({ as: 'cancelled', by: null, reason: error });
     const atWork = this.run.stages.filter((stage) => stage.status === 'running' && hasOwnWorkflow(stage));
     for (const { path } of atWork) this.applyStageEnd(path, { status: 'failed', run: 'cancelled', error });
@@ -312,7 +315,7 @@ export class RunLifecycle {
 
 /** Describes the effect of a pause. `earlierPause` is set if the run was already paused. */
 export function describePauseResult(runId: string, earlierPause?: Pause): string {
-  const message = `No stage or effect of the run starts until you resume it with: mandate resume ${quoteIdForShell(runId)}`;
+  const message = `The run won't start any stages or actions until you resume it with: mandate resume ${quoteIdForShell(runId)}`;
   if (earlierPause === undefined) return message;
   return `${earlierPause.by} already paused the run at ${earlierPause.since}: ${earlierPause.reason}. ${message}`;
 }

@@ -12,7 +12,7 @@ export const RESTART_HINT = 'Start the stage again with:';
 /** Converts an agent's outcome to the end of its stage. */
 export function toAgentStageEnd({ outcome, error }: Omit<StepEnd, 'path'>, runId: string): StageEnd {
   if (outcome === undefined) {
-    const terminated = `The Temporal workflow of the agent was terminated.${restartStageHint(runId)}`;
+    const terminated = `The agent's Temporal workflow was terminated.${restartStageHint(runId)}`;
     return createFailedEnd('failed', error ?? terminated);
   }
   return { ...classifyAgentOutcome(outcome), ...omitUndefined({ warnings: outcome.warnings }) };
@@ -22,7 +22,7 @@ function classifyAgentOutcome(outcome: AgentOutcome): StageEnd {
   if (outcome.status === 'COMPLETED') {
     return { status: 'completed', artifacts: outcome.artifacts, ...omitUndefined({ note: outcome.note }) };
   }
-  const why = outcome.error ?? `The agent ended ${outcome.status}.`;
+  const why = outcome.error ?? `The agent ended with the status ${outcome.status}.`;
   if (outcome.cancelsRun) return createFailedEnd('cancelled', why);
   if (outcome.status === 'REVOKED') return createFailedEnd('revoked', why);
   // An agent that stopped because people rejected its proposals has not failed itself.
@@ -37,7 +37,7 @@ function classifyAgentOutcome(outcome: AgentOutcome): StageEnd {
  */
 export function toRequestStageEnd(endedApproval: ApprovalState | undefined, error?: string, runId?: string): StageEnd {
   if (endedApproval === undefined) {
-    const unknown = 'The approval request of the stage is not in the database, so its decision is unknown.';
+    const unknown = "The stage's approval request is not in the database, so its decision is unknown.";
     return createFailedEnd('failed', error ?? `${unknown}${restartStageHint(runId)}`);
   }
   switch (endedApproval.status) {
@@ -56,15 +56,15 @@ export function toRequestStageEnd(endedApproval: ApprovalState | undefined, erro
     case 'superseded':
       return createFailedEnd(
         'rejected',
-        `A newer request replaced the approval request of the stage.${restartStageHint(runId)}`,
+        `A newer request replaced the stage's approval request.${restartStageHint(runId)}`,
       );
     case 'cancelled':
-      return createFailedEnd('cancelled', `The approval request of the stage was cancelled.${restartStageHint(runId)}`);
+      return createFailedEnd('cancelled', `The stage's approval request was cancelled.${restartStageHint(runId)}`);
     case 'pending':
     case 'suspended':
       return createFailedEnd(
         'cancelled',
-        `The Temporal workflow of the approval request was terminated.${restartStageHint(runId)}`,
+        `The approval request's Temporal workflow was terminated.${restartStageHint(runId)}`,
       );
   }
 }

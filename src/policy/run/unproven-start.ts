@@ -16,7 +16,7 @@ export function warnOfUnprovenStart({ isRequesterProven, request }: RunRecord): 
   if (refused.length === 0) return undefined;
   const kinds = [...new Set(refused.map(({ kind }) => kind))].join(', ');
   return (
-    `Nothing proves that ${request.requester} started this run. Its irreversible actions (${kinds}) will be refused, unless a standing approval covers them. ` +
+    `Mandate can't verify that ${request.requester} started this run. Its irreversible actions (${kinds}) will be refused, unless a standing approval covers them. ` +
     'To allow them, start a new run with the input from: mandate prove start WORKFLOW_ID FILE'
   );
 }

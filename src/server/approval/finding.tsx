@@ -28,7 +28,7 @@ function toPercent(share: number): string {
 export function FindingSection({ finding, author }: { finding: FindingPayload; author: string }): Html {
   const { title, details, recommendation = '' } = finding;
   return (
-    <Quote who={`Reported during the work of ${author}`} look="finding">
+    <Quote who={`Reported while ${author} was working`} look="finding">
       <b>{escapeMisleadingCharacters(title)}</b>
       {details !== '' && (
         <CollapsibleText text={details} isUnderReview>

@@ -37,7 +37,7 @@ export function EvidenceSections({ review: { stages, leftOut, task, command }, t
       {stages.map((evidence, index) => (
         <div class="stage-work">
           <div class="strips">
-            <h2>{stages.length === 1 ? 'Evidence' : `Evidence of ${evidence.stage}`}</h2>
+            <h2>{stages.length === 1 ? 'Evidence' : `Evidence from the “${evidence.stage}” stage`}</h2>
             <Checks checks={evidence.checks} />
             <WorkDetails evidence={evidence} />
             {command !== undefined && index === stages.length - 1 && <TryCommand command={command} />}

@@ -32,7 +32,7 @@ export function RunFailureNotice({
   return (
     <section class="failure" aria-labelledby="failure">
       <h2 id="failure">
-        {label} {stage !== undefined && !isTask && `at ${stage.name}`}
+        {label} {stage !== undefined && !isTask && `in the “${stage.name}” stage`}
       </h2>
       <p class="failure-reason">{escapeMisleadingCharacters(reason)}</p>
       {details !== '' && (
@@ -94,13 +94,13 @@ function RerunFromIncompleteStageForm({
       <input type="hidden" name="run" value={newRunId} />
       <p class="buttons">
         {logButton}
-        <button class="button button-primary">{isTask ? 'Run again' : `Run again from ${first.name}`}</button>
+        <button class="button button-primary">{isTask ? 'Run again' : `Run again from “${first.name}”`}</button>
       </p>
       <p class="small">
         {isTask
           ? 'This starts the same task from the beginning.'
-          : `This starts a new run at ${first.name}, with the same pipeline and inputs.`}
-        {earlier.length > 0 && ` The new run reuses the results of ${earlier.join(', ')}.`}
+          : `This starts a new run at the “${first.name}” stage, with the same pipeline and inputs.`}
+        {earlier.length > 0 && ` The new run reuses the results of the earlier stages (${earlier.join(', ')}).`}
         {run.effects.some(({ status }) => status === 'completed') &&
           ' Agents may repeat actions that already ran, so check for duplicates before you approve.'}
       </p>
@@ -112,7 +112,8 @@ function RerunFromIncompleteStageForm({
 export function EarlierRunLink({ earlierRunId, firstStage }: { earlierRunId: string; firstStage: string }): Html {
   return (
     <p class="small">
-      Started again from {escapeMisleadingCharacters(firstStage)} of <a href={runPath(earlierRunId)}>an earlier run</a>.
+      This run continues <a href={runPath(earlierRunId)}>an earlier run</a>, starting at the “
+      {escapeMisleadingCharacters(firstStage)}” stage.
     </p>
   );
 }

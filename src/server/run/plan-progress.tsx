@@ -30,7 +30,7 @@ export function AppliedPlans({ plans, viewer }: { plans: readonly AppliedPlan[];
       {shown.map((plan) => (
         <section class="group">
           <h2>
-            {shown.length > 1 ? `Steps of ${plan.stage}` : 'Steps'}: {summarizeSteps(plan)}
+            {shown.length > 1 ? `Steps in the “${plan.stage}” stage` : 'Steps'}: {summarizeSteps(plan)}
           </h2>
           <PlanStopNotice plan={plan} viewer={viewer} />
           <ol class="rows stopped effects">

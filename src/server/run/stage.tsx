@@ -38,7 +38,7 @@ export function StagePage({ viewer, run, runName, stage, outputs, events, names,
   const all = new URLSearchParams({ run: run.runId, agent: agentId });
   return (
     <Frame
-      title={runName.isTask ? runName.title : `${name} of ${runName.title}`}
+      title={runName.isTask ? runName.title : `Stage “${name}”: ${runName.title}`}
       place="Runs"
       viewer={viewer}
       top={

@@ -173,7 +173,7 @@ describe('an approved draft is refused, with nothing consumed,', () => {
   });
 
   it.each<[string, Parameters<typeof anAgentInput>[0], RegExp]>([
-    ['scope', { scope: [{ url: 'https://example.com/*' }] }, /outside the scope/],
+    ['scope', { scope: [{ url: 'https://example.com/*' }] }, /outside the stage's scope/],
     ['tier', { agent: { ...anAgentStage().agent, tier: 'T0' } }, /T0/],
   ])('when it is outside the %s of the stage that has proposed it', async (_limit, stage, error) => {
     const request = toReceiver();

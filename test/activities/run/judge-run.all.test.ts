@@ -312,7 +312,7 @@ describeOnEachDatabase('the record of a run', (fresh) => {
 
     expect(await store.agents.get(id)).toMatchObject({
       status: 'FAILED',
-      error: 'The Temporal workflow of the agent was terminated. Start the stage again with: mandate run --of run-1',
+      error: "The agent's Temporal workflow was terminated. Start the stage again with: mandate run --of run-1",
     });
     expect(await store.runs.getState('run-1')).toMatchObject({ status: 'failed' });
   });
@@ -380,7 +380,7 @@ describeOnSqlite('an order', (fresh) => {
       expect(await run.order(proveOrder(token, 'run-1', { order: 'pause', reason: 'lunch' }))).toMatchObject({
         outcome: 'accepted',
         status: 'paused',
-        message: 'No stage or effect of the run starts until you resume it with: mandate resume run-1',
+        message: "The run won't start any stages or actions until you resume it with: mandate resume run-1",
       });
       expect((await store.ledger.listEntries({ run: 'run-1' })).at(-1)).toMatchObject({
         type: 'run.paused',
@@ -426,7 +426,7 @@ describeOnSqlite('an order', (fresh) => {
       expect(own).toMatchObject({
         outcome: 'Invalid',
         message:
-          'All agents of the run have finished their work and take no instructions. Start a new run with: mandate run PIPELINE',
+          "All of the run's agents have finished, so they can't be redirected. Start a new run with: mandate run PIPELINE",
       });
     });
 

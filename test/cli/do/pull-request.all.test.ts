@@ -68,7 +68,10 @@ it('answers three rounds of comments once each, on a branch with an unusual name
   expect(await run('reject because no\n')).toMatchObject({ stdout: expect.stringContaining('Nothing was pushed') });
   expect(await run('approve\n')).toMatchObject({ exitCode: 0 });
   state.comments.push({ by: 'lea', body: 'ROUND 3' });
-  expect(await run('approve\n')).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('changed no file') });
+  expect(await run('approve\n')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('without changing any files'),
+  });
 
   expect(await run()).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('nothing open') });
   expect([1, 2, 3, 4].map(readOpen)).toEqual([['ROUND 1'], ['ROUND 2'], ['ROUND 2'], ['ROUND 3']]);

@@ -51,20 +51,20 @@ describe('mandate run', () => {
 
     expect({ exitCode, stderr }).toMatchObject({ exitCode: 0 });
     for (const shown of [
-      /Run piped of notify started by gus/,
+      /Run piped \(notify\) started by gus/,
       /tell \(agent teller\) started/,
       /kind +webhook/,
       /count: 2/,
       /urgent: true/,
       /digest +sha256:/,
-      /may decide +gus; needed: 1 more/,
+      /approvers +gus\s+needs +1 more/,
       /then the request expires/,
     ]) {
       expect(stderr).toMatch(shown);
     }
     expect(stderr).toContain(`folder: ${join(process.cwd(), 'docs')}`);
     expect(stderr.match(/approved? by gus.*|: approved$/gm)).toEqual(['approved by gus: I read it']);
-    expect(stdout).toMatch(/^Run piped of notify completed/);
+    expect(stdout).toMatch(/^Run piped \(notify\) completed/);
     expect(stdout.split('\n').at(-1)).toBe(`POST to ${receiver.url}/ok: completed at ${receiver.url}/ok`);
     expect(stdout).not.toMatch(/sha256|draft|\dT\d/);
     expect(receiver.count(requestIn(stderr))).toBe(1);
@@ -92,7 +92,7 @@ describe('mandate run', () => {
     const second = await cli.run(['run', '--resume', '--as', 'gus'], { input: 'approve\n' });
 
     expect(left).toMatchObject({ exitCode: 130, stdout: '', stderr: expect.stringMatching(/Run slept is stopped/) });
-    expect(second).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Run slept of ask completed/) });
+    expect(second).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Run slept \(ask\) completed/) });
   });
 
   it('continues with a decision that was made without a server', async () => {
@@ -111,7 +111,7 @@ describe('mandate run', () => {
   it('follows an existing run with the same id', async () => {
     const again = await cli.run(tell('--run-id', 'piped'));
 
-    expect(again).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Run piped of notify completed/) });
+    expect(again).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Run piped \(notify\) completed/) });
   });
 
   it('refuses --detach with an embedded server', async () => {
@@ -268,7 +268,7 @@ describe('mandate run with a running server', () => {
     expect(exitCode).toBe(0);
     expect(stderr.match(/^title .*/gm)).toEqual([expect.stringContaining('Publish the new release')]);
     expect(stderr).toContain(
-      `needs a decision by "ana". An approver can decide with: mandate approve ${left?.requestId ?? ''}. If Mandate accepts decisions without a personal token, as with "mandate dev", you can add --as ana to this command and decide yourself.`,
+      `needs a decision from "ana". An approver can decide with: mandate approve ${left?.requestId ?? ''}. If Mandate accepts decisions without a personal token, as with "mandate dev", you can add --as ana to this command and decide yourself.`,
     );
   });
 

@@ -101,7 +101,7 @@ it('formats an event on one line without control characters', () => {
   const run = runAfter(...BEGINNING);
   const refused = event(7, 'violation', { type: 'SCOPE_VIOLATION', message: 'a\u001b[2Jb\nc' }, 'builder');
 
-  expect(eventText(refused, run)).toMatch(/^ +7 s {2}builder broke the rule SCOPE_VIOLATION: a\P{C}+$/u);
+  expect(eventText(refused, run)).toMatch(/^ +7 s {2}agent builder broke a rule \(SCOPE_VIOLATION\): a\P{C}+$/u);
   const decision = { outcome: 'Invalid', by: 'ana', message: 'reson: unknown field' };
   expect(eventText(event(7, 'approval.refused', decision), run)).toMatch(/refused a decision by ana: reson: u/);
   const said = { line: 3, reason: 'sumary: unknown field' };

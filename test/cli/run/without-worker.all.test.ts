@@ -46,7 +46,7 @@ it('pauses a run without a worker, and keeps the pause when a worker starts', as
     runId,
     outcome: 'accepted',
     status: 'paused',
-    message: `No stage or effect of the run starts until you resume it with: mandate resume ${runId}`,
+    message: `The run won't start any stages or actions until you resume it with: mandate resume ${runId}`,
     goesOn: [],
   });
   expect(again).toMatchObject({

@@ -116,7 +116,7 @@ describe('with mandate dev in another terminal', () => {
       cli.run(['report', 'detached', '--format', 'markdown']),
     ]);
 
-    expect(text.stdout).toMatch(/^Run detached of notify completed/);
+    expect(text.stdout).toMatch(/^Run detached \(notify\) completed/);
     expect(json).toMatchObject({ runId: 'detached', status: 'completed', effects: [{ result: 'executed' }] });
     expect(markdown.stdout).toMatch(/^# Run `detached`: completed\n[^]*## Effects\n\n\| action \|/);
   });

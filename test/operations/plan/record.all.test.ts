@@ -81,7 +81,7 @@ describe('the record of an exact plan', () => {
 
   it('says where the plan stopped, even if technical entries are hidden', async () => {
     expect(await listSentences({ except: ['agent.event'] })).toContain(
-      'The plan of oncall stopped at step 4: the step failed',
+      'The plan from oncall stopped at step 4: the step failed',
     );
   });
 });

@@ -48,7 +48,7 @@ describe('branches', () => {
     expect(stopped).toMatchObject({ status: 'rejected' });
     expect(statusesOf(stopped)).toMatchObject({ side: 'failed', b: 'failed', last: 'skipped' });
     expect(stopped.stages.find(({ name }) => name === 'side')?.error).toBe('a: no');
-    expect(stopped.stages.find(({ name }) => name === 'b')?.error).toBe('Stopped because side failed.');
+    expect(stopped.stages.find(({ name }) => name === 'b')?.error).toBe('Stopped because stage side failed.');
   });
 
   it('all run to their end in the mode settleAll, and the run continues', () => {

@@ -39,7 +39,7 @@ it('a run continues from a stage of an earlier one, with the outputs of the stag
 it.each([
   ['a', `"a" is not a top-level stage of the pipeline; choose from plan, side, publish, last`],
   ['publsih', `"publsih" is not a top-level stage of the pipeline; did you mean publish?`],
-  ['last', 'the earlier stage publish has the status failed; start from publish'],
+  ['last', 'the earlier stage "publish" didn\'t complete (failed); start from that stage'],
 ])('a run cannot continue from %s', (from, message) => {
   const earlier = ended();
 

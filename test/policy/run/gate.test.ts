@@ -40,7 +40,7 @@ describe('the votes of agents', () => {
     const run = voted([yes, no, {}], { votes: { of: [...REVIEWERS], quorum: 2 } });
 
     expect(run.stages.at(-1)?.error).toBe(
-      '1 of 3 agents approve, but gate release needs 2. bob: it is slow; cid: no vote',
+      '1 of 3 agents approved, but gate release needs 2. bob: it is slow; cid: no vote',
     );
   });
 

@@ -133,7 +133,7 @@ describe('a pipeline', () => {
     [
       'a vote of an agent without this output',
       { kind: 'gate' as const, name: 'open', votes: { of: ['work'] } },
-      'pipeline.stages[1].votes.of[0]: stage "work" produces no vote; add vote to the artifacts',
+      'pipeline.stages[1].votes.of[0]: stage "work" produces no vote; add vote to the stage',
     ],
     ['a list of another type', each({}), 'pipeline.stages[1].in: must return a list, returns a string'],
     [

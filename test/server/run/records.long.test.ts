@@ -52,14 +52,14 @@ describe.skipIf(inject('chromium') === '')('runs and records in a browser', () =
       await mandate.result(runId);
 
       const page = await show(`/runs/${runId}`, look);
-      const failure = page.getByRole('region', { name: 'Failed at refund' });
+      const failure = page.getByRole('region', { name: 'Failed in the “refund” stage' });
       const text = await failure.locator('p').first().innerText();
       await failure.getByRole('link', { name: 'Open log' }).click();
       await page.waitForURL(/\/stages\/refund/);
       await page.getByRole('heading', { name: 'refund' }).waitFor();
       await page.goBack();
-      await page.getByRole('button', { name: 'Run again from refund' }).click();
-      await page.getByText('Started again from refund').waitFor();
+      await page.getByRole('button', { name: 'Run again from “refund”' }).click();
+      await page.getByText('starting at the “refund” stage').waitFor();
       const again = page.url().split('/').at(-1) ?? '';
       await mandate.result(again);
 

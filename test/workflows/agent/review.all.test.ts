@@ -180,7 +180,7 @@ it('says that new instructions restart a coding agent, and restarts it', async (
   const answer = await client.operate(task.runId, { order: 'redirect', by: 'gus', adjustments: 'Round down.' });
   await task.decideNext();
 
-  expect(answer).toMatchObject({ message: expect.stringContaining('ends its turn') });
+  expect(answer).toMatchObject({ message: expect.stringContaining('will end its turn') });
   expect([(await task.result()).status, task.turn(2)]).toEqual(['completed', expect.stringContaining('Round down.')]);
 });
 

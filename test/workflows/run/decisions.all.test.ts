@@ -189,7 +189,7 @@ describe('in a trusted namespace', () => {
 
       const again = await reset(mandate, run.handle, (await run.handle.describe()).runId, point);
 
-      await run.waitForDetails('a reset of the run has repeated it');
+      await run.waitForDetails('was resent when the run was reset');
       await run.signal('approve', ANA);
       await run.signal('approve', { by: 'ben' });
       expect(await again.result()).toMatchObject({

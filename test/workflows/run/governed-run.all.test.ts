@@ -86,7 +86,7 @@ describe('a gate', () => {
     expect(await client.request(requestId)).toMatchObject({ status: 'suspended', overdue: true });
     expect(await client.operate(runId, { order: 'resume', by: 'ana' })).toMatchObject({
       outcome: 'unchanged',
-      message: expect.stringContaining(`what the run waits for with "mandate show ${runId}"`),
+      message: expect.stringContaining(`what it's waiting for with "mandate show ${runId}"`),
     });
     await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
@@ -173,14 +173,14 @@ describe('branches', () => {
       'work completed, all completed, yes[0] completed, yes[1] completed, no completed, agreed completed',
     );
     expect(refused.status).toBe('rejected');
-    expect(refused.stages.at(-1)?.error).toMatch(/^2 of 3 agents approve, but gate agreed needs 3/);
+    expect(refused.stages.at(-1)?.error).toMatch(/^2 of 3 agents approved, but gate agreed needs 3/);
   });
 
   it('that fail have the others stopped: what those asked is withdrawn', async () => {
     const report = await finish(aRunRequest([both(['exit:3'])]));
 
     expect(report).toMatchObject({ status: 'failed', approvals: [{ status: 'cancelled' }] });
-    expect(report.stages.at(-1)?.error).toBe('Stopped because both failed.');
+    expect(report.stages.at(-1)?.error).toBe('Stopped because stage both failed.');
   });
 });
 
@@ -299,7 +299,7 @@ describe('from outside', () => {
       status: 'cancelled',
       stages: [
         {
-          error: `The Temporal workflow of the approval request was terminated. Start the stage again with: mandate run --of ${runId}`,
+          error: `The approval request's Temporal workflow was terminated. Start the stage again with: mandate run --of ${runId}`,
         },
       ],
     });

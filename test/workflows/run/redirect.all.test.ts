@@ -50,7 +50,10 @@ it('ends the turn of a redirected agent, and starts the next one with its new ob
   const answer = await client.operate(runId, { ...order, objective: 'Close two.', scope: 'items only' });
   const { status } = await client.result(runId);
 
-  expect(answer).toMatchObject({ outcome: 'accepted', message: expect.stringMatching(/^Agent work-1 ends its turn/) });
+  expect(answer).toMatchObject({
+    outcome: 'accepted',
+    message: expect.stringMatching(/^Agent work-1 will end its turn/),
+  });
   expect(status).toBe('completed');
   expect(await outputsOf(runId, 'work')).toMatchObject({
     objective: 'Close two.\n\nScope: items only',
@@ -112,7 +115,7 @@ it('refuses instructions for an agent that has finished its work', async () => {
   const answer = await client.operate(runId, { order: 'redirect', by: 'olga', objective: 'Close two.' });
   writeFileSync(verified, '');
 
-  expect(answer).toMatchObject({ outcome: 'Invalid', message: expect.stringMatching(/finished their work/) });
+  expect(answer).toMatchObject({ outcome: 'Invalid', message: expect.stringMatching(/agents have finished/) });
   expect((await client.result(runId)).status).toBe('completed');
 });
 
@@ -139,7 +142,7 @@ it('says which agents can be redirected', async () => {
   });
   expect(early).toMatchObject({
     outcome: 'accepted',
-    message: 'Agent once-1 receives the instructions when stage once starts.',
+    message: 'Agent once-1 will receive the instructions when stage once starts.',
   });
   expect(late.outcome).toBe('AlreadyEnded');
 });

@@ -96,7 +96,7 @@ describe.concurrent('a workflow agent', () => {
     });
 
     expect(message).toBe(
-      'Agent oncall receives the instructions with its next decision, or at the start of its next turn.',
+      'Agent oncall will receive the instructions with its next decision, or at the start of its next turn.',
     );
     expect((await first.step(scale('web-417'))).results).toMatchObject([
       { outcome: 'completed', clarifiedPlans: [{ adjustments: 'Use web-417.' }] },

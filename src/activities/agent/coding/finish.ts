@@ -74,7 +74,7 @@ async function finishAnswer(id: string, { spec }: AgentRecord, deps: AgentDeps):
   const made = await saveOutputManifest(spec, deps);
   return deps.store.agents.update(id, (changing) => {
     if (!isAgentWorking(changing.agent)) return;
-    changing.agent = { ...changing.agent, note: 'The agent answered, and changed no file.' };
+    changing.agent = { ...changing.agent, note: 'The agent answered without changing any files.' };
     changing.enterPhase('VERIFY');
     changing.applyPackaging({ ...made, artifacts: [] });
   });
@@ -89,7 +89,7 @@ async function readChange({ spec }: AgentRecord, deps: AgentDeps): Promise<Store
     artifacts.find(({ name }) => name === wanted),
   );
   if (bundle === undefined || diff === undefined)
-    throw new Error(`The commit of stage ${spec.stage.name} is not stored.`);
+    throw new Error(`The commit from stage ${spec.stage.name} is missing.`);
   return { change, bundle, diff };
 }
 

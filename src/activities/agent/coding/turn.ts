@@ -139,7 +139,7 @@ async function storeResult(text: string, turn: CodingTurn): Promise<string | und
   }
   if (await storeChange(text, turn)) return undefined;
   if (text === '')
-    return `agent ${program.agent.id} changed no file and gave no answer. Describe the task in more detail, and start again.`;
+    return `agent ${program.agent.id} didn't change any files or give an answer. Describe the task in more detail, and start again.`;
   const answer = text.length > MAX_ANSWER ? `${truncate(text, MAX_ANSWER)}\n\n(The rest was too long.)` : text;
   await events.handleEvent({ type: 'output', name: 'answer', content: answer });
   await events.updateAgent((changing) => {

@@ -34,7 +34,7 @@ export async function runAgentActivity<T>(work: (work: AgentWork) => Promise<T>)
   if (brokenOff >= MAX_INTERRUPTIONS) {
     throw createFailure(
       'AgentFailed',
-      `The agents' worker stopped responding ${brokenOff} times during the work of an agent. Check the worker's log, then start a new run.`,
+      `The agents' worker stopped responding ${brokenOff} times while an agent was working. Check the worker's log, then start a new run.`,
     );
   }
   let isWaiting = false;

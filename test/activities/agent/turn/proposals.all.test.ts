@@ -100,7 +100,7 @@ describeOnSqlite('a proposal is refused', (fresh) => {
   it('outside the scope of its stage', async () => {
     const { submit } = await startAgent(anAgentInput({ scope: [{ item: 'two' }] }));
 
-    expect(await submit()).toMatchObject(refusal(/outside the scope/));
+    expect(await submit()).toMatchObject(refusal(/outside the stage's scope/));
   });
 
   it('if a detector finds an identifier that the agent was never given', async () => {
