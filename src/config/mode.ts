@@ -11,12 +11,14 @@ export interface Mode {
   readonly startsOnDemand: boolean;
   /** Whether agents may run on this machine, where they could read the database: as its workers' programs, or with hooks. */
   readonly hostsAgents: boolean;
-  /** False if no worker could ever run an agent, because other machines can't reach Temporal. */
-  readonly acceptsAgentStages: boolean;
+  /** False if no worker could have the `agents` role: it may not run here, and other machines can't reach Temporal. */
+  readonly supportsAgentsRole: boolean;
   /** Whether embedded workers only log errors and notifications, because a person reads their terminal. */
   readonly isQuiet: boolean;
   readonly embeddedTemporal: {
     readonly hasUi: boolean;
+    /** Whether a start fails if the last port is taken, because users' workers are configured with it. */
+    readonly keepsPort: boolean;
     /** Whether each commit waits for the disk. */
     readonly isDurable: boolean;
     /** Default: Temporal's own, which is one day. */
@@ -40,25 +42,27 @@ const DEFAULT_MODE: Mode = {
   stopAdvice: 'Stop all of its processes first. For a local server, run: mandate dev --stop',
   startsOnDemand: true,
   hostsAgents: true,
-  acceptsAgentStages: true,
+  supportsAgentsRole: true,
   isQuiet: true,
-  embeddedTemporal: { hasUi: true, isDurable: false },
+  embeddedTemporal: { hasUi: true, keepsPort: false, isDurable: false },
 };
 
 /** Throws {@link BadConfiguration} if the environment contradicts the server that the folder belongs to. */
 export function decideMode(dataFolder: string, server: ServerFile | undefined, given: GivenSettings): Mode {
   if (server === undefined) return DEFAULT_MODE;
   requireServerSettings(dataFolder, server, given);
+  // A shell may have the embedded server's address in TEMPORAL_ADDRESS.
+  const isExternal = server.temporal === undefined ? given.hasTemporal : server.temporal === 'external';
   return {
     startCommand: 'mandate start',
     createCommand: server.database === undefined ? 'mandate start' : 'mandate restore BACKUP',
     stopAdvice: 'Stop the server where you started it: with Ctrl-C, "systemctl stop" or "docker stop".',
     startsOnDemand: false,
     hostsAgents: false,
-    acceptsAgentStages: given.hasTemporal,
+    supportsAgentsRole: isExternal,
     isQuiet: false,
     // A restore needs Temporal's records since the backup, and one day would barely cover a nightly one.
-    embeddedTemporal: { hasUi: false, isDurable: true, retentionDays: 3 },
+    embeddedTemporal: { hasUi: false, keepsPort: true, isDurable: true, retentionDays: 3 },
     localUrl: server.localUrl,
   };
 }

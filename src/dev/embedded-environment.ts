@@ -19,7 +19,7 @@ import {
   type TemporalEnvironment,
 } from './environment.ts';
 import { readPidNamespace } from './is-alive.ts';
-import { reserveStablePorts } from './stable-ports.ts';
+import { reserveFixedTemporalPort, reserveStablePorts } from './stable-ports.ts';
 import { pollForLock } from './lock.ts';
 import { getCacheFolder } from '../config/cache-folder.ts';
 import { restartWhenEnded } from './restart-temporal.ts';
@@ -36,6 +36,8 @@ interface EnvironmentOptions {
   readonly onWait?: (line: string) => void;
   /** Whether MANDATE_TRUST_NAMESPACE=yes also applies to a database that has required proofs so far. */
   readonly mayWaiveProofs?: boolean;
+  /** Replaces the port that a team's server has kept so far. */
+  readonly temporalPort?: number | undefined;
 }
 
 /**
@@ -85,15 +87,18 @@ interface EmbeddedEnvironment extends TemporalEnvironment {
 /** Starts Temporal and the workers. The caller must have claimed the data folder. */
 export async function startEmbedded(options: EnvironmentOptions, binary: TemporalBinary): Promise<EmbeddedEnvironment> {
   const { config, env, onProgress, mayWaiveProofs = false } = options;
-  const { hasUi, isDurable, retentionDays } = config.mode.embeddedTemporal;
+  const { hasUi, keepsPort, isDurable, retentionDays } = config.mode.embeddedTemporal;
   const serverEnv = { ...env };
   removePersonalToken(serverEnv);
-  const { temporal: port, pages: uiPort } = await reserveStablePorts(config.dataFolder, ['temporal', 'pages']);
+  const port = keepsPort
+    ? await reserveFixedTemporalPort(config.dataFolder, options.temporalPort)
+    : (await reserveStablePorts(config.dataFolder, ['temporal'])).temporal;
+  const uiPort = hasUi ? (await reserveStablePorts(config.dataFolder, ['pages'])).pages : null;
   removeUnfinishedDatabase(getTemporalDatabasePath(config));
   const server = await spawnTemporalServer({
     binary: binary.path,
     port,
-    uiPort: hasUi ? uiPort : null,
+    uiPort,
     isDurable,
     dataFile: getTemporalDatabasePath(config),
     searchAttributes: SEARCH_ATTRIBUTES,

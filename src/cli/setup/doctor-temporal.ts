@@ -1,6 +1,7 @@
 import type { Config } from '../../config/config.ts';
 import { findEnvironment, type TemporalEnvironment } from '../../dev/environment.ts';
 import { requireTemporalBinary } from '../../dev/temporal-binary.ts';
+import { countQueuePollers } from '../../lib/pollers.ts';
 import { requireNamespace } from '../../temporal/namespace.ts';
 import { areAttributesUsable, findMissingSearchAttributes } from '../../temporal/registration.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../../temporal/standalone-activities.ts';
@@ -79,6 +80,11 @@ export async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv
           runInNamespace(`role ${role}`, () => checkRoleIsRunning(environment, role, config)),
         ),
       )),
+      ...(await Promise.all(
+        config.agentWorkflows.map(({ name, taskQueue }) =>
+          runInNamespace(`workflow ${name}`, () => checkAgentWorker(environment, taskQueue)),
+        ),
+      )),
     ];
   } finally {
     await environment.close();
@@ -93,9 +99,23 @@ async function checkRoleIsRunning(
 ): Promise<CheckOutcome> {
   const count = await countPollers(connection, namespace, role);
   if (count > 0) return passedCheck(`${count} running`);
-  if (role === 'agents' && !mode.hostsAgents)
-    return unusedFeature("this server doesn't start agents' programs or checks");
+  if (role === 'agents' && !mode.hostsAgents) {
+    const outcome = mode.supportsAgentsRole ? 'wait for a separate agents worker' : 'are refused';
+    return unusedFeature(`stages with an agent's program, checks or a task lock ${outcome}`);
+  }
   const todo =
     source === 'given' ? `run: mandate worker --roles ${role}` : `restart Mandate with: ${mode.startCommand}`;
   return warningWithFix(`no process is running the ${role} role, so ${WAITING[role]}`, todo);
+}
+
+async function checkAgentWorker(
+  { connection, namespace, address }: TemporalEnvironment,
+  taskQueue: string,
+): Promise<CheckOutcome> {
+  const count = await countQueuePollers(connection, namespace, taskQueue, 'workflow');
+  if (count > 0) return passedCheck(`a worker has recently polled the task queue ${taskQueue}`);
+  return warningWithFix(
+    `no worker is polling the task queue ${taskQueue}, so this agent's runs will wait`,
+    `start your worker with: TEMPORAL_ADDRESS=${address} TEMPORAL_NAMESPACE=${namespace}`,
+  );
 }

@@ -29,6 +29,7 @@ export interface ServerStartOptions {
   readonly url?: string;
   readonly operator?: string;
   readonly listen?: string;
+  readonly temporalPort?: string;
   readonly adopt?: boolean;
   readonly backup: boolean;
   readonly json?: boolean;
@@ -40,6 +41,7 @@ export interface StartPlan {
   /** What the folder has remembered, with the changes of this start. */
   readonly server: ServerFile;
   readonly address: Address;
+  readonly temporalPort: number | undefined;
 }
 
 const EXAMPLE_URL = 'https://mandate.example.org';
@@ -50,6 +52,8 @@ const SIGNS_OF_USE = [DATABASE, TEMPORAL_DATABASE, path.join(HOOK_FOLDER, 'hook.
 /** Checks the options, the settings and the data folder, without changing anything. */
 export async function planStart(options: ServerStartOptions, env: NodeJS.ProcessEnv): Promise<StartPlan> {
   const address = chooseAddress(options.listen, env['PORT']);
+  const temporalPort =
+    options.temporalPort === undefined ? undefined : parseTemporalPort(options.temporalPort, address);
   const givenUrl = options.url === undefined ? undefined : parseUrl(options.url);
   if (options.operator !== undefined) parseOptionValue(KnownId, '--operator', options.operator);
 
@@ -76,7 +80,7 @@ export async function planStart(options: ServerStartOptions, env: NodeJS.Process
   requireLastingKey(config);
   if (saved?.temporal === 'embedded' && isTemporalConfigured(env)) throw new BadConfiguration(OTHER_TEMPORAL);
   if (saved === undefined) await requireAdoptable(config, options);
-  return { options, config, address, server: { ...saved, url, configFile } };
+  return { options, config, address, temporalPort, server: { ...saved, url, configFile } };
 }
 
 function chooseAddress(listen: string | undefined, port: string | undefined): Address {
@@ -84,6 +88,13 @@ function chooseAddress(listen: string | undefined, port: string | undefined): Ad
   const address = parseAddress(`0.0.0.0:${port}`);
   if (address !== undefined) return address;
   throw new BadConfiguration(`PORT ${quoteInvalidValue(port)} is invalid: use a port number, such as 8320.`);
+}
+
+function parseTemporalPort(given: string, webAddress: Address): number {
+  const port = parseAddress(`127.0.0.1:${given}`)?.port ?? 0;
+  if (port >= 1024 && port !== webAddress.port) return port;
+  const message = `--temporal-port ${quoteInvalidValue(given)} is invalid: use a port from 1024 to 65535, other than the web UI's.`;
+  throw usageError(message, { field: 'temporalPort', given });
 }
 
 function parseUrl(given: string): string {

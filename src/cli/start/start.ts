@@ -30,7 +30,7 @@ Example:
   mandate start --url https://mandate.example.org --operator ada`;
 
 const EMBEDDED_WARNING =
-  "The embedded Temporal server has no authentication, so don't run agents or other applications on this machine. Temporal only supports it for development. For production, see docs/operations/deploy.md.";
+  'The embedded Temporal server has no authentication, so only run programs that you trust on this machine. Temporal only supports it for development. For production, see docs/operations/deploy.md.';
 
 const NO_TLS_WARNING =
   'Without TLS, anyone on the network can read tokens and agent keys. Put a reverse proxy in front of the server, and pass its https:// address to --url.';
@@ -42,9 +42,13 @@ export function addStartCommand(program: Command): void {
     .option('--url <url>', 'use this public URL in links and agent keys (default: that of the last start)')
     .option('--operator <id>', 'print a sign-in link for this first operator, until one has signed in (default: none)')
     .option('--listen <host:port>', 'listen on this address (default: 0.0.0.0:$PORT if set, otherwise 127.0.0.1:8320)')
+    .option('--temporal-port <port>', 'run the embedded Temporal on this port (default: that of the last start)')
     .option('--adopt', 'take over a data folder that was used without this command')
     .option('--no-backup', "don't create a backup before an upgrade changes the data")
-    .option('--json', 'print one JSON document when the server is ready: {url, localUrl, dataFolder, signIn?}')
+    .option(
+      '--json',
+      'print one JSON document when the server is ready: {url, localUrl, temporalAddress, dataFolder, signIn?}',
+    )
     .addHelpText('after', HELP)
     .action((options: ServerStartOptions) => withStopSignal(printToStderr, (stop) => runServer(options, stop)));
 }
@@ -73,8 +77,8 @@ async function runServer(options: ServerStartOptions, stop: StopRequest): Promis
 }
 
 async function runOnEmbedded(plan: StartPlan, stop: StopRequest): Promise<void> {
-  const { config } = plan;
-  const options = { config, env: process.env, onProgress: printToStderr };
+  const { config, temporalPort } = plan;
+  const options = { config, temporalPort, env: process.env, onProgress: printToStderr };
   // A system update could replace the program on the PATH, and Temporal never migrates its file.
   const binary = await ensureTemporal({ ...options, cacheFolder: config.cacheFolder, ignoresPath: true });
   const temporalVersion = await requireSupportedServerVersion(binary.path);
@@ -118,10 +122,18 @@ async function serveUntilStopped(environment: TemporalEnvironment, plan: StartPl
     const invitation = await inviteFirstOperator(config, options.operator);
     await recordReadiness(config, localUrl);
     const signIn = invitation && `${server.url}/sign-in#${invitation}`;
-    printAnswer(options.json ?? false, omitUndefined({ url: server.url, localUrl, dataFolder, signIn }), () =>
+    const answer = omitUndefined({
+      url: server.url,
+      localUrl,
+      temporalAddress: environment.address,
+      dataFolder,
+      signIn,
+    });
+    printAnswer(options.json ?? false, answer, () =>
       formatFields([
         ['web UI', server.url],
         ['listening on', page.shown.page],
+        ['Temporal', environment.address],
         ['data folder', dataFolder],
         ['sign in', signIn],
       ]),

@@ -11,6 +11,8 @@ it.each([
   [{ url: 'mandate.example.org' }, {}, '--url "mandate.example.org" is invalid'],
   [{ url: `${url}/mandate` }, {}, 'without a path'],
   [{ url, listen: '8320' }, {}, '--listen 8320 is invalid'],
+  [{ url, temporalPort: '0' }, {}, '--temporal-port "0" is invalid'],
+  [{ url, temporalPort: '8320' }, {}, "other than the web UI's"],
   [{ url, operator: '' }, {}, '--operator'],
   [{ url }, { PORT: 'http' }, 'PORT "http" is invalid'],
   [{ url }, { MANDATE_TRUST_NAMESPACE: 'yes' }, 'always requires authentication'],
@@ -119,7 +121,7 @@ it('never falls back to the old databases after a move', async () => {
 
   await expect(server.plan()).rejects.toThrow('uses DATABASE_URL and TEMPORAL_ADDRESS');
   expect(() => server.config({ DATABASE_URL })).toThrow('uses TEMPORAL_ADDRESS');
-  expect(server.config({ DATABASE_URL, TEMPORAL_ADDRESS: 'temporal:7233' }).mode.acceptsAgentStages).toBe(true);
+  expect(server.config({ DATABASE_URL, TEMPORAL_ADDRESS: 'temporal:7233' }).mode.supportsAgentsRole).toBe(true);
   expect(server.config({ MANDATE_URL: url }).url).toBe(url);
 });
 

@@ -1,11 +1,14 @@
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
 import { createMandate } from '../../../src/client.ts';
 import { readConfig } from '../../../src/config/config.ts';
 import { findEnvironment } from '../../../src/dev/environment.ts';
+import { findFreePorts } from '../../../src/dev/temporal-server.ts';
 import { countPollers } from '../../../src/temporal/pollers.ts';
 import { until } from '../../support/until.ts';
 import { openCli, type Cli, type Running } from '../support/mandate-cli.ts';
@@ -28,15 +31,17 @@ export const kind = defineKind({
 let cli: Cli;
 let server: Running;
 let localUrl: string;
+let temporalAddress: string;
 const tokens = { ada: '', ben: '' };
 const as = (person: keyof typeof tokens) => createMandate({ url: localUrl, token: tokens[person] });
-const start = () => cli.start(START, { RESTART_LOG: join(cli.folder, 'restarts') });
+const start = (...options: string[]) =>
+  cli.start([...START, ...options], { RESTART_LOG: join(cli.folder, 'restarts') });
 
 async function waitUntilReady(running: Running): Promise<{ signIn?: string }> {
   server = running;
   await server.sees(/^Ready\./m);
   const shown = JSON.parse(await until('its addresses', () => server.output.stdout || undefined));
-  ({ localUrl } = shown);
+  ({ localUrl, temporalAddress } = shown);
   return shown;
 }
 
@@ -51,7 +56,9 @@ const waitForRequest = () => until('the request', async () => (await as('ben').i
 beforeAll(async () => {
   cli = await openCli();
   writeFileSync(join(cli.folder, 'restart.mjs'), KIND);
-  writeFileSync(join(cli.folder, 'mandate.yaml'), 'kinds: [{ name: restart, module: ./restart.mjs }]');
+  const kinds = [{ name: 'restart', module: './restart.mjs' }];
+  const workflows = [{ name: 'oncall', taskQueue: 'ops' }];
+  writeFileSync(join(cli.folder, 'mandate.yaml'), JSON.stringify({ kinds, workflows }));
   tokens.ada = await signIn((await waitUntilReady(start())).signIn);
   const { link } = await cli.json<{ link: string }>(['people', 'invite', 'ben'], { MANDATE_TOKEN: tokens.ada });
   tokens.ben = await signIn(link);
@@ -75,16 +82,34 @@ it('runs a gate, which needs a proof even from a shell on the server', async () 
   expect(await as('ada').result(runId)).toMatchObject({ status: 'completed' });
 });
 
-it('refuses a run with an agent stage at its start, however deep the stage is', async () => {
-  const agent = { kind: 'agent', name: 'work', agent: { id: 'bot', objective: 'Work', command: ['true'] } };
-  const pipeline = {
-    name: 'work',
-    stages: [{ kind: 'parallel', name: 'both', branches: [[agent], [{ ...agent, name: 'more' }]] }],
-  };
+const WORKFLOW_STAGE = { kind: 'agent', name: 'work', agent: { id: 'bot', objective: 'Work', workflow: 'oncall' } };
 
-  const starting = as('ada').start({ pipeline, requester: 'ada' } as never);
+function checkPipeline(pipeline: object) {
+  const file = join(cli.folder, 'pipeline.json');
+  writeFileSync(file, JSON.stringify(pipeline));
+  return cli.run(['check', file], { env: { TEMPORAL_ADDRESS: temporalAddress } });
+}
 
-  await expect(starting).rejects.toThrow("branches[0][0]: this server can't run agent stages");
+it('accepts a workflow agent, and leaves its turn for the worker', async () => {
+  const pipeline = { name: 'work', stages: [WORKFLOW_STAGE] };
+
+  expect(await checkPipeline(pipeline)).toMatchObject({ exitCode: 0 });
+  const { runId } = await as('ada').start({ pipeline, requester: 'ada' } as never);
+
+  await until('the turn', async () => JSON.stringify(await as('ada').show(runId)).includes('task queue ops'));
+});
+
+it.each([
+  ['a program', { agent: { id: 'bot', objective: 'Work', command: ['true'] } }],
+  ['a check', { verify: [{ name: 'test', command: ['true'] }] }],
+  ['a task lock', { task: 'incident' }],
+])('refuses a nested stage with %s, both in "mandate check" and at the start of a run', async (_what, fields) => {
+  const branches = [[WORKFLOW_STAGE], [{ ...WORKFLOW_STAGE, name: 'more', ...fields }]];
+  const pipeline = { name: 'work', stages: [{ kind: 'parallel', name: 'both', branches }] };
+  const refusal = "branches[1][0]: this server can't run the stage";
+
+  expect(await checkPipeline(pipeline)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(refusal) });
+  await expect(as('ada').start({ pipeline, requester: 'ada' } as never)).rejects.toThrow(refusal);
 });
 
 it('has no agents role, local hooks or Temporal UI, and remembers three days', async () => {
@@ -100,10 +125,18 @@ it('has no agents role, local hooks or Temporal UI, and remembers three days', a
   expect(existsSync(join(cli.folder, 'judge', 'server.conf'))).toBe(false);
 });
 
-it('is found by health, status and doctor', async () => {
+it('is found by health and status', async () => {
   expect(await cli.json(['health'])).toMatchObject({ ready: true });
   expect(await cli.json(['status'])).toMatchObject({ server: 'running', page: PUBLIC_URL, outages: [] });
-  expect((await cli.json<Diagnosis[]>(['doctor'])).filter(({ status }) => status !== 'ok')).toEqual([]);
+});
+
+it("says in doctor which stages it refuses, and where an agent's missing worker should connect", async () => {
+  const findings = await cli.json<Diagnosis[]>(['doctor']);
+
+  expect(findings.find(({ check }) => check === 'role agents')?.detail).toContain('are refused');
+  expect(findings.filter(({ status }) => status !== 'ok')).toMatchObject([
+    { check: 'workflow oncall', status: 'warn', todo: expect.stringContaining(`TEMPORAL_ADDRESS=${temporalAddress}`) },
+  ]);
 });
 
 it.each(['dev', 'dev --detach', 'dev --stop', 'init'])('refuses "mandate %s" in its folder', async (command) => {
@@ -132,6 +165,23 @@ it('hands a waiting action of a custom kind to a second server, which waits unti
 
   const log = join(cli.folder, 'restarts');
   expect(await until('the restart', () => existsSync(log) && (readFileSync(log, 'utf8') || undefined))).toBe('shop');
+});
+
+it("only changes Temporal's port when it's told to, even if the port is taken", async () => {
+  server.kill('SIGTERM');
+  await server.ended();
+  const other = createServer().listen(Number(temporalAddress.split(':')[1]), '127.0.0.1');
+  onTestFinished(() => void other.close());
+  await once(other, 'listening');
+  server = start();
+  await server.sees(/can't listen on its port/);
+  expect((await server.ended()).exitCode).not.toBe(0);
+
+  const [port] = await findFreePorts(1);
+  await waitUntilReady(start('--temporal-port', String(port)));
+  server.kill('SIGKILL');
+
+  expect(await waitUntilReady(start())).toMatchObject({ temporalAddress: `127.0.0.1:${port}` });
 });
 
 it("doesn't claim a folder if it can't find Temporal", async () => {
