@@ -1,4 +1,5 @@
 import { rm } from 'node:fs/promises';
+import path from 'node:path';
 import { removePersonalToken, type Config } from '../config/config.ts';
 import { prepareDataFolder } from '../config/data-folder.ts';
 import { setProofsRequired } from '../config/required-proofs.ts';
@@ -101,6 +102,7 @@ export async function startEmbedded(options: EnvironmentOptions, binary: Tempora
     uiPort,
     isDurable,
     dataFile: getTemporalDatabasePath(config),
+    logFile: path.join(config.dataFolder, 'temporal.log'),
     searchAttributes: SEARCH_ATTRIBUTES,
     // Temporal refuses to start with values that other programs accept, such as OTEL_TRACES_EXPORTER=console.
     env: Object.fromEntries(Object.entries(serverEnv).filter(([name]) => !name.startsWith('OTEL_'))),

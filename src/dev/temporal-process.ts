@@ -6,6 +6,7 @@ import { mkdir, open, readFile, rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { keepLogBounded, rotateIfFull } from './rotate-log.ts';
 
 const LAST_LINES = 12;
 
@@ -48,7 +49,9 @@ export async function spawnProcessEndingWithParent(
 ): Promise<ServerProcess> {
   const logPath = options.logFile ?? join(tmpdir(), `mandate-server-${randomUUID()}.log`);
   await mkdir(dirname(logPath), { recursive: true });
-  const log = await open(logPath, 'a');
+  // A program that fails at every start never lives until the first periodic check.
+  await rotateIfFull(logPath);
+  const log = await open(logPath, 'a', 0o600);
   const { size: logStart } = await log.stat();
   // Windows has neither this shell nor process groups. There, the program ends only if this process exits normally.
   const hasProcessGroup = process.platform !== 'win32';
@@ -68,6 +71,11 @@ export async function spawnProcessEndingWithParent(
     await once(child, 'spawn');
   } finally {
     await log.close();
+  }
+
+  if (options.logFile !== undefined) {
+    const stopRotating = keepLogBounded(logPath);
+    void ended.then(stopRotating);
   }
 
   const dispose = (): void => {
@@ -93,7 +101,9 @@ export async function spawnProcessEndingWithParent(
     ended,
     hasEnded: () => hasEnded(child),
     lastLines: async () => {
-      const written = (await readFile(logPath)).subarray(logStart).toString();
+      const whole = await readFile(logPath);
+      const wasRotated = whole.length < logStart;
+      const written = whole.subarray(wasRotated ? 0 : logStart).toString();
       return written.trimEnd().split('\n').slice(-LAST_LINES).join('\n');
     },
     stop: () => (stopping ??= killThenRemoveTemporaryLog()),

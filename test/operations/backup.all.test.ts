@@ -45,7 +45,12 @@ async function withStore<T>(config: Config, work: (store: Store) => Promise<T>):
 }
 
 async function fill(config: Config): Promise<void> {
-  for (const [name, content] of Object.entries({ ...FILES, 'workspaces/run/file': '', 'dev.json': '{}' })) {
+  for (const [name, content] of Object.entries({
+    ...FILES,
+    'workspaces/run/file': '',
+    'dev.json': '{}',
+    'temporal.log': '',
+  })) {
     await mkdir(dirname(join(config.dataFolder, name)), { recursive: true, mode: 0o700 });
     await writeFile(join(config.dataFolder, name), content, { mode: 0o600 });
   }
@@ -77,7 +82,9 @@ async function roundTrip(source: Config, target: Config): Promise<Restored> {
   for (const [name, content] of Object.entries(FILES))
     expect(await readFile(join(target.dataFolder, name), 'utf8')).toBe(content);
   expect((await stat(join(target.dataFolder, 'draft-key.json'))).mode & 0o777).toBe(0o600);
-  expect((await readdir(target.dataFolder)).filter((name) => /workspaces|dev\.json|^\./.test(name))).toEqual([]);
+  expect(
+    (await readdir(target.dataFolder)).filter((name) => /workspaces|dev\.json|temporal\.log|^\./.test(name)),
+  ).toEqual([]);
   await withStore(target, async (store) => {
     const id = 'o'.repeat(22);
     const caller = { id, call: 'claim', nowMs: Date.now(), version: 1, byMs: Infinity };

@@ -30,7 +30,7 @@ import {
 
 // Everything else in the data folder is copied, so that files of later features are never forgotten.
 const NOT_COPIED = new RegExp(
-  String.raw`^(?:workspaces|${UPGRADE_BACKUP}|artifacts/incoming|lost\+found|\.restoring|dev\..*|(?:mandate|temporal)\.db(?:-wal|-shm|-journal)?|${HOOK_FOLDER}/(?:${SERVER_FILE}|${STARTING_FILE}))$`,
+  String.raw`^(?:workspaces|${UPGRADE_BACKUP}|artifacts/incoming|lost\+found|\.restoring|dev\..*|temporal\.log(?:\.1)?|(?:mandate|temporal)\.db(?:-wal|-shm|-journal)?|${HOOK_FOLDER}/(?:${SERVER_FILE}|${STARTING_FILE}))$`,
 );
 
 /** Writes a backup into a new or empty folder, while Mandate may be running. Leaves nothing after an error. */

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -123,6 +123,16 @@ it('has no agents role, local hooks or Temporal UI, and remembers three days', a
   expect(await countPollers(connection, namespace, 'agents')).toBe(0);
   expect(uiAddress).toBeUndefined();
   expect(existsSync(join(cli.folder, 'judge', 'server.conf'))).toBe(false);
+});
+
+it("keeps Temporal's log in its folder, and rotates it", async () => {
+  const log = join(cli.folder, 'temporal.log');
+  expect(statSync(log).mode & 0o777).toBe(0o600);
+
+  appendFileSync(log, 'A warning\n'.repeat(600_000));
+
+  await until('the rotation', () => statSync(log).size < 1_000_000);
+  expect(statSync(`${log}.1`).size).toBeGreaterThanOrEqual(6_000_000);
 });
 
 it('is found by health and status', async () => {
