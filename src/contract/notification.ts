@@ -26,6 +26,7 @@ export const NotificationClass = z.enum([
   'calls_denied',
   'violation_detected',
   'agent_revoked',
+  'agent_stalled',
   'plan_stopped',
   'run_paused',
   'run_failed',

@@ -6,6 +6,7 @@ export const followedRuns = new Set<string>();
 const { enum: classes } = NotificationClass;
 const PRINTED: readonly unknown[] = [
   classes.agent_revoked,
+  classes.agent_stalled,
   classes.decision_refused,
   classes.effect_refused,
   classes.effect_unknown,

@@ -70,3 +70,10 @@ it('combines several notifications and counts them', () => {
     details: { kind: 'webhook', count: 40, others: ['Two.', 'Three.'] },
   });
 });
+
+it("batches the alerts of all runs that a worker's outage holds up", () => {
+  const alert = fact('agent.event', { event: 'still_stalled', message: 'No worker.' })!;
+
+  expect(similarityKey(alert)).toBeDefined();
+  expect(similarityKey({ ...alert, run: 'r2' })).toBe(similarityKey(alert));
+});

@@ -7,7 +7,8 @@ import { readPayload } from '../../../lib/read-payload.ts';
 import { describeWorkflow, toDate, type DescribedWorkflow } from '../../../lib/read-workflows.ts';
 import { isWorkflowOpen } from '../../../lib/workflow-status.ts';
 import type { Stall } from '../../../policy/agent/record.ts';
-import { applyStall, findUnclosedTurn } from '../../../policy/agent/workflow-turn.ts';
+import { applyStall, needsOutageUpdate, trackOutage } from '../../../policy/agent/stall.ts';
+import { findUnclosedTurn } from '../../../policy/agent/workflow-turn.ts';
 import type { Store } from '../../../store/open.ts';
 import { toSafeText } from '../../../values/plain-text.ts';
 import { redactSecrets } from '../../../values/secrets.ts';
@@ -32,9 +33,11 @@ export async function recordStalls(
   for (const { id, turn } of await agents.listWatchedTurns()) {
     await sleep(BETWEEN_TURNS_MS, undefined, { signal });
     const stall = await findStall(workflows, turnWorkflowId(id, turn.number));
-    if (stall?.code === turn.stall) continue;
+    if (stall?.code === turn.stall && !needsOutageUpdate(turn, Date.now())) continue;
     await agents.update(id, (changing) => {
-      if (findUnclosedTurn(changing.agent, turn.number) !== undefined) applyStall(changing, stall);
+      if (findUnclosedTurn(changing.agent, turn.number) === undefined) return;
+      applyStall(changing, stall);
+      trackOutage(changing, Date.now());
     });
   }
 }
