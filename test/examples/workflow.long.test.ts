@@ -99,7 +99,7 @@ it('continues on a new worker after kill -9, on its own server, and leaves no pr
   await waitFor(/Restarted your worker/);
   type('approve');
 
-  await waitFor(/of pager completed.*I added servers and posted a status/s);
+  await waitFor(/\(pager\) completed.*I added servers and posted a status/s);
   expect(await child).toMatchObject({ exitCode: 0, all: expect.stringMatching(/\[client] Run .*: completed/) });
   expect(read('cloud.log')).toMatch(EFFECTS);
   expect(readdirSync(folder)).not.toContain('other');
@@ -160,7 +160,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
   });
 
   it("follows the run of a client that doesn't wait, and exits with its failure", async () => {
-    edit('src/client.ts', 'workflow.execute', 'workflow.start');
+    edit('src/client.ts', 'await mandate.result(runId)', "{ status: 'started' }");
     const { child, type } = start();
 
     type('reject because the plan is wrong');
