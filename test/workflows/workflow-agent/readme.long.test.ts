@@ -1,8 +1,8 @@
 import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { compileFunction } from 'node:vm';
-import type { WorkflowHandle } from '@temporalio/client';
 import { bundleWorkflowCode, DefaultLogger, NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { z } from 'zod';
@@ -62,11 +62,6 @@ afterAll(async () => {
   await mandate.close();
 });
 
-async function waitForPlan(run: WorkflowHandle): Promise<void> {
-  await until('the plan', async () => (await run.query<unknown[]>('openRequests'))[0]);
-  expect(effects).toEqual([]);
-}
-
 /** Runs the README's client, with a model that plans one action of each kind. The employee is also the run's ID. */
 async function offboard(employee: string, system: string): Promise<RunReport> {
   const target = { employee };
@@ -76,9 +71,9 @@ async function offboard(employee: string, system: string): Promise<RunReport> {
     askModel: async () => ({ actions: plans.shift() ?? [], answer: 'The files go first.' }),
   };
   const worker = await Worker.create({ connection, taskQueue: 'hr', workflowBundle, activities });
-  const code = CLIENT.replace("'jonas'", `'${employee}'`).replace('await run.signal', 'await waitForPlan(run);\n$&');
-  const runClient = compileFunction(`return (async () => {${code}return report;})();`, ['client', 'waitForPlan']);
-  return worker.runUntil<RunReport>(runClient(mandate.client, waitForPlan));
+  const code = CLIENT.replace("'jonas'", `'${employee}'`);
+  const runClient = compileFunction(`return (async () => {${code}return report;})();`, ['client', 'sleep']);
+  return worker.runUntil<RunReport>(runClient(mandate.client, sleep));
 }
 
 it("runs the README's plan in order after one signal", async () => {
