@@ -9,7 +9,7 @@ import { toInboxItem } from '../policy/approval/inbox-item.ts';
 import type { RequestState } from '../policy/approval/request-state.ts';
 import { isEnded } from '../policy/approval/state.ts';
 import { toDispatchOutcome } from '../policy/dispatch/draft-state.ts';
-import { findActionTitle } from './run/action-titles.ts';
+import { findActionTitle, readActionTitles } from './run/action-titles.ts';
 import { readAppliedPlans } from './run/read-plans.ts';
 import { readAgentResult, readRunReport } from './run/read-report.ts';
 import type { Store } from '../store/open.ts';
@@ -67,13 +67,20 @@ export function createReadActivities({
             ...omitUndefined({ undelivered, review, facts, mayRequestChanges }),
           },
         }),
-        ...(outcome && { outcome: { ...outcome, ...omitUndefined({ unused, continuedAs }) } }),
+        ...(outcome && {
+          outcome: { ...outcome, ...omitUndefined({ unused, continuedAs, title: findActionTitle(state) }) },
+        }),
       };
     },
 
     readIds: (query) => store.findIds(query),
 
-    readUnknowns: () => store.unknownCalls.list(),
+    async readUnknowns() {
+      const unknowns = await store.unknownCalls.list();
+      const untitled = unknowns.filter(({ title }) => title === undefined).map(({ draftId }) => draftId);
+      const titles = await readActionTitles(untitled, store);
+      return unknowns.map((each) => ({ ...each, ...omitUndefined({ title: titles.get(each.draftId) }) }));
+    },
 
     readUnusedApprovals: () => store.unusedApprovals.list(Date.now()),
 

@@ -38,6 +38,7 @@ describe("an activity kind's settings", () => {
     [{ payload: { amount: { type: 'number' } } }, 'under "properties"'],
     [{ payload: { properties: { amount: { maximun: 5 } } } }, 'maximun'],
     [{ payload: { properties: { amount: { maximum: 5 } } } }, 'missing type'],
+    [{ payload: { ...AMOUNT, required: ['amuont'] } }, 'requires amuont'],
     [{ payload: { type: 'string' } }, 'use "args"'],
     [{ target: { additionalProperties: true } }, 'target must list'],
     [{ payload: AMOUNT, inputs: ['Amount'] }, 'only appear once'],

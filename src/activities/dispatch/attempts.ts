@@ -21,7 +21,7 @@ import {
 // An attempt that the timeout cuts short turns a certain failure into an unknown outcome. A retry therefore needs at
 // least this long, or as long as the previous attempt took.
 const MIN_ATTEMPT_MS = 1_000;
-// The retry policy doesn't apply to an activity that no worker has taken. It's offered until the action's timeout.
+// The retry policy doesn't apply to an activity that no worker has taken. It's offered until the claim's time is up.
 const NEXT_OFFER_MS = 1_000;
 
 export interface LastAttempt {
@@ -69,17 +69,13 @@ export async function runAttempts(claimed: ClaimedDraft, deps: ExecutorDeps, lin
 }
 
 async function runAttempt(
-  { draft, action, claimedMs, dueMs }: ClaimedDraft,
+  { draft, action, timeoutSeconds, dueMs }: ClaimedDraft,
   number: number,
   { entry, beginByMs }: NextAttempt,
   deps: ExecutorDeps,
 ): Promise<ExecutionResult & { readonly lacksWorker?: boolean }> {
   const signal = abortAfter(Math.max(dueMs - Date.now(), 0));
-  const attempt = {
-    number,
-    beginByMs: Math.min(beginByMs, dueMs, Date.parse(draft.expiresAt)),
-    timeoutSeconds: (dueMs - claimedMs) / 1_000,
-  };
+  const attempt = { number, beginByMs: Math.min(beginByMs, dueMs, Date.parse(draft.expiresAt)), timeoutSeconds };
   const result = await action.execute({ ...deps, draft, signal, attempt }).catch(async (error: unknown) => {
     if (error instanceof MissingWorker) return { failed: error.message, temporary: true, lacksWorker: true };
     if (number > 1) await entry.saveEnd('unknown', errorMessage(error));

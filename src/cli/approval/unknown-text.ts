@@ -49,8 +49,8 @@ function formatGroup({ agent, tool, error, ids, advice }: UnknownGroup, rows: re
   ]);
 }
 
-function describeAction({ title, kind, target }: DispatchOutcome): string {
-  return title ?? (target === undefined ? kind : toEscapedJson(target));
+function describeAction({ title, kind, target = {} }: DispatchOutcome): string {
+  return title ?? (Object.keys(target).length === 0 ? kind : toEscapedJson(target));
 }
 
 function formatBlock(heading: string, rows: readonly (readonly [string, string | undefined])[]): string {

@@ -16,14 +16,15 @@ type Rows = readonly (readonly [string, string | undefined])[];
 
 /** Formats an action that approvers were not asked about. */
 export function actionText(action: DispatchOutcome, call?: DisplayedCall): string {
-  const { draftId, kind, target, agent, run, mandate } = action;
+  const { draftId, kind, title, target = {}, agent, run, mandate } = action;
   const session = /^session\/(.+)/s.exec(run)?.[1];
   return formatFields([
     ['call', call && escapeControls(call.name)],
     ['arguments', call && labelledValuesText(call.values)],
+    ['title', title && escapeControls(title)],
     ['action', escapeControls(draftId)],
     ['kind', escapeControls(kind)],
-    ['target', target && valuesText(target)],
+    ['target', Object.keys(target).length === 0 ? undefined : valuesText(target)],
     ['agent', escapeControls(agent)],
     [session === undefined ? 'run' : 'session', escapeControls(session ?? run)],
     ['allowed by', mandate && `standing approval ${escapeControls(mandate)}`],
@@ -58,12 +59,7 @@ function resultRows(action: DispatchOutcome): Rows {
       'result',
       attempt === undefined ? describeResult(action) : `${describeResult(action)} (${describeAttempt(attempt)})`,
     ],
-    [
-      'waiting',
-      deferred && !unused
-        ? `until ${formatMoment(deferred.until)}: ${escapeControls(localizeTimes(deferred.reason))}`
-        : undefined,
-    ],
+    ['waiting', deferred && !unused ? describeDelay(deferred) : undefined],
     [
       status === 'cancelled' || status === 'expired' || isInterrupted ? 'reason' : 'error',
       error && escapeControls(error),
@@ -79,6 +75,12 @@ function resultRows(action: DispatchOutcome): Rows {
     ['answer', hasLink || Object.keys(rest).length === 0 ? undefined : valuesText(rest)],
     ['link', hasLink ? escapeControls(url) : undefined],
   ];
+}
+
+/** For a missing worker or missing rules, `until` is only the time of the next check. */
+function describeDelay({ awaits, until, reason }: NonNullable<DispatchOutcome['deferred']>): string {
+  const text = escapeControls(localizeTimes(reason));
+  return awaits === undefined ? `until ${formatMoment(until)}: ${text}` : text;
 }
 
 function unusedRows(unused: UnusedApproval): Rows {

@@ -27,6 +27,8 @@ const ANY_OTHER = '*';
 const NO_RULES = 'These are the defaults. To change them, set approvals.rules in the file that MANDATE_CONFIG names.';
 const WHO =
   'An agent can never approve its own action. You can only approve your own request with "mandate dev" or MANDATE_TRUST_NAMESPACE=yes.';
+const RULED =
+  'With "approval: rules", an "allow" rule overrides these defaults, but no approval rule that you have set.';
 const HOOKS =
   "For a coding agent's own tools, such as tool:Bash, an approval rule only applies to calls that already need approval. For an MCP tool, it also applies to calls that the rules file allows, if they reach this server.";
 
@@ -49,11 +51,12 @@ export async function listApprovalRules(config: Config): Promise<KindRule[]> {
 }
 
 /** Formats the rules, with one entry for all kinds that have the same requirements. */
-export function formatApprovalRules(rules: readonly KindRule[], { approvalRules }: Config): string {
+export function formatApprovalRules(rules: readonly KindRule[], { approvalRules, ruled }: Config): string {
   return [
     formatKinds(rules),
     '',
     wrapText('', Object.keys(approvalRules).length === 0 ? `${NO_RULES} ${WHO}` : WHO),
+    ...(ruled.kinds.length > 0 ? [wrapText('', RULED)] : []),
     ...(Object.keys(approvalRules).some(isToolSubject) ? [wrapText('', HOOKS)] : []),
   ].join('\n');
 }

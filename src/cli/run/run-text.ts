@@ -3,7 +3,7 @@ import { escapeControls } from '../../values/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { formatTable, formatFields } from '../output.ts';
-import { formatLocalTime, formatAge } from '../times.ts';
+import { formatLocalTime, formatAge, localizeTimes } from '../times.ts';
 import { activityText } from './activity-text.ts';
 import { appliedPlanLines } from './progress-text.ts';
 import { omitPlanSteps } from '../../policy/run/step-text.ts';
@@ -15,12 +15,13 @@ export function runText(run: RunView): string {
   const isWaiting = run.isWaiting === true && status === 'running';
   const isIdle = isWaiting && stages.filter((stage) => stage.status === 'running').length === 1;
   const result = statusWithWarnings(status, run.warnings, run.hasFailedAction);
+  const waiting = run.waitingForRequests.length > 0 ? 'waiting for a decision' : 'waiting';
   const summary = formatFields([
     ['run', escapeControls(runId)],
     ['title', run.title && escapeControls(run.title)],
     ['pipeline', escapeControls(pipeline)],
     ['objective', run.objective && escapeControls(run.objective)],
-    ['status', isWaiting ? 'waiting for a decision' : phase === undefined ? result : `${status} (${phase})`],
+    ['status', isWaiting ? waiting : phase === undefined ? result : `${status} (${phase})`],
     ...(run.warnings ?? []).map(({ text }) => ['warning', escapeControls(text)] as const),
     [
       'paused',
@@ -42,6 +43,9 @@ export function runText(run: RunView): string {
     ['cost', totalCostText(Object.values(run.activity ?? {}))],
     ...Object.entries(run.undelivered ?? {}).map(
       ([id, text]) => ['not notified', `${escapeControls(id)}: ${escapeControls(text)}`] as const,
+    ),
+    ...[...new Set(effects.map(({ deferred }) => deferred?.reason))].map(
+      (reason) => ['delayed', reason && escapeControls(localizeTimes(reason))] as const,
     ),
     ...omitPlanSteps(effects, plans).map(
       (effect) =>

@@ -59,8 +59,8 @@ export function formatReversibility({ possible, how }: Reversibility): string {
 /** Holds configured kinds. Those whose module is not loaded here have a name but no definition. */
 export interface KindScope {
   configured: ReadonlyMap<Kind, Reversibility | undefined>;
-  /** The run's inputs that each loaded activity kind needs. */
-  inputs?: ReadonlyMap<Kind, readonly string[]>;
+  /** The loaded activity kinds. */
+  activities?: ReadonlyMap<Kind, { readonly inputs: readonly string[] }>;
 }
 
 const PROCESS_SCOPE: KindScope = { configured: new Map() };
@@ -79,8 +79,17 @@ export function setConfiguredKinds(kinds: ReadonlyMap<Kind, Reversibility | unde
   getKindScope().configured = kinds;
 }
 
+/** Returns the names of the run's inputs that a kind adds to its actions. */
 export function getKindInputs(kind: string): readonly string[] {
-  return getKindScope().inputs?.get(kind) ?? [];
+  return getKindScope().activities?.get(kind)?.inputs ?? [];
+}
+
+// A worker that was killed for a deploy still looks alive, so an action may be claimed before its successor is up.
+const WORKER_WAIT_SECONDS = 600;
+
+/** Returns how long an executor may work on an action after its claim. */
+export function getClaimSeconds(kind: string, timeoutSeconds: number): number {
+  return timeoutSeconds + (getKindScope().activities?.has(kind) ? WORKER_WAIT_SECONDS : 0);
 }
 
 /** Returns the built-in kind of this name, unless a configured kind replaces it. */

@@ -113,6 +113,9 @@ function findRepeatedName(names: readonly string[]): string | undefined {
 
 function toSchema(part: Part, schema: JsonObject, taken: readonly string[]): Schema<JsonObject> {
   const isValid = compileSchema(part, schema);
+  const unlisted = (schema['required'] as string[] | undefined)?.find((name) => !listFields(schema).includes(name));
+  if (unlisted !== undefined && isClosed(schema))
+    throw new Error(`${part} requires ${unlisted}, which isn't under "properties"`);
   const validate = (value: unknown): StandardResult<JsonObject> => {
     const names = new Set([...listFields(schema), ...Object.keys(value ?? {})]);
     const repeated = findRepeatedName([...taken, ...names]);

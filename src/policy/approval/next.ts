@@ -1,4 +1,5 @@
 import type { NextRequestStep } from '../../contract/approval/request-progress.ts';
+import { getClaimSeconds } from '../../contract/dispatch/kinds.ts';
 import { toRecoverableOutcome, isFinalStatus, type DraftState } from '../dispatch/draft-state.ts';
 import { getExpiryMs } from '../dispatch/ttl.ts';
 import { toApprovalResult } from './inbox-item.ts';
@@ -59,7 +60,7 @@ function executionTimeLimits({ request, expiresAtMs }: DraftState): {
   readonly timeoutSeconds: number;
   readonly expiresAtMs: number;
 } {
-  return { timeoutSeconds: request.timeoutSeconds, expiresAtMs };
+  return { timeoutSeconds: getClaimSeconds(request.action.kind, request.timeoutSeconds), expiresAtMs };
 }
 
 function createWaitStep(state: RequestState, latestMs: number): NextRequestStep {

@@ -61,18 +61,17 @@ describe.concurrent('an activity kind', () => {
     await team.startWorker('crashing');
 
     await becomes(handle, 'needs_reconciliation');
-    await until('the timeout', async () => (await attemptOf(handle, 1))?.is === 'failed');
 
     expect(await reconcile(handle, 'did_not_happen')).toMatchObject({ outcome: 'accepted' });
     expect(team.count('Cem')).toBe(1);
   });
 
-  it('keeps its approval while a killed worker restarts, whatever its retry policy', async () => {
+  it('keeps its approval while a killed worker restarts, whatever its timeout and retry policy', async () => {
     await (
       await team.startWorker('restarting')
     )();
-    const handle = await team.dispatch('restarting', { employee: 'Dora' }, { timeoutSeconds: 600 });
-    await until('a second offer', () => attemptOf(handle, 2));
+    const handle = await team.dispatch('restarting', { employee: 'Dora' }, { timeoutSeconds: 10 });
+    await until('a third offer', () => attemptOf(handle, 3));
     await team.startWorker('restarting');
 
     expect(await handle.result()).toMatchObject({ status: 'completed' });
@@ -83,7 +82,7 @@ describe.concurrent('an activity kind', () => {
     await (
       await team.startWorker('paused')
     )();
-    const handle = await team.dispatch('paused', { employee: 'Eli' }, { timeoutSeconds: 600 });
+    const handle = await team.dispatch('paused', { employee: 'Eli' });
     const { id } = await until('the first offer', () => attemptOf(handle, 1));
     const { client, store } = team.mandate;
     await createMandate(client).pause({ scope: 'tool', tool: 'paused' }, { by: 'olga', reason: 'wrong dates' });

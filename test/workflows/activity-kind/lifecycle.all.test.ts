@@ -1,5 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { formatUnknowns } from '../../../src/cli/approval/unknown-text.ts';
+import { actionText } from '../../../src/cli/dispatch/action-text.ts';
+import { runText } from '../../../src/cli/run/run-text.ts';
 import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
 import { labelAdjustments } from '../../../src/policy/approval/shown-adjustments.ts';
 import { aDispatch, dispatchApproved } from '../../support/dispatches.ts';
@@ -12,7 +15,10 @@ const world = new World();
 const [taskQueue, laterQueue] = [randomUUID(), randomUUID()];
 const booked: { tenant: string }[] = [];
 const activities = {
-  BookLeave: async (leave: { tenant: string }) => void booked.push(leave),
+  async BookLeave(leave: { tenant: string }) {
+    booked.push(leave);
+    if (leave.tenant === 'flaky') throw new Error('The connection was lost.');
+  },
   GetBalance: async ({ tenant }: { tenant: string }) => ({ daysLeft: tenant === 'strict' ? 1 : 30 }),
 };
 
@@ -141,13 +147,25 @@ describe.concurrent("a run's inputs", () => {
   it('stay with an action whose facts wait for the worker', async () => {
     const run = await start('patient');
     (await run.next()).call(book({}, 'book_later'));
-    const deferral = await until('the delay', async () => (await run.entries('draft.deferred'))[0]);
+    await until('the delay', async () => (await run.entries('draft.deferred'))[0]);
+    const shown = runText(await world.client.run(run.id));
     await world.startWorker({ taskQueue: laterQueue, activities });
     (await run.next()).finish();
 
-    expect(deferral['reason']).toContain(laterQueue);
+    expect(shown).toContain(laterQueue);
+    expect(shown).not.toContain('waiting for a decision');
     expect(bookedFor('patient')).toHaveLength(1);
   });
+});
+
+it('tells an operator which action has an unknown outcome, although it has no target', async () => {
+  const run = await start('flaky');
+  (await run.next()).call(book());
+  await run.decide('approve');
+  const { draftId } = await run.action('needs_reconciliation');
+
+  expect(formatUnknowns(await world.client.unknowns())).toContain('employee Jonas');
+  expect(actionText(await world.client.draft(draftId))).toContain('employee Jonas');
 });
 
 it('leaves a ledger that verifies', async () => {
