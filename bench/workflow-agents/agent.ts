@@ -1,19 +1,9 @@
-import { proxyActivities } from '@temporalio/workflow';
-import { actionTools, propose, type Turn } from '../../src/turn.ts';
-import type { ModelActivities, ToolMessage } from './services.ts';
+import { propose, type Turn } from '../../src/turn.ts';
+import { oncall as runToolLoop } from '../../test/workflows/workflow-agent/fixtures/workflows.ts';
 
-// Temporal only notices a task that never reached a worker when this timeout expires.
-const { askModel } = proxyActivities<ModelActivities>({ startToCloseTimeout: '30 seconds' });
-
-/** The user's agent: a plain tool loop. */
-export async function oncall(turn: Turn): Promise<string> {
-  const tools = actionTools(turn);
-  const messages: ToolMessage[] = [];
-  for (;;) {
-    const reply = await askModel({ run: turn.runId, prompt: turn.prompt, messages });
-    if ('text' in reply) return reply.text;
-    messages.push({ role: 'tool', content: await tools[reply.tool]?.execute(reply.input, { messages }) });
-  }
+export function oncall(turn: Turn): Promise<unknown> {
+  // Temporal only notices a task that never reached a worker when this timeout expires.
+  return runToolLoop(turn, [], { startToCloseTimeout: '30 seconds' });
 }
 
 /** Makes all its proposals at once, each with an ID that it has read. */

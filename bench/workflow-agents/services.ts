@@ -1,32 +1,15 @@
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type Server } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import type { ActionInput } from '../../packages/tools/turn/action-tools.ts';
-
-export interface ToolMessage {
-  readonly role: 'tool';
-  readonly content: unknown;
-}
-
-interface ModelRequest {
-  readonly run: string;
-  readonly prompt: string;
-  readonly messages: readonly ToolMessage[];
-}
-
-export type ModelReply = { readonly text: string } | { readonly tool: string; readonly input: ActionInput };
-
-export interface ModelActivities {
-  askModel(request: ModelRequest): Promise<ModelReply>;
-}
+import { Model, reword, tool, type Prompt } from '../../test/workflows/workflow-agent/model.ts';
 
 /** The paths of the webhooks that each run calls, in order. */
 export const STEPS: readonly string[] = ['/scale', '/status'];
 
-/** A scripted model at `/model`, and the receiver of the webhooks that it proposes. */
+/** A scripted model, and the receiver of the webhooks that it proposes. */
 export class Services {
+  readonly model: Model = new Model((prompt) => this.reply(prompt));
   url = '';
   /** Counts both model calls and effects. */
   requests = 0;
@@ -37,12 +20,16 @@ export class Services {
     // Mandate uses GET to look up an unknown outcome.
     if (request.method !== 'POST') return void response.writeHead(404).end();
     void json(request).then(
-      (body) => response.end(JSON.stringify(this.handle(request, body))),
+      (body) => {
+        this.recordEffect(request.url ?? '', body as { text: string });
+        return response.end('{}');
+      },
       () => response.destroy(),
     );
   });
 
   async listen(): Promise<void> {
+    await this.model.listen();
     // On a busy machine, closing an idle connection can race with a worker's next request.
     this.server.keepAliveTimeout = 0;
     await once(this.server.listen(0, '127.0.0.1'), 'listening');
@@ -61,31 +48,23 @@ export class Services {
   }
 
   close(): void {
+    this.model.close();
     this.server.close().closeAllConnections();
   }
 
-  private handle({ url = '', headers }: IncomingMessage, body: unknown): object {
+  private recordEffect(step: string, { text }: { readonly text: string }): void {
     this.requests += 1;
-    if (url === '/model') {
-      if (Number(headers['attempt']) > 1) this.retriedModelCalls += 1;
-      return this.reply(body as ModelRequest);
-    }
-    const run = this.runsByText.get((body as { text: string }).text);
-    this.effects.set(run, [...(this.effects.get(run) ?? []), url]);
-    return {};
+    const run = this.runsByText.get(text);
+    this.effects.set(run, [...(this.effects.get(run) ?? []), step]);
   }
 
-  private reply({ run, messages }: ModelRequest): ModelReply {
-    const step = STEPS[messages.length];
-    if (step === undefined) return { text: reword('Checkout is fast again') };
+  private reply(prompt: Prompt): void {
+    this.requests += 1;
+    if (prompt.attempt > 1) this.retriedModelCalls += 1;
+    const step = STEPS[prompt.messages.length];
+    if (step === undefined) return prompt.finish();
     const text = reword('Checkout is slow');
-    this.runsByText.set(text, run);
-    return { tool: 'webhook', input: { target: { url: this.url + step }, payload: { body: { text } } } };
+    this.runsByText.set(text, prompt.turn.runId);
+    prompt.call(tool('webhook', { target: { url: this.url + step }, payload: { body: { text } } }));
   }
-}
-
-/** Adds only letters, so that Mandate doesn't take the new word for an invented ID. */
-function reword(text: string): string {
-  const letters = Array.from(randomBytes(12), (byte) => 'ghijklmnopqrstuv'[byte % 16]);
-  return `${text} ${letters.join('')}`;
 }

@@ -22,7 +22,7 @@ export async function withAgentSetup<T>(
   try {
     await store.migrate();
     await services.listen();
-    workers = await prepareWorkers(environment, services.url);
+    workers = await prepareWorkers(environment, services);
     return await measure({ environment, store, services, workers });
   } finally {
     await workers?.kill();

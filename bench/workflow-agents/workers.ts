@@ -7,6 +7,7 @@ import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
 import { execa } from 'execa';
 import { bundleProgram } from '../../test/support/bundle-program.ts';
 import type { BenchEnvironment } from '../bench-environment.ts';
+import type { Services } from './services.ts';
 
 const MANDATE_WORKER = fileURLToPath(new URL('../../dist/worker.js', import.meta.url));
 const TASK_QUEUE = 'oncall';
@@ -32,7 +33,7 @@ interface WorkerProcess {
   kill(): Promise<void>;
 }
 
-export async function prepareWorkers({ folder, settings }: BenchEnvironment, servicesUrl: string): Promise<Workers> {
+export async function prepareWorkers({ folder, settings }: BenchEnvironment, services: Services): Promise<Workers> {
   const config = path.join(folder, 'workflow-agents.json');
   const workflows = ['oncall', 'notifyAll'].map((name) => ({ name, taskQueue: TASK_QUEUE }));
   await writeFile(config, JSON.stringify({ workflows }));
@@ -41,15 +42,17 @@ export async function prepareWorkers({ folder, settings }: BenchEnvironment, ser
     PATH: process.env['PATH'] ?? '',
     NODE_ENV: 'production',
     MANDATE_CONFIG: config,
-    MANDATE_WEBHOOK_URLS: `${servicesUrl}/`,
+    MANDATE_WEBHOOK_URLS: `${services.url}/`,
     MANDATE_DRAFT_KEYS: `bench:${randomBytes(32).toString('hex')}`,
   };
 
   const bundle = path.join(folder, 'agent.bundle.js');
   const workflowsPath = fileURLToPath(new URL('./agent.ts', import.meta.url));
   await writeFile(bundle, (await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') })).code);
-  const program = await bundleProgram(new URL('./user-worker.ts', import.meta.url));
-  const userArgs = [program, settings['TEMPORAL_ADDRESS'] ?? '', TASK_QUEUE, bundle, `${servicesUrl}/model`];
+  const program = await bundleProgram(
+    new URL('../../test/workflows/workflow-agent/children/worker.ts', import.meta.url),
+  );
+  const userArgs = [program, settings['TEMPORAL_ADDRESS'] ?? '', 'default', TASK_QUEUE, bundle, services.model.url];
 
   let running: WorkerProcess[] = [];
   return {

@@ -1,6 +1,5 @@
 import type { Fault } from '../consistency.ts';
 import type { Decision, Restore } from '../payment-consistency.ts';
-import type { ToolResult } from './model.ts';
 import {
   ASKS_SEPARATELY,
   isPlannedRun,
@@ -10,6 +9,7 @@ import {
   type Crossing,
   type Step,
 } from './plan.ts';
+import type { ToolResult } from './script.ts';
 
 /** A webhook that the receiver has taken. */
 export interface StepEffect {

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
 import { createMandate } from '../../src/client.ts';
 import { bundleProgram } from '../../test/support/bundle-program.ts';
+import { Model } from '../../test/workflows/workflow-agent/model.ts';
 import type { Environment } from '../environment.ts';
 import type { Restore } from '../payment-consistency.ts';
 import { createPool, type Pool } from '../pool.ts';
@@ -13,9 +14,9 @@ import type { Tally } from '../tally.ts';
 import { decideSteps, listStepEffects } from './approver.ts';
 import type { ObservedRun, RunFacts, StepDecision } from './consistency.ts';
 import { Holds } from './holds.ts';
-import { startModel } from './model.ts';
 import { CROSSINGS, toRunId, toRunRequest, WORKFLOW } from './plan.ts';
 import { readRunEnd } from './read-end.ts';
+import { createScript, type ToolResult } from './script.ts';
 
 /** The runs whose agents are the user's workflows. */
 export interface Runs {
@@ -38,6 +39,8 @@ export interface RestoredRuns {
 const LOOK_MS = 500;
 // Without disturbances. A run that takes longer is a fault.
 const REST_MS = 240_000;
+// How long Temporal keeps offering tasks to a worker that was killed.
+const STICKY_MS = 1_000;
 
 export async function openRuns(environment: Environment, random: Random): Promise<Runs> {
   const { client, calls, operations } = environment;
@@ -45,7 +48,9 @@ export async function openRuns(environment: Environment, random: Random): Promis
   // Slow, so that executors get killed during an effect.
   const targetUrl = `${operations.url}/slow/300`;
   const holds = new Holds();
-  const model = await startModel(targetUrl, holds, random.fork('model'));
+  const conversations = new Map<string, readonly ToolResult[]>();
+  const model = new Model(createScript(targetUrl, holds, random.fork('model'), conversations));
+  await model.listen();
   const worker = await createUserWorker(environment, model.url);
   worker.start();
   const runs: ObservedRun[] = [];
@@ -60,7 +65,7 @@ export async function openRuns(environment: Environment, random: Random): Promis
   const observe = async (id: string): Promise<ObservedRun> => ({
     id,
     ...(await readRunEnd(environment, id)),
-    conversation: model.conversations.get(id),
+    conversation: conversations.get(id),
   });
   /** Decides requests until each run is held or has ended. The time limit starts at `leaving`. */
   const drive = async (ids: readonly string[], leaving = AbortSignal.abort()): Promise<void> => {
@@ -130,9 +135,9 @@ async function createUserWorker({ folder, logFile, temporal }: Environment, mode
   const codePath = path.join(folder, 'user-workflows.js');
   await writeFile(codePath, code);
   return createPool({
-    program: await bundleProgram(new URL('./worker-program.ts', import.meta.url)),
-    commands: [[temporal.address, WORKFLOW.taskQueue, codePath, modelUrl]],
-    ready: 'Polling',
+    program: await bundleProgram(new URL('../../test/workflows/workflow-agent/children/worker.ts', import.meta.url)),
+    commands: [[temporal.address, 'default', WORKFLOW.taskQueue, codePath, modelUrl, String(STICKY_MS)]],
+    ready: 'Worker ready',
     logFile,
     env: () => ({}),
   });

@@ -6,10 +6,12 @@ import { json } from 'node:stream/consumers';
 import { until } from '../../support/until.ts';
 import type { ModelReply, ModelRequest, ToolCall } from './fixtures/activities.ts';
 
-/** A request to the model, which waits until the test replies. */
+/** A request to the model, which waits until a test or a script replies. */
 export interface Prompt extends ModelRequest {
   readonly workflowId: string;
   readonly runId: string;
+  /** The attempt of the activity that asks. */
+  readonly attempt: number;
   /** The results of the latest tool calls. */
   readonly results: unknown[];
   readonly response: ServerResponse;
@@ -20,16 +22,30 @@ export interface Prompt extends ModelRequest {
   finish(result?: unknown): void;
 }
 
-/** A model behind a socket, which says what the test tells it to. */
+export type Script = (prompt: Prompt) => void | Promise<void>;
+
+/** The model of workflow agents in the tests, the soak test and the benchmark. It's behind a socket. */
 export class Model {
   url = '';
   private readonly prompts: Prompt[] = [];
   private readonly taken = new Set<Prompt>();
+  private readonly script: Script;
   private readonly server = createServer((request, response) => {
-    void json(request).then((body) => this.prompts.push(this.toPrompt(body as Prompt, response)));
+    void json(request).then(
+      (body) => this.script(this.toPrompt(body as Prompt, response)),
+      // The worker was killed while it was asking.
+      () => void response.destroy(),
+    );
   });
 
+  /** Without a script, each request waits for a test to take it with `next`. */
+  constructor(script?: Script) {
+    this.script = script ?? ((prompt) => void this.prompts.push(prompt));
+  }
+
   async listen(): Promise<void> {
+    // On a busy machine, closing an idle connection can race with a worker's next request.
+    this.server.keepAliveTimeout = 0;
     await once(this.server.listen(0, '127.0.0.1'), 'listening');
     this.url = `http://127.0.0.1:${(this.server.address() as AddressInfo).port}`;
   }
@@ -86,6 +102,6 @@ export function repeat({ name, input }: ToolCall): ToolCall {
 }
 
 /** Uses only letters, so that the words never look like an ID. */
-function reword(text: string): string {
+export function reword(text: string): string {
   return `${text} ${randomUUID().replaceAll(/[\d-]/g, (character) => 'ghijklmnop'[Number(character)] ?? ' ')}`;
 }
