@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const pages = [...readdirSync(ROOT), ...['docs', 'decisions', 'examples', 'deploy'].flatMap(filesIn)].filter(
+const pages = [...readdirSync(ROOT), ...['docs', 'decisions', 'examples', 'deploy', 'soak'].flatMap(filesIn)].filter(
   (name) => name.endsWith('.md') && !name.includes('node_modules'),
 );
 
