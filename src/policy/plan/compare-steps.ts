@@ -1,3 +1,4 @@
+import { diffArrays } from 'diff';
 import type { PlanStep, StepWarning } from '../../contract/agent/exact-plan.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
@@ -45,11 +46,13 @@ export function compareLists(
     return index === -1 ? undefined : unmatched.splice(index, 1)[0];
   };
   const kept = after.map((step) => take(({ digest }) => digest === step.digest));
-  const inPlace = findLongestRise(kept.flatMap((old) => (old === undefined ? [] : before.indexOf(old))));
+  const reordered = kept.filter((old) => old !== undefined);
+  // If one step moves to the end, only that one is marked.
+  const moved = diffArrays([...before], reordered).flatMap(({ added, value }) => (added ? value : []));
 
   const changes = after.map((step, index): Change => {
     const same = kept[index];
-    if (same !== undefined) return inPlace.includes(before.indexOf(same)) ? {} : { change: 'moved' };
+    if (same !== undefined) return moved.includes(same) ? { change: 'moved' } : {};
     const old = take((each) => each.title === step.title && hasSameTarget(each, step)) ?? takeOnlyMatch(step);
     return old === undefined ? { change: 'added' } : { change: 'changed', was: listOldValues(old, step) };
   });
@@ -61,15 +64,6 @@ export function compareLists(
     const rivals = after.filter((other, index) => kept[index] === undefined && isAlike(other));
     return rivals.length === 1 && unmatched.filter(isAlike).length === 1 ? take(isAlike) : undefined;
   }
-}
-
-/** If one step moves to the end, only that one is marked. */
-function findLongestRise(positions: readonly number[]): number[] {
-  const selectLongest = (lists: number[][]): number[] => lists.reduce((a, b) => (b.length > a.length ? b : a), []);
-  const rises: number[][] = [];
-  for (const position of positions)
-    rises.push([...selectLongest(rises.filter((rise) => Math.max(...rise) < position)), position]);
-  return selectLongest(rises);
 }
 
 function listOldValues({ action: old }: PlanStep, { action: current }: PlanStep): JsonObject {
