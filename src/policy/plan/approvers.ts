@@ -71,6 +71,8 @@ export function predictOtherApprovers(own: ApprovalState, plan: ApprovalState): 
 /** Returns whether any votes that approve a request would also be enough for the plan. */
 function includesPlanApprovers({ approval, askedAs = [] }: ApprovalQuestion, plan: ApprovalQuestion): boolean {
   const { terms } = approval;
+  // The request could outvote someone whose rejection would have ended the plan.
+  if (allowsVeto(plan.approval.terms) && !allowsVeto(terms)) return false;
   if (digestOf([askedAs, terms.rule]) === digestOf([plan.askedAs ?? [], plan.approval.terms.rule])) return true;
   const ownNeeds = listNeeds(approval, mergeApprovers(...listLevels(terms)));
   return listNeeds(plan.approval, currentApprovers(plan.approval)).every((need) => isImplied(need, ownNeeds));

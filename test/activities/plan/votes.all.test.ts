@@ -83,6 +83,19 @@ describe("a plan's approvers can't be bypassed", () => {
     expect(bank.paid).toEqual([900]);
   });
 
+  it('by an edit on a request in which they have no veto', async () => {
+    const { plan, bank, desk, approve } = await openPaymentRuns();
+    const approval = { ...by('lea', 'fay', 'ben'), rule: { quorum: 2, veto: false }, editable: ['amount'] };
+    const run = await plan([invoice(1)], { plan: by('lea', 'fay', 'ben'), terms: { approval } });
+    await run.vote('fay');
+    const step = (await run.apply())!;
+    await approve(step, 'lea', { amount: 400 });
+    await desk.tell(step.draftId, 'reject', { by: 'fay', reason: 'That is too much.' });
+    for (const person of ['ben', 'lea']) await approve(step, person);
+
+    expect(bank.paid).toEqual([1]);
+  });
+
   it('by a value that the list hides', async () => {
     const { plan, bank, approve } = await openPaymentRuns();
     const run = await plan([invoice(1, { memo: `ghp_${'a1B2'.repeat(9)}` })], { plan: by('ben') });
