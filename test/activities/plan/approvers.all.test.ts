@@ -3,6 +3,7 @@ import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rule
 import type { Store } from '../../../src/store/open.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
 import { aMandate, grantIn } from '../../support/mandates.ts';
+import { PAYABLES_RULES } from '../../support/payables.ts';
 import { by, invoice, openPaymentRuns } from './payment-run.ts';
 
 const HOUR = 3_600_000;
@@ -178,6 +179,31 @@ describe('a budget', () => {
 
     expect(run.steps.filter(({ asks }) => asks)).toEqual([]);
     expect(bank.paid).toEqual([400, 401, 402, 500]);
+  });
+
+  it('is charged if the only one of them who voted is the requester', async () => {
+    const rules = PAYABLES_RULES.replace('[lea]', '[lea, gus]');
+    const { plan, bank, desk } = await openPaymentRuns({ rules, kind: { undo: 'yes' } });
+    const run = await plan(three(), { plan: { ...by('gus'), rule: { requesterMayDecide: true } } });
+    await run.vote('gus');
+    const changer = { by: 'olga', time: new Date().toISOString() };
+    for (const id of ['lea', 'gus'])
+      await desk.store.principals.add({ id, kind: 'person', groups: [], email: null }, changer);
+    // Any earlier, and the vote would need a proof.
+    desk.configure({ trustNamespace: false });
+
+    expect(await run.apply()).toMatchObject({ status: 'pending', barred: ['gus'] });
+    expect(bank.paid).toEqual([400, 401]);
+  });
+
+  it('is charged if one of them was outvoted', async () => {
+    const { plan, bank } = await openPaymentRuns({ rules: PAYABLES_RULES.replace('[lea]', '[lea, fay]') });
+    const run = await plan(three(), { plan: { ...by('lea', 'fay'), rule: { veto: false } } });
+    await run.vote('fay', { verdict: 'reject' });
+    await run.vote('lea');
+
+    expect(await run.apply()).toMatchObject({ status: 'pending' });
+    expect(bank.paid).toEqual([400, 401]);
   });
 
   it('without approvers is only lifted by a request that says so', async () => {

@@ -8,15 +8,18 @@ import { openWorkflowTurn, type WorkflowAgentDeps } from '../../../src/activitie
 import { judgeMessages } from '../../../src/activities/approval/judge-messages.ts';
 import { openApprovalRequest } from '../../../src/activities/approval/open-request.ts';
 import { checkDraft } from '../../../src/activities/dispatch/executor-activities.ts';
+import { advancePlan } from '../../../src/activities/plan/apply-plan.ts';
 import { ensureAgentRecord } from '../../../src/agent-runtime/agent-record.ts';
 import type { Action } from '../../../src/contract/action.ts';
 import { AgentRunInput } from '../../../src/contract/agent/agent.ts';
 import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
+import type { ClarifiedPlan } from '../../../src/contract/agent/plan.ts';
 import type { EventAnswer } from '../../../src/contract/agent/workflow-protocol.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { agentWorkflowId, approvalWorkflowId } from '../../../src/contract/ids.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { nextAgentStep } from '../../../src/policy/agent/next.ts';
+import type { AgentRecord } from '../../../src/policy/agent/record.ts';
 import { EnforcementSettings } from '../../../src/policy/enforcement/settings.ts';
 import { redactSecretsIn } from '../../../src/values/secrets.ts';
 import { createActivityEnvironment } from '../../support/activity-environment.ts';
@@ -112,12 +115,16 @@ export async function openPaymentRuns({
 
     return {
       runId,
+      agentId: id,
       planId,
       send,
       readAgent,
       readPlan,
       openTurn,
       openStep,
+      /** Continues the plan from a record that was read earlier. */
+      advanceFrom: (agent: AgentRecord, instructions: readonly ClarifiedPlan[] = []) =>
+        asActivity(() => advancePlan(id, agent, instructions, deps)),
       add: (action: Action, more: object = {}, number = (events += 1)) =>
         send({ type: 'proposal', id: String(number), action, seen: [JSON.stringify(action)], ...more }, number),
       /** Ends PLAN, and returns the list in the plan's request. */

@@ -162,6 +162,17 @@ describe.concurrent('an exact plan', () => {
     expect(await run.result()).toMatchObject({ status: 'rejected' });
   });
 
+  it('cancels its run without another turn if a step times out with cancelRun', async () => {
+    const { run } = await world.plan([revoke('Slack'), revoke('Jira')], {
+      approval: { approvers: [{ id: 'fay' }], timeoutSeconds: 1, onTimeout: 'cancelRun' },
+    });
+    await run.decide('approve');
+
+    expect(await run.result()).toMatchObject({ status: 'cancelled' });
+    expect(await readStops(run)).toMatchObject([{ step: 1, cause: 'undecided' }]);
+    expect(await run.effects()).toEqual([]);
+  });
+
   it('waits for an unknown outcome', async () => {
     const { run } = await world.plan([revoke('Unreachable'), revoke('Jira')]);
     await run.decide('approve');
