@@ -35,6 +35,11 @@ export function enterProject(env: NodeJS.ProcessEnv, folder: string): NodeJS.Pro
   return withDatabase;
 }
 
+/** Returns the variables in `env` that would keep a command from reaching a project's server. */
+export function listOverridingVariables(env: NodeJS.ProcessEnv): string[] {
+  return Object.keys(env).filter((name) => OTHER_SERVER.test(name) || DATABASE.includes(name));
+}
+
 /** Returns the line that points another terminal at a running project. */
 export function formatProjectExports({ dataFolder, configFile = '' }: Config, address: string): string {
   return `export MANDATE_DATA=${quoteForShell(dataFolder)} MANDATE_CONFIG=${quoteForShell(configFile)} TEMPORAL_ADDRESS=${address}`;
