@@ -9,10 +9,13 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { extract } from 'tar';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { InboxRow } from '../../src/client.ts';
 import { built } from '../cli/support/built.ts';
 import { HAS_TERMINAL } from '../cli/support/narrow-terminal.ts';
+import { startMandate } from '../support/mandate.ts';
 import { listProcessesIn } from '../support/processes.ts';
 import { RUNS_REPETITIONS } from '../support/repetitions.ts';
+import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -69,6 +72,25 @@ const start = (env?: Record<string, string>) => launch(['npm', 'start'], env);
 const stop = () => npm('exec', '--call', 'MANDATE_DATA=.mandate-data mandate dev --stop');
 const waitForNoProcesses = () => until('all processes to exit', () => listProcessesIn(project).length === 0);
 
+/** Each step is an answer, a tool's name and arguments, or an HTTP status. `results` collects what the tools return. */
+async function startModel(script: (string | string[] | number)[]) {
+  const results: unknown[] = [];
+  const model = createServer((request, response) => {
+    void json(request).then((body) => {
+      const last = (body as { messages: { role: string; content: string }[] }).messages.at(-1);
+      if (last?.role === 'tool') results.push(JSON.parse(last.content));
+      const step = script.shift() ?? '';
+      if (typeof step === 'number') return response.writeHead(step).end();
+      const call = { id: 'call', type: 'function', function: { name: step[0], arguments: step[1] } };
+      const message = { role: 'assistant', ...(typeof step === 'string' ? { content: step } : { tool_calls: [call] }) };
+      return response.setHeader('content-type', 'application/json').end(JSON.stringify({ choices: [{ message }] }));
+    });
+  });
+  await once(model.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void model.close());
+  return { env: { MODEL_URL: `http://127.0.0.1:${(model.address() as AddressInfo).port}/v1` }, results };
+}
+
 it('passes its type check and its tests', async () => {
   expect(await npm('run', '--silent', 'typecheck')).toMatchObject({ all: '', exitCode: 0 });
   expect(await npm('test')).toMatchObject({ all: expect.stringContaining('4 passed (4)'), exitCode: 0 });
@@ -113,6 +135,45 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     expect(await npm('test', 'replay')).toMatchObject({ exitCode: 1, all: expect.stringMatching(/nondeterminism/i) });
     expect(await npm('run', 'record')).toMatchObject({ exitCode: 0 });
     expect(await npm('test', 'replay')).toMatchObject({ exitCode: 0 });
+  });
+
+  it('runs unchanged in another namespace, with proofs and encrypted payloads', async () => {
+    const server = await startMandate({ roles: [] });
+    const shared = {
+      TEMPORAL_ADDRESS: server.address,
+      TEMPORAL_NAMESPACE: server.namespace,
+      MANDATE_PAYLOAD_KEYS: `first:${'ab'.repeat(32)}`,
+    };
+    const own = {
+      MANDATE_DATA: server.folder,
+      MANDATE_CONFIG: 'mandate.yaml',
+      MANDATE_DRAFT_KEYS: `first:${'cd'.repeat(32)}`,
+    };
+    const asLea = { ...shared, MANDATE_TOKEN: await tokenFor(server.store, 'lea') };
+    onTestFinished(async () => {
+      await waitForNoProcesses();
+      await server.stop();
+    });
+    const mandate = await built();
+    await launch([mandate, 'worker'], { ...shared, ...own }).waitFor(/Worker ready/);
+    launch([process.execPath, '--import=tsx', 'src/worker.ts'], shared);
+
+    const client = launch(['npm', 'run', 'client'], asLea);
+    const runId = (await client.waitFor(/Started run (\S+)\./)) ?? '';
+    const inbox = () => launch([mandate, 'inbox', '--json'], { ...asLea, ...own }).child;
+    for (const title of ['Plan', 'Post a status']) {
+      const { requestId } = await until(title, async () =>
+        (JSON.parse((await inbox()).stdout) as InboxRow[]).find((row) => row.title.startsWith(title)),
+      );
+      expect(await launch([mandate, 'approve', requestId], { ...asLea, ...own }).child).toMatchObject({ exitCode: 0 });
+    }
+
+    await client.waitFor(/: completed/);
+    expect(await server.store.runs.get(runId)).toMatchObject({
+      isRequesterProven: true,
+      request: { requester: 'lea' },
+    });
+    expect(read('cloud.log')).toMatch(EFFECTS);
   });
 
   it('lets other terminals check its pipeline and get a new sign-in link', async () => {
@@ -210,24 +271,9 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
       'I will add servers.',
       'Done.',
     ];
-    const results: unknown[] = [];
-    const model = createServer((request, response) => {
-      void json(request).then((body) => {
-        const last = (body as { messages: { role: string; content: string }[] }).messages.at(-1);
-        if (last?.role === 'tool') results.push(JSON.parse(last.content));
-        const step = script.shift() ?? '';
-        const call = { id: 'call', type: 'function', function: { name: step[0], arguments: step[1] } };
-        const message = {
-          role: 'assistant',
-          ...(typeof step === 'string' ? { content: step } : { tool_calls: [call] }),
-        };
-        return response.setHeader('content-type', 'application/json').end(JSON.stringify({ choices: [{ message }] }));
-      });
-    });
-    await once(model.listen(0, '127.0.0.1'), 'listening');
-    onTestFinished(() => void model.close());
+    const { env, results } = await startModel(script);
 
-    const { child, type } = start({ MODEL_URL: `http://127.0.0.1:${(model.address() as AddressInfo).port}/v1` });
+    const { child, type } = start(env);
     type('approve');
 
     expect(await child).toMatchObject({ exitCode: 0 });
@@ -241,5 +287,48 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
       { outcome: 'planned', message: expect.not.stringContaining('web-4711') },
     ]);
     expect(read('cloud.log')).toBe('web-4711: added 3\n');
+  });
+
+  it('plans a job of 14 actions, one at a time', async () => {
+    const posts = Array.from({ length: 14 }, (_, index) => [
+      'post_status',
+      JSON.stringify({ target: { service: 'checkout' }, payload: { text: `Update ${index}` } }),
+    ]);
+    const { env } = await startModel([...posts, 'I will post updates.', 'Done.']);
+
+    const { child, type } = start(env);
+    type('approve');
+
+    expect(await child).toMatchObject({ exitCode: 0 });
+    expect(read('cloud.log').match(/posted/g)).toHaveLength(14);
+  });
+
+  it("retries a model's outage and rate limit, but fails the run after a wrong key", async () => {
+    const { env } = await startModel([503, 429, 401]);
+
+    const { all, exitCode } = await start(env).child;
+
+    expect(all).toContain('The model call failed: 401');
+    expect(exitCode).toBe(1);
+  });
+
+  it('reports a wrong input in one line', async () => {
+    edit('src/client.ts', "alert: 'Checkout is slow.'", 'alert: 17');
+
+    const { all } = await start().child;
+
+    expect(all.match(/\[client].*/g)).toEqual([expect.stringContaining('inputs.alert')]);
+  });
+
+  it('says how to apply an edit, unless Mandate reloads that file', async () => {
+    const { child, waitFor } = start();
+    await waitFor(/Started your worker/);
+
+    edit('mandate.rules.yaml', 'cost money', 'are expensive');
+    edit('src/actions/add-servers.ts', 'readyInMinutes: 3', 'readyInMinutes: 4');
+
+    await waitFor(/add-servers\.ts changed\. .*Ctrl-C/);
+    await stop();
+    expect((await child).all).not.toMatch(/rules\.yaml.* changed/);
   });
 });

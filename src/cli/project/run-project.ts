@@ -5,14 +5,16 @@ import type { Config } from '../../config/config.ts';
 import { loadConfiguredKinds } from '../../config/kinds.ts';
 import type { TemporalEnvironment } from '../../dev/environment.ts';
 import { countQueuePollers } from '../../lib/pollers.ts';
-import { escapeControls } from '../../values/plain-text.ts';
+import { escapeControls, nameSome } from '../../values/plain-text.ts';
 import { CommandError, EXIT } from '../errors.ts';
 import { getRunExitCode } from '../run/start.ts';
+import { trackChangedFiles } from './changed-files.ts';
 import { PROJECT_DATA, toApplicationEnv } from './settings.ts';
 import { startShellCommand, wasKilled, type ShellCommand } from './shell-command.ts';
 import { ProjectTerminal } from './terminal.ts';
 
 const POLL_MS = 250;
+const FILE_POLL_MS = 2_000;
 const RESTART_MS = 1_000;
 // After this, the client starts anyway, and its run reports the task queue that has no worker.
 const WORKER_START_MS = 30_000;
@@ -38,6 +40,8 @@ interface Project extends ProjectOptions {
  */
 export async function runProject(options: ProjectOptions, stopped: Promise<unknown>): Promise<void> {
   const { worker, projectEnv, config, environment } = options;
+  // Mandate reloads the rules by itself.
+  const listChanged = await trackChangedFiles(process.cwd(), [config.ruled.file]);
   const credentials = await loadConfiguredKinds(config);
   const env = toApplicationEnv(projectEnv, environment.address, credentials);
   const terminal = new ProjectTerminal();
@@ -51,7 +55,7 @@ export async function runProject(options: ProjectOptions, stopped: Promise<unkno
   const project = { ...options, terminal, signal, start };
 
   const tasks = worker === undefined ? [] : [keepWorkerRunning(worker, project)];
-  tasks.push(showRuns(project));
+  tasks.push(showRuns(project), reportChanges(listChanged, project));
   try {
     await Promise.race([stopped, ...tasks]);
   } finally {
@@ -69,6 +73,18 @@ async function keepWorkerRunning(command: string, project: Project): Promise<voi
     const exitCode = await worker.exitCode;
     if (!wasKilled(exitCode)) throw createExitError('worker', exitCode);
     await sleep(RESTART_MS, undefined, { signal });
+  }
+}
+
+/** Doesn't restart anything, because half-finished workflow code could break a waiting run. */
+async function reportChanges(listChanged: () => Promise<string[]>, { terminal, signal }: Project): Promise<void> {
+  while (true) {
+    await sleep(FILE_POLL_MS, undefined, { signal });
+    const files = await listChanged();
+    if (files.length === 0) continue;
+    terminal.print(
+      `${escapeControls(nameSome(files, 3))} changed. To apply your changes, press Ctrl-C and run the same command again. Unfinished runs will continue with their original pipeline.`,
+    );
   }
 }
 
