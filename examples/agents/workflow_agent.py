@@ -16,11 +16,11 @@ Then name it in a pipeline, and run this file as your worker:
 """
 
 import asyncio
-import os
 from typing import Any
 
 from temporalio import workflow
 from temporalio.client import Client
+from temporalio.envconfig import ClientConfig
 from temporalio.worker import Worker
 
 
@@ -58,9 +58,10 @@ class CloseItem:
 
 
 async def main() -> None:
-    # Use the same server and namespace as Mandate.
-    address = os.environ.get("TEMPORAL_ADDRESS", "127.0.0.1:7233")
-    client = await Client.connect(address, namespace=os.environ.get("TEMPORAL_NAMESPACE", "default"))
+    # Reads TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and Temporal's other variables. Use the same values as Mandate.
+    settings = ClientConfig.load_client_connect_config()
+    settings.setdefault("target_host", "127.0.0.1:7233")
+    client = await Client.connect(**settings)
     await Worker(client, task_queue="ops", workflows=[CloseItem]).run()
 
 

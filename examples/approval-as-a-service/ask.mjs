@@ -1,9 +1,11 @@
 import { Client, Connection } from '@temporalio/client';
+import { loadClientConnectConfig } from '@temporalio/envconfig';
 import { createMandate } from 'mandate';
 
 const [order = 'order-7', amount = '120'] = process.argv.slice(2);
-const connection = await Connection.connect({ address: process.env.TEMPORAL_ADDRESS });
-const mandate = createMandate(new Client({ connection, namespace: process.env.TEMPORAL_NAMESPACE ?? 'default' }));
+const { connectionOptions, namespace } = loadClientConnectConfig();
+const connection = await Connection.connect(connectionOptions);
+const mandate = createMandate(new Client({ connection, namespace }), { token: process.env.MANDATE_TOKEN });
 
 const asked = await mandate.ask({
   title: `Refund ${order}: ${amount} EUR`,

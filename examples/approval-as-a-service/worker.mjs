@@ -1,11 +1,13 @@
 import { fileURLToPath } from 'node:url';
+import { loadClientConnectConfig } from '@temporalio/envconfig';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import * as activities from './activities.mjs';
 
-const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
+const { connectionOptions, namespace } = loadClientConnectConfig();
+const connection = await NativeConnection.connect(connectionOptions);
 const worker = await Worker.create({
   connection,
-  namespace: process.env.TEMPORAL_NAMESPACE ?? 'default',
+  namespace,
   taskQueue: 'refunds',
   workflowsPath: fileURLToPath(new URL('./workflows.mjs', import.meta.url)),
   activities,

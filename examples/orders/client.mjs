@@ -2,9 +2,11 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client, Connection } from '@temporalio/client';
+import { loadClientConnectConfig } from '@temporalio/envconfig';
 
-const connection = await Connection.connect({ address: process.env.TEMPORAL_ADDRESS });
-const client = new Client({ connection });
+const { connectionOptions, namespace } = loadClientConnectConfig();
+const connection = await Connection.connect(connectionOptions);
+const client = new Client({ connection, namespace });
 const input = JSON.parse(await readFile('input.json', 'utf8'));
 
 const run = await client.workflow.start('governedRun', { taskQueue: 'mandate', workflowId: 'order-17', args: [input] });

@@ -1,8 +1,10 @@
 import { Client, Connection } from '@temporalio/client';
+import { loadClientConnectConfig } from '@temporalio/envconfig';
 
 const [order = 'A-1', amount = '40'] = process.argv.slice(2);
-const connection = await Connection.connect({ address: process.env.TEMPORAL_ADDRESS });
-const client = new Client({ connection });
+const { connectionOptions, namespace } = loadClientConnectConfig();
+const connection = await Connection.connect(connectionOptions);
+const client = new Client({ connection, namespace });
 
 const workflow = await client.workflow.start('returnOrder', {
   taskQueue: 'returns',

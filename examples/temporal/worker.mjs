@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import { loadClientConnectConfig } from '@temporalio/envconfig';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { MandatePlugin } from 'mandate-tools/temporal';
 
@@ -7,9 +8,11 @@ async function refund({ order, amount }) {
   return `Refunded ${amount} for ${order}`;
 }
 
-const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
+const { connectionOptions, namespace } = loadClientConnectConfig();
+const connection = await NativeConnection.connect(connectionOptions);
 const worker = await Worker.create({
   connection,
+  namespace,
   taskQueue: 'returns',
   workflowsPath: fileURLToPath(new URL('workflows.mjs', import.meta.url)),
   activities: { refund },
