@@ -44,3 +44,9 @@ it('the guide to workflow agents shows the workflow that is tested with the AI S
     read('test/temporal-plugin/fixtures/oncall-workflows.ts.txt'),
   );
 });
+
+it('the guide to workflow agents shows the worker that is tested with the AI SDK', () => {
+  const [worker] = listCode(readSection('docs/guides/workflow-agents.md', 'Register and run it'), ['js']);
+
+  expect(read('test/temporal-plugin/fixtures/oncall-worker.mjs')).toContain(worker);
+});

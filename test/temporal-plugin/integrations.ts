@@ -3,8 +3,9 @@ import { nodePackage } from '../support/verdaccio.ts';
 /** The newest integrations, with the versions that they require. */
 export const INTEGRATIONS = {
   '@temporalio/ai-sdk': '1.23.0',
+  '@temporalio/envconfig': '1.23.0',
   '@temporalio/openai-agents': '1.23.0',
-  ai: '7.1.5',
+  ai: '7.1.21',
   '@ai-sdk/openai-compatible': '3.0.103',
   [nodePackage()]: '24.21.0',
 };

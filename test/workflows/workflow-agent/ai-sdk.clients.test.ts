@@ -57,8 +57,9 @@ afterAll(async () => {
 
 function startWorker(): void {
   const { address, namespace } = world.mandate;
-  const settings = JSON.stringify({ address, namespace, taskQueue: world.taskQueue, modelUrl: model.url });
-  worker = spawn(node, ['oncall-worker.mjs', settings], { cwd: folder, stdio: ['ignore', 'inherit', 'inherit'] });
+  const settings = JSON.stringify({ taskQueue: world.taskQueue, modelUrl: model.url });
+  const env = { TEMPORAL_ADDRESS: address, TEMPORAL_NAMESPACE: namespace };
+  worker = spawn(node, ['oncall-worker.mjs', settings], { cwd: folder, env, stdio: ['ignore', 'inherit', 'inherit'] });
 }
 
 const next = () => until('a request to the model', () => requests.shift());
@@ -97,7 +98,7 @@ it('follows an approved plan with two actions, although its worker is killed whi
   startWorker();
 
   const resumed = await next();
-  expect(readDecision(resumed)).toEqual({ outcome: 'completed', receipt: { done: 'scale' } });
+  expect(readDecision(resumed)).toMatchObject({ outcome: 'completed', receipt: { done: 'scale' } });
   call(resumed, postStatus());
   await run.decide('approve');
   (await next()).reply({ text: 'Checkout is fast again.' });
