@@ -64,8 +64,10 @@ export async function spawnTemporalServer(options: TemporalServerOptions): Promi
   if (options.dataFile) await mkdir(dirname(options.dataFile), { recursive: true });
   const [freePort = 0, freeUiPort = 0] = await findFreePorts(2);
   const { port = freePort, uiPort = freeUiPort } = options;
+  // Without USER, Temporal fails under an ID that isn't in /etc/passwd, as in `docker run --user`.
+  const env = { USER: 'mandate', ...(options.env ?? process.env) };
   const spawn = (): Promise<ServerProcess> =>
-    spawnProcessEndingWithParent(options.binary, createServerArguments(options, port, uiPort), options);
+    spawnProcessEndingWithParent(options.binary, createServerArguments(options, port, uiPort), { ...options, env });
   let server = await spawn();
   let restarting: Promise<unknown> | undefined;
   let isStopped = false;
