@@ -30,7 +30,8 @@ it.each([
   const alert = await until('the alert', async () =>
     (await notifications.listAbout(spec.stage.agent.id)).find((each) => each.run === run.id),
   );
-  expect(alert).toMatchObject({ class: 'agent_stalled', severity: 'high', details: { code } });
+  expect(alert).toMatchObject({ class: 'agent_stalled', severity: 'high' });
+  expect(await listAlerts(run)).toMatchObject([{ code }]);
   expect(JSON.stringify(alert)).not.toContain('no such function');
 });
 
