@@ -17,7 +17,8 @@ import { until, within } from '../support/until.ts';
 import { quoteGuide } from './support/deploy-guide.ts';
 import { NGINX, startNginx, type Nginx } from './support/nginx.ts';
 import { createRefundAgent, type RefundAgent } from './support/refund-agent.ts';
-import { createServiceAccount, type Service, type ServiceAccount } from './support/service-account.ts';
+import { createServiceAccount, type ServiceAccount } from './support/service-account.ts';
+import type { Service } from './support/service.ts';
 
 const SIGN_IN_LINK = /https:\S+\/sign-in#\S+/;
 const ACTIVITY_QUEUE = 2;
