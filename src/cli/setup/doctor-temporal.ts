@@ -82,7 +82,14 @@ export async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv
       )),
       ...(await Promise.all(
         config.agentWorkflows.map(({ name, taskQueue }) =>
-          runInNamespace(`workflow ${name}`, () => checkAgentWorker(environment, taskQueue)),
+          runInNamespace(`workflow ${name}`, () => checkUserWorker(environment, taskQueue, 'workflow')),
+        ),
+      )),
+      ...(await Promise.all(
+        config.kinds.flatMap((kind) =>
+          'module' in kind
+            ? []
+            : runInNamespace(`kind ${kind.name}`, () => checkUserWorker(environment, kind.taskQueue, 'activity')),
         ),
       )),
     ];
@@ -108,14 +115,15 @@ async function checkRoleIsRunning(
   return warningWithFix(`no process is running the ${role} role, so ${WAITING[role]}`, todo);
 }
 
-async function checkAgentWorker(
+async function checkUserWorker(
   { connection, namespace, address }: TemporalEnvironment,
   taskQueue: string,
+  type: 'workflow' | 'activity',
 ): Promise<CheckOutcome> {
-  const count = await countQueuePollers(connection, namespace, taskQueue, 'workflow');
+  const count = await countQueuePollers(connection, namespace, taskQueue, type);
   if (count > 0) return passedCheck(`a worker has recently polled the task queue ${taskQueue}`);
   return warningWithFix(
-    `no worker is polling the task queue ${taskQueue}, so this agent's runs will wait`,
+    `no worker is polling the task queue ${taskQueue}, so this ${type} can't run`,
     `start your worker with: TEMPORAL_ADDRESS=${address} TEMPORAL_NAMESPACE=${namespace}`,
   );
 }

@@ -56,7 +56,10 @@ const waitForRequest = () => until('the request', async () => (await as('ben').i
 beforeAll(async () => {
   cli = await openCli();
   writeFileSync(join(cli.folder, 'restart.mjs'), KIND);
-  const kinds = [{ name: 'restart', module: './restart.mjs' }];
+  const kinds = [
+    { name: 'restart', module: './restart.mjs' },
+    { name: 'book_leave', activity: 'BookLeave', taskQueue: 'hr' },
+  ];
   const workflows = [{ name: 'oncall', taskQueue: 'ops' }];
   writeFileSync(join(cli.folder, 'mandate.yaml'), JSON.stringify({ kinds, workflows }));
   tokens.ada = await signIn((await waitUntilReady(start())).signIn);
@@ -140,12 +143,13 @@ it('is found by health and status', async () => {
   expect(await cli.json(['status'])).toMatchObject({ server: 'running', page: PUBLIC_URL, outages: [] });
 });
 
-it("says in doctor which stages it refuses, and where an agent's missing worker should connect", async () => {
+it('says in doctor which stages it refuses, and where a missing worker should connect', async () => {
   const findings = await cli.json<Diagnosis[]>(['doctor']);
 
   expect(findings.find(({ check }) => check === 'role agents')?.detail).toContain('are refused');
   expect(findings.filter(({ status }) => status !== 'ok')).toMatchObject([
     { check: 'workflow oncall', status: 'warn', todo: expect.stringContaining(`TEMPORAL_ADDRESS=${temporalAddress}`) },
+    { check: 'kind book_leave', status: 'warn', detail: expect.stringContaining('task queue hr') },
   ]);
 });
 
