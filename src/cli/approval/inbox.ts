@@ -111,7 +111,7 @@ export async function readRequestText(reader: Reader, item: InboxItem): Promise<
   const display = await fetchRequestDisplay(reader, item, sessionId);
   const parts = [
     requestViewText({ ...view, display }, { colors, maxRows, more, width: readWidth() }),
-    display?.plan && isOpen(item) && fitText('', explainSkipping(item)),
+    Boolean(display?.plan?.steps.length) && isOpen(item) && fitText('', explainSkipping(item)),
     process.stdout.isTTY && (await describeAgentWait(reader, item)),
     session && requestSessionText(display?.sessionCalls ?? session.calls, requestId),
   ];

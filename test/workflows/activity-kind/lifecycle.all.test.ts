@@ -47,7 +47,7 @@ const ACTIONS = [
   { kind: 'book_later', approval: 'rules' },
   { kind: 'whoami', approval: 'none' },
 ] as const;
-const EXACT = { plan: { agent: true, exact: true, approval: ANA } };
+const EXACT = { plan: { agent: true, exact: true, approval: ANA } } as const;
 
 const start = (tenant: string, stage?: Setup['stage']) =>
   world.start({ inputs: { tenant }, stage: { actions: [...ACTIONS], ...stage } });
@@ -148,7 +148,7 @@ describe.concurrent("a run's inputs", () => {
     const run = await start('patient');
     (await run.next()).call(book({}, 'book_later'));
     await until('the delay', async () => (await run.entries('draft.deferred'))[0]);
-    const shown = runText(await world.client.run(run.id));
+    const shown = runText(await world.client.show(run.id));
     await world.startWorker({ taskQueue: laterQueue, activities });
     (await run.next()).finish();
 
