@@ -1,4 +1,5 @@
-import { loadKind } from '../kinds/load-kind.ts';
+import type { ActivityKindSource } from '../activity-kinds/define.ts';
+import { loadKind, type KindSource, type LoadedKind } from '../kinds/load-kind.ts';
 import { replaceConfiguredKinds } from '../kinds/table.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { Config } from './config.ts';
@@ -11,12 +12,21 @@ import { readSecretFile } from './secret-files.ts';
  */
 export async function loadConfiguredKinds({ kinds }: Pick<Config, 'kinds'>): Promise<readonly string[]> {
   try {
-    const loaded = await Promise.all(kinds.map(loadKind));
+    const loaded = await Promise.all(kinds.map(loadConfiguredKind));
     replaceConfiguredKinds(loaded);
     return [...new Set(loaded.flatMap(({ definition }) => definition.credentials ?? []))];
   } catch (error) {
     throw new BadConfiguration(errorMessage(error), { cause: error });
   }
+}
+
+export type ConfiguredKindSource = KindSource | ActivityKindSource;
+
+export async function loadConfiguredKind(source: ConfiguredKindSource): Promise<LoadedKind> {
+  if ('module' in source) return loadKind(source);
+  // Imported here, because its libraries would delay every command.
+  const { loadActivityKind } = await import('../activity-kinds/define.ts');
+  return loadActivityKind(source);
 }
 
 // Roles in one process start in sequence, and the first one empties the environment.

@@ -16,8 +16,10 @@ export function keepLogBounded(file: string): () => void {
 export async function rotateIfFull(file: string): Promise<void> {
   try {
     const { size } = await stat(file);
+    if (size <= MAX_BYTES) return;
     // The copy fails on a full disk, which is when the space is needed most.
-    if (size > MAX_BYTES) await copyFile(file, `${file}.1`).finally(() => truncate(file));
+    await copyFile(file, `${file}.1`).catch(() => undefined);
+    await truncate(file);
   } catch {
     // A missing or unwritable log is no reason to stop a server.
   }

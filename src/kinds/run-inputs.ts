@@ -24,7 +24,7 @@ export function addKindInputs(action: Action, runInputs: JsonObject): Action {
 }
 
 /** An action must neither lack an input that its kind now needs, nor pass one that it no longer expects. */
-export function explainChangedInputs({ kind, adjustments }: Draft): string | undefined {
+export function explainChangedInputs(kind: string, adjustments: Draft['adjustments']): string | undefined {
   const stored = Object.keys(adjustments?.inputs ?? {});
   const current = getKindInputs(kind);
   if (stored.length === current.length && current.every((name) => stored.includes(name))) return undefined;

@@ -1,5 +1,5 @@
 import type { WorkflowClient } from '@temporalio/client';
-import { optionalTsToMs } from '@temporalio/common';
+import { toDate } from './read-workflows.ts';
 
 type Service = Pick<WorkflowClient, 'workflowService'>;
 
@@ -32,7 +32,7 @@ export async function hasActivityWorker(service: Service, namespace: string, nam
     .filter(({ status }) => STOPPED.has(Number(status)));
   // A restarted container has the same identity as before.
   const hasStopped = ({ identity, polledMs }: Poller): boolean =>
-    shutdowns.some((each) => each.workerIdentity === identity && (optionalTsToMs(each.heartbeatTime) ?? 0) >= polledMs);
+    shutdowns.some((each) => each.workerIdentity === identity && toDate(each.heartbeatTime).getTime() >= polledMs);
   return !pollers.every(hasStopped);
 }
 
@@ -50,7 +50,7 @@ async function listRecentPollers(
   return (pollers ?? [])
     .map(({ identity, lastAccessTime }) => ({
       identity: identity ?? '',
-      polledMs: optionalTsToMs(lastAccessTime) ?? 0,
+      polledMs: toDate(lastAccessTime).getTime(),
     }))
     .filter(({ polledMs }) => polledMs > Date.now() - POLLED_WITHIN_MS);
 }

@@ -3,9 +3,10 @@ import { MandateError } from '../client/error.ts';
 import { getCacheFolder } from '../config/cache-folder.ts';
 import { readConfig, type Config } from '../config/config.ts';
 import { parseWrittenConfig, readConfigFile, type ConfigFile } from '../config/file.ts';
+import { loadConfiguredKind, type ConfiguredKindSource } from '../config/kinds.ts';
 import { ChannelName, LOG_CHANNEL, MAIL_CHANNEL, PHONE_CHANNEL, SLACK_CHANNEL } from '../contract/notification.ts';
 import { errorMessage } from '../contract/text.ts';
-import { loadKind, type KindSource, type LoadedKind } from '../kinds/load-kind.ts';
+import type { LoadedKind } from '../kinds/load-kind.ts';
 import type { Channel } from '../notifications/channel.ts';
 import { isPathOrUrl, toPath } from './paths.ts';
 import { prepareTestRules } from './rules.ts';
@@ -50,7 +51,7 @@ export async function createTestConfig(options: TestMandateOptions, around: Surr
   const file = readConfigOption(options, around.workingFolder);
   const config = readConfig({ ...env, ...own }, file);
   const definitions = new Map(Object.entries(options.kinds ?? {}));
-  const loading = file.kinds.map((kind) => loadKind({ ...kind, definition: definitions.get(kind.name) }));
+  const loading = file.kinds.map((kind) => loadConfiguredKind({ ...kind, definition: definitions.get(kind.name) }));
   const closed = once(around.closing, 'abort');
   const kinds = (await Promise.all(loading)).map((kind) => endCallsOnClose(kind, around.closing, closed));
   const standIns = listChannels(config, channels).map((name) => createStandIn(name, around.onNotification));
@@ -80,7 +81,7 @@ function endCallsOnClose(
   { name, definition, activity }: LoadedKind,
   closing: AbortSignal,
   closed: Promise<unknown>,
-): KindSource {
+): ConfiguredKindSource {
   const wrapped: Record<string, unknown> = Object.create(definition);
   for (const method of ['check', 'inspect', 'context', 'execute', 'lookUp'] as const) {
     if (definition[method] === undefined) continue;

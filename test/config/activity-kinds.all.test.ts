@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { createUnsignedDraft } from '../../src/activities/approval/approval-path.ts';
 import { adjustNewAction } from '../../src/activities/dispatch/admission.ts';
 import { parseWrittenConfig } from '../../src/config/file.ts';
 import { loadConfiguredKinds } from '../../src/config/kinds.ts';
@@ -108,14 +107,11 @@ describe('an action of an activity kind', () => {
   it("doesn't run if its kind has gained an input during the wait", async () => {
     await load({});
     const action = toAction({});
-    const draft = createUnsignedDraft(
-      DispatchInput.parse(aDispatch('', { action })),
-      adjustNewAction(action).adjustments,
-      0,
-    );
+    const { adjustments } = adjustNewAction(action);
     await load({ inputs: ['tenant'] });
 
-    expect(await parse({}).check({ draft, settings: {} } as never)).toContain('have changed');
+    const ready = parseActionWithItsKind(action, adjustments) as ReadyAction;
+    expect(await ready.check({ settings: {} } as never)).toContain('have changed');
   });
 
   it("has its inputs and defaults in a rule's test", async () => {

@@ -4,7 +4,7 @@ import type { PayloadCodec } from '@temporalio/common';
 import { describe, expect, it } from 'vitest';
 import { withdraw } from '../../packages/tools/index.ts';
 import { effectActivityId } from '../../src/contract/ids.ts';
-import { runActivityOnce } from '../../src/kinds/activity/run-once.ts';
+import { runActivityOnce } from '../../src/activity-kinds/run-once.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { resetPoints } from '../support/resets.ts';
 import { until } from '../support/until.ts';

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
 import { effectActivityId, requestIdOf } from '../../../src/contract/ids.ts';
-import { readAttempt } from '../../../src/kinds/activity/attempt-state.ts';
+import { readAttempt } from '../../../src/activity-kinds/attempt-state.ts';
 import { becomes, reconcile, type DispatchHandle } from '../../support/dispatches.ts';
 import { startChildWorker } from '../../support/start-child-worker.ts';
 import { until } from '../../support/until.ts';

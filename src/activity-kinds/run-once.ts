@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActivityOptions, Client } from '@temporalio/client';
-import { CALLS_QUEUE } from '../../contract/ids.ts';
-import { errorMessage } from '../../contract/text.ts';
+import { CALLS_QUEUE } from '../contract/ids.ts';
+import { errorMessage } from '../contract/text.ts';
 import { readAttempt, type AttemptState } from './attempt-state.ts';
 
 interface SingleAttempt extends Pick<

@@ -1,17 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { Context } from '@temporalio/activity';
-import { canonicalize } from '../../contract/canonical.ts';
-import type { ActivityKind } from '../../contract/dispatch/activity-kind.ts';
-import type { UndoText } from '../../contract/dispatch/kinds.ts';
-import { effectActivityId } from '../../contract/ids.ts';
-import type { Json, JsonObject } from '../../contract/json.ts';
-import { toLabel } from '../../values/label.ts';
-import { omitUndefined } from '../../values/omit-undefined.ts';
-import { ownValue } from '../../values/own-value.ts';
-import { ensureEndPunctuation } from '../../values/plain-text.ts';
-import { redactSecretsIn } from '../../values/secrets.ts';
-import type { ExecutionResult, KindContext, KindDefinition, LookUpResult } from '../define-kind.ts';
-import { MissingWorker, type EffectContext } from '../kind.ts';
+import { canonicalize } from '../contract/canonical.ts';
+import type { ActivityKind } from '../contract/dispatch/activity-kind.ts';
+import { parseReversibility, type Reversibility, type UndoText } from '../contract/dispatch/kinds.ts';
+import { effectActivityId } from '../contract/ids.ts';
+import type { Json, JsonObject } from '../contract/json.ts';
+import { errorMessage } from '../contract/text.ts';
+import { toLabel } from '../values/label.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
+import { ownValue } from '../values/own-value.ts';
+import { ensureEndPunctuation } from '../values/plain-text.ts';
+import { redactSecretsIn } from '../values/secrets.ts';
+import type { ExecutionResult, KindContext, KindDefinition, LookUpResult } from '../kinds/define-kind.ts';
+import { MissingWorker, type EffectContext } from '../kinds/kind.ts';
+import type { LoadedKind } from '../kinds/load-kind.ts';
 import { findDecisiveAttempt, type AttemptState } from './attempt-state.ts';
 import { runActivityOnce } from './run-once.ts';
 import { createActivitySchemas } from './schemas.ts';
@@ -23,8 +25,23 @@ const FACTS_PICKUP_MS = 2_000;
 const FACTS_TIMEOUT_MS = 4_000;
 const MAX_SUMMARY = 160;
 
-/** Defines a kind that runs the user's activity. Temporal keeps each result, so an outcome can always be looked up. */
-export function defineActivityKind(kind: ActivityKind): KindDefinition<JsonObject, JsonObject, ActivityContext> {
+/** A test sets `definition` if it has already loaded the kind. */
+export type ActivityKindSource = ActivityKind & { readonly definition?: unknown };
+
+/** Throws an Error that names the kind and the problem. */
+export function loadActivityKind({ definition: given, ...activity }: ActivityKindSource): LoadedKind {
+  const { name, undo } = activity;
+  try {
+    const definition = (given ?? defineActivityKind(activity)) as LoadedKind['definition'];
+    return { name, undo: parseReversibility(undo) as Reversibility, definition, activity };
+  } catch (cause) {
+    const problem = errorMessage(cause);
+    throw new Error(`The kind ${name} is invalid (see docs/reference/activity-kinds.md): ${problem}`, { cause });
+  }
+}
+
+/** Defines a kind that runs the user's activity. Temporal keeps each result, so it needs no code for lookups. */
+function defineActivityKind(kind: ActivityKind): KindDefinition<JsonObject, JsonObject, ActivityContext> {
   const { key, context: factsActivity } = kind;
   return {
     ...createActivitySchemas(kind),

@@ -1,10 +1,10 @@
 import { Ajv2020, type ErrorObject, type ValidateFunction } from 'ajv/dist/2020.js';
 import formats from 'ajv-formats';
-import type { ActivityKind } from '../../contract/dispatch/activity-kind.ts';
-import type { Json, JsonObject } from '../../contract/json.ts';
-import { errorMessage } from '../../contract/text.ts';
-import { isRecord } from '../../values/own-value.ts';
-import type { Schema, StandardResult } from '../define-kind.ts';
+import type { ActivityKind } from '../contract/dispatch/activity-kind.ts';
+import type { Json, JsonObject } from '../contract/json.ts';
+import { errorMessage } from '../contract/text.ts';
+import { isRecord } from '../values/own-value.ts';
+import type { Schema, StandardResult } from '../kinds/define-kind.ts';
 
 type Part = 'target' | 'payload';
 

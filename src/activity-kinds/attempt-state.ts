@@ -1,12 +1,12 @@
 import { ActivityNotFoundError, type ActivityExecutionDescription, type Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import type { Draft } from '../../contract/dispatch/draft.ts';
-import { effectActivityId } from '../../contract/ids.ts';
-import type { Json, JsonObject } from '../../contract/json.ts';
-import { validateIntegerSize } from '../../contract/large-integer.ts';
-import { errorMessage } from '../../contract/text.ts';
-import { isRecord } from '../../values/own-value.ts';
-import { toStoredValue } from '../adjustments/stored-value.ts';
+import type { Draft } from '../contract/dispatch/draft.ts';
+import { effectActivityId } from '../contract/ids.ts';
+import type { Json, JsonObject } from '../contract/json.ts';
+import { validateIntegerSize } from '../contract/large-integer.ts';
+import { errorMessage } from '../contract/text.ts';
+import { isRecord } from '../values/own-value.ts';
+import { toStoredValue } from '../kinds/adjustments/stored-value.ts';
 
 /** What Temporal knows about one of the user's activities. */
 export type AttemptState = { readonly id: string } & (
