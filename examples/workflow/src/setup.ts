@@ -1,10 +1,10 @@
 // Shared by the worker and the client.
-import { ServiceError } from '@temporalio/client';
-import { loadClientConnectConfig } from '@temporalio/envconfig';
+import { ServiceError, type ClientOptions } from '@temporalio/client';
+import { loadClientConnectConfig, type ClientConnectConfig } from '@temporalio/envconfig';
 import { createDataConverter } from 'mandate';
 
 /** Reads TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and Temporal's other variables. Use the same values as Mandate. */
-export function loadSettings() {
+export function loadSettings(): ClientConnectConfig & Pick<ClientOptions, 'dataConverter'> {
   const { connectionOptions, namespace } = loadClientConnectConfig();
   const keys = process.env.MANDATE_PAYLOAD_KEYS;
   return { connectionOptions, namespace, dataConverter: keys ? createDataConverter(keys) : undefined };
