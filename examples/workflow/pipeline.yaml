@@ -13,7 +13,7 @@ stages:
       agent: true
       exact: true # you approve a list of actions, and Mandate runs exactly those
       approval:
-        approvers: [{ id: '{{run.requester}}' }] # you, for now
+        approvers: [{ id: '{{run.requester}}' }] # you; on a team's server, name a colleague
         rule: { requesterMayDecide: true }
         timeoutSeconds: 3600
         onTimeout: reject

@@ -137,7 +137,8 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     expect(await npm('test', 'replay')).toMatchObject({ exitCode: 0 });
   });
 
-  it('runs unchanged in another namespace, with proofs and encrypted payloads', async () => {
+  it('runs the same code in another namespace, with proofs and encrypted payloads', async () => {
+    edit('pipeline.yaml', '{{run.requester}}', 'lea');
     const server = await startMandate({ roles: [] });
     const shared = {
       TEMPORAL_ADDRESS: server.address,
@@ -158,7 +159,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     await launch([mandate, 'worker'], { ...shared, ...own }).waitFor(/Worker ready/);
     launch([process.execPath, '--import=tsx', 'src/worker.ts'], shared);
 
-    const client = launch(['npm', 'run', 'client'], asLea);
+    const client = launch(['npm', 'run', 'client'], { ...shared, MANDATE_TOKEN: await tokenFor(server.store, 'gus') });
     const runId = (await client.waitFor(/Started run (\S+)\./)) ?? '';
     const inbox = () => launch([mandate, 'inbox', '--json'], { ...asLea, ...own }).child;
     for (const title of ['Plan', 'Post a status']) {
@@ -171,7 +172,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     await client.waitFor(/: completed/);
     expect(await server.store.runs.get(runId)).toMatchObject({
       isRequesterProven: true,
-      request: { requester: 'lea' },
+      request: { requester: 'gus' },
     });
     expect(read('cloud.log')).toMatch(EFFECTS);
   });
