@@ -3,7 +3,7 @@ import { ApprovalTerms, type Approver, type ApproverList } from '../../contract/
 import { digestOf } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { canReachQuorum, eligibleApprovers } from './quorum.ts';
+import { canReachQuorum, eligibleApprovers, isBarredFromDeciding } from './quorum.ts';
 import { isInSet } from './sets.ts';
 import { mergeApprovers, type ApprovalState } from './state.ts';
 
@@ -49,8 +49,12 @@ function describeUnreachableQuorum(state: Pick<ApprovalState, 'terms' | 'approve
   for (const set of state.terms.sets ?? []) {
     const able = deciders.filter((person) => isInSet(person, set)).length;
     const names = quoteNames(set.approvers.map((each) => ('id' in each ? each.id : `group:${each.group}`)));
-    if (able < set.quorum)
-      return `a rule needs ${set.quorum} of ${names}, but ${able} of them may decide; add approvers, or lower its quorum`;
+    if (able >= set.quorum) continue;
+    const barred = state.approvers.find(
+      (person) => isInSet(person, set) && isBarredFromDeciding(state.terms, person.id),
+    );
+    const cause = barred === undefined ? '' : `, because ${quoteNames([barred.id])} can't approve their own request`;
+    return `a rule needs ${set.quorum} of ${names}, but ${able} of them may decide${cause}; add approvers, or lower its quorum`;
   }
   const given = `rule.quorum: given ${JSON.stringify(quorum)}`;
   const asked = new Set(deciders.flatMap(({ groups }) => groups));

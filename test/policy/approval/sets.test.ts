@@ -85,7 +85,7 @@ it('is rejected without a veto once one set cannot be completed', () => {
 it('is refused if the requester is the only member of a set', () => {
   expect(openApproval(toTerms([LEA, FINANCE], { requester: 'lea' }), 0)).toMatchObject({
     error: 'UnsatisfiableQuorum',
-    message: expect.stringContaining('a rule needs 1 of "lea", but 0 of them may decide'),
+    message: expect.stringContaining(`but 0 of them may decide, because "lea" can't approve their own request`),
   });
 });
 

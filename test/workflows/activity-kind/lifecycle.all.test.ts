@@ -6,6 +6,7 @@ import { runText } from '../../../src/cli/run/run-text.ts';
 import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
 import { labelAdjustments } from '../../../src/policy/approval/shown-adjustments.ts';
 import { aDispatch, dispatchApproved } from '../../support/dispatches.ts';
+import { aMandate, grantIn } from '../../support/mandates.ts';
 import { until } from '../../support/until.ts';
 import { tool } from '../workflow-agent/model.ts';
 import { ANA, World, type Setup } from '../workflow-agent/world.ts';
@@ -136,6 +137,16 @@ describe.concurrent("a run's inputs", () => {
 
     const violation = await until('the violation', async () => (await run.entries('violation'))[0]);
     expect(JSON.stringify(violation)).toContain('UNAUTHORIZED_PROD');
+  });
+
+  it('count as the target of a standing approval', async () => {
+    const scope = { kinds: ['book_leave'], targets: [{ tenant: 'regular' }], agents: ['oncall'] };
+    await grantIn(world.mandate.store, aMandate({}, scope));
+    const run = await start('regular');
+
+    (await (await run.next()).step(book())).finish();
+
+    expect(await run.entries('mandate.used')).toHaveLength(1);
   });
 
   it('must be declared by the pipeline', async () => {
