@@ -81,7 +81,8 @@ async function toAttemptState(described: ActivityExecutionDescription): Promise<
   const wasTaken = status === 'FAILED' || (lastStartedTime ?? lastWorkerIdentity) !== undefined;
   if (!wasTaken && status === 'TIMED_OUT') return { id, is: 'missed' };
   if (status !== 'FAILED') {
-    const message = status === 'TIMED_OUT' ? 'it timed out' : 'it was cancelled or terminated in Temporal';
+    const message =
+      status === 'TIMED_OUT' ? "its worker didn't answer in time" : 'it was cancelled or terminated in Temporal';
     return { id, is: wasTaken ? 'failed' : 'not_started', message, type: '', isFinal: true };
   }
 

@@ -123,7 +123,7 @@ function describeAttempt(
   if (attempt.is === 'unreadable')
     return `The activity ${activity} completed, but Mandate can't read its result: ${cause}`;
   if (attempt.is === 'not_started') return `The activity ${activity} didn't start: ${cause}`;
-  return `The activity ${activity} failed${attempt.type && ` with ${attempt.type}`}: ${cause}`;
+  return `The activity ${activity} ${attempt.type === '' ? 'has no result' : `threw ${attempt.type}`}: ${cause}`;
 }
 
 /** Leaves out missing arguments at the end, so that the activity's own defaults apply. */

@@ -8,8 +8,10 @@ import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import { currentAction, currentDigest, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import { actionLabel } from '../../policy/dispatch/status-text.ts';
+import { readPlannedSteps } from '../../policy/plan/recording.ts';
 import { readChangesInError } from '../../policy/review/requested-changes.ts';
 import { findContinuation } from '../../policy/run/continuation.ts';
+import { isCorrectedPayload } from '../../policy/run/corrected-payload.ts';
 import type { Store } from '../../store/open.ts';
 import { toLabel } from '../../values/label.ts';
 import { asText } from '../../values/own-value.ts';
@@ -50,8 +52,14 @@ export async function listRunActions(
     .toSorted((a, b) => b.createdAtMs - a.createdAtMs);
   const refusals = await store.ledger.listEntries({ run, type: 'proposal.refused' });
   const accepted = [
-    ...proposed.map(({ draft }) => draft.request.action),
-    ...(agent?.stepList?.steps.map(({ step }) => step.action) ?? []),
+    ...proposed.map(({ draft, createdAtMs }) => ({
+      action: draft.request.action,
+      digest: draft.digests[0],
+      createdAtMs,
+    })),
+    ...(agent?.stepList?.steps.map(({ step }) => ({ ...step, createdAtMs: Infinity })) ?? []).filter(
+      ({ digest }) => !proposed.some(({ draft }) => draft.digests[0] === digest),
+    ),
   ];
   return [
     ...others.map((each, index) => describeAction(each, [own, ...others.slice(0, index)])),
@@ -99,18 +107,42 @@ function summarize(action: Action, adjustments?: Adjustments): string {
   return summarizeByKind(action, adjustments) ?? redactSecrets(toLabel(action.kind));
 }
 
+interface AcceptedProposal {
+  readonly action: Action;
+  readonly digest: string | undefined;
+  /** Infinite for a step that hasn't been reached. */
+  readonly createdAtMs: number;
+}
+
 /** Leaves out the proposals that the agent went on to correct. */
-function listRefused(refusals: readonly LedgerEntry[], accepted: readonly Action[]): RunAction[] {
-  const identify = ({ kind, target }: Action): string => canonicalize([kind, target]);
+function listRefused(refusals: readonly LedgerEntry[], accepted: readonly AcceptedProposal[]): RunAction[] {
   const refused = new Map<string, RunAction>();
-  for (const { body } of refusals) {
-    const action = Action.safeParse(body['action']).data;
-    if (action === undefined) continue;
-    const title = summarize(action);
-    refused.set(identify(action), { title, label: 'Refused', problem: 'not_run', error: asText(body['reason']) });
+  for (const entry of refusals) {
+    const action = Action.safeParse(entry.body['action']).data;
+    if (action === undefined || accepted.some((other) => isCorrection(other, action, entry))) continue;
+    const error = asText(entry.body['reason']);
+    refused.set(identifySubject(action), { title: summarize(action), label: 'Refused', problem: 'not_run', error });
   }
-  for (const action of accepted) refused.delete(identify(action));
   return [...refused.values()];
+}
+
+function isCorrection(
+  { action, digest, createdAtMs }: AcceptedProposal,
+  refused: Action,
+  { body, time }: LedgerEntry,
+): boolean {
+  if (action.kind !== refused.kind || canonicalize(action.target) !== canonicalize(refused.target)) return false;
+  if (canonicalize(action.payload) === canonicalize(refused.payload)) return true;
+  if (createdAtMs < Date.parse(time) || readPlannedSteps(body).includes(digest)) return false;
+  return hasTarget(refused) || (body['outcome'] === 'Invalid' && isCorrectedPayload(refused.payload, action.payload));
+}
+
+function identifySubject(action: Action): string {
+  return canonicalize([action.kind, action.target, hasTarget(action) || action.payload]);
+}
+
+function hasTarget({ target }: Action): boolean {
+  return Object.keys(target).length > 0;
 }
 
 function listUnticked({ stepList, planProgress }: AgentRecord, { step }: DraftState): RunAction[] {

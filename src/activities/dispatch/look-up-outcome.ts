@@ -43,7 +43,9 @@ export async function lookUpOutcome(
       : await lookUpAtProvider(signed, deps, within);
   if ('happened' in found)
     return (await recordOutcome(draftIdentity(draft), found, { kind: 'witness' }, call.call, deps)).nextStep;
-  return markOutcomeUnknown(id, toActionError('other', `${error} Look-up: ${found.unknown}`), call, deps);
+  // An activity kind's lookup reads the same error from Temporal.
+  const explained = error.includes(found.unknown) ? error : `${error} Look-up: ${found.unknown}`;
+  return markOutcomeUnknown(id, toActionError('other', explained), call, deps);
 }
 
 /** Nothing was started: the draft stays approved and is tried again. */

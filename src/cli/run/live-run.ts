@@ -137,13 +137,14 @@ function trackStages(run: LiveRun, event: RunEvent): LiveRun {
     case 'approval.ended':
       return removeWait(run, body.requestId);
     case 'draft.deferred': {
-      const { draftId: id, reason, until } = body;
+      const { draftId: id, reason, until, awaits } = body;
       return upsertWait(run, {
         id,
         stage: findRunningStageName(run, event),
         title: `${nameEventAction(event, run)}: ${reason}`,
         people: [],
-        until,
+        // For a missing worker or missing rules, that's only the time of the next check.
+        until: awaits === undefined ? until : undefined,
       });
     }
     case 'effect.unknown': {

@@ -2,6 +2,7 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import type { RunWarning } from '../../contract/run/run.ts';
 import { isFinalStatus } from '../dispatch/draft-state.ts';
+import { isCorrectedPayload } from './corrected-payload.ts';
 import type { ProposedAction } from './proposed-actions.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 
@@ -75,7 +76,7 @@ function makesUpFor(ran: ProposedAction, missed: ProposedAction, all: readonly P
   if (ran.kind !== missed.kind) return false;
   if (isSame('digest', ran, missed)) return true;
   const { proposed, ended } = missed.positions;
-  if (ran.positions.proposed < proposed) return false;
+  if (ran.positions.proposed < proposed || missed.plannedBefore?.includes(ran.digest)) return false;
   // A request is often withdrawn only after its replacement has run.
   if (ran.positions.started < (missed.status === 'cancelled' ? proposed : ended)) return false;
 
@@ -90,7 +91,7 @@ function makesUpFor(ran: ProposedAction, missed: ProposedAction, all: readonly P
       // The payload was meant to change, so an empty target has to do.
       return hasSameTarget;
     case 'invalid':
-      return hasSameTarget || hasSamePayload;
+      return hasSamePayload || (hasSameTarget && isCorrectedPayload(missed.payload ?? {}, ran.payload ?? {}));
     case 'unreadable':
       return ran.stage === missed.stage && (hasSameTarget || (missed.targetDigest ?? EMPTY) === EMPTY);
     case 'withheld':

@@ -7,6 +7,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RunEvent } from '../../contract/run/event.ts';
 import { asText } from '../../values/own-value.ts';
 import { REDACTED } from '../../values/secrets.ts';
+import { readPlannedSteps } from '../plan/recording.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
 import { trackPlans, type RecordedPlan } from './recorded-plans.ts';
 import { buildReport } from './report.ts';
@@ -26,6 +27,9 @@ export interface ProposedAction {
   /** These describe the action as it was proposed, and are missing if that part can't be compared. */
   readonly targetDigest?: string | undefined;
   readonly payloadDigest?: string | undefined;
+  readonly payload?: JsonObject;
+  /** For a refusal in PLAN: the digests of the steps that the agent had already proposed. */
+  readonly plannedBefore?: readonly unknown[];
   /** How many ticked steps of its stage's exact plan are identical to it. */
   readonly timesPlanned?: number;
   /** Set if it's a step that approvers left out of a plan, or the refused first version of one. */
@@ -67,7 +71,7 @@ export function listProposedActions(
       flaw: status === 'rejected' ? findFlaw(actionId, action) : undefined,
       digest: digests?.at(-1) ?? asText(created?.['digest']),
       positions: { proposed: position, started: findStep('effect.claimed')?.position ?? ended, ended },
-      ...(action && digestParts(action)),
+      ...(action && describeParts(action)),
     };
   };
 
@@ -97,8 +101,11 @@ function selectUnticked({ steps, skip }: RecordedPlan): PlanStep[] {
   return steps.filter((_, index) => skip.includes(index + 1));
 }
 
-function correctsProposal({ action }: PlanStep, { status, kind, flaw, ...refused }: ProposedAction): boolean {
-  if (status !== 'refused' || action.kind !== kind) return false;
+function correctsProposal(
+  { action, digest: own }: PlanStep,
+  { status, kind, flaw, ...refused }: ProposedAction,
+): boolean {
+  if (status !== 'refused' || action.kind !== kind || refused.plannedBefore?.includes(own)) return false;
   const matches = (part: JsonObject, digest: string | undefined): boolean =>
     Object.keys(part).length > 0 && digestOf(part) === digest;
   // The target is often the mistake in an invalid or withheld action.
@@ -114,7 +121,13 @@ const FLAWS = new Map<unknown, ProposedAction['flaw']>([
 
 function readRefused({ run, type, body, position }: LedgerEntry): ProposedAction {
   const positions = { proposed: position, started: position, ended: position };
-  const refused = { run, stage: asText(body['stage']) ?? '', status: 'refused', positions } as const;
+  const refused = {
+    run,
+    stage: asText(body['stage']) ?? '',
+    status: 'refused',
+    positions,
+    plannedBefore: readPlannedSteps(body),
+  } as const;
   const targetDigest = asText(body['targetDigest']);
   if (type === 'message.refused')
     return { ...refused, kind: asText(body['actionKind']) ?? '', flaw: 'unreadable', targetDigest };
@@ -130,11 +143,14 @@ function readRefused({ run, type, body, position }: LedgerEntry): ProposedAction
       targetDigest,
     };
   }
-  return { ...refused, kind: action.kind, flaw, digest: digestOf(action), ...digestParts(action) };
+  return { ...refused, kind: action.kind, flaw, digest: digestOf(action), ...describeParts(action) };
 }
 
-function digestParts({ target, payload }: Action): Pick<ProposedAction, 'targetDigest' | 'payloadDigest'> {
-  return { targetDigest: digestUnlessRedacted(target), payloadDigest: digestUnlessRedacted(payload) };
+function describeParts({
+  target,
+  payload,
+}: Action): Pick<ProposedAction, 'targetDigest' | 'payloadDigest' | 'payload'> {
+  return { targetDigest: digestUnlessRedacted(target), payloadDigest: digestUnlessRedacted(payload), payload };
 }
 
 /** Two different credentials look the same in the ledger. */

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { readRunContext } from '../../../src/activities/approval/run-context.ts';
 import { formatUnknowns } from '../../../src/cli/approval/unknown-text.ts';
 import { actionText } from '../../../src/cli/dispatch/action-text.ts';
 import { runText } from '../../../src/cli/run/run-text.ts';
@@ -166,6 +167,27 @@ describe.concurrent("a run's inputs", () => {
     expect(shown).toContain(laterQueue);
     expect(shown).not.toContain('waiting for a decision');
     expect(bookedFor('patient')).toHaveLength(1);
+  });
+});
+
+describe.concurrent('a refused step without a target', () => {
+  const of = (employee: string, days: unknown) => book({ employee, days });
+
+  it.for([
+    ['is corrected by the next one', [of('Ada', 'three'), of('Ada', 3)], 0],
+    ["isn't corrected by an earlier one", [of('Ada', 3), of('Ada', 'five')], 1],
+    ["isn't corrected by someone else's", [of('Ada', 'three'), of('Ben', 'five'), of('Cem', 3)], 2],
+  ] as const)('%s, for the approver and in the result', async ([, calls, missing]) => {
+    const run = await start(randomUUID(), EXACT);
+    let prompt = await run.next();
+    for (const call of calls) prompt = await prompt.step(call);
+    prompt.finish('');
+    const shown = await readRunContext((await run.state(await run.request()))!, world.mandate.store);
+    await run.decide('approve');
+    (await run.next()).finish();
+
+    expect(shown?.actions.filter(({ problem }) => problem === 'not_run')).toHaveLength(missing);
+    expect((await run.result()).warnings).toHaveLength(missing);
   });
 });
 
