@@ -207,7 +207,7 @@ describe('a gate after a stage with a patch', () => {
     const again = await cli.run(['run', '--of', 'early', '--as', 'gus', '--run-id', 'late'], { input: 'approve\n' });
     const third = await cli.run(['run', '--of', 'late', '--as', 'gus']);
 
-    expect(again).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('early from accept') });
+    expect(again).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('run early from stage accept') });
     expect(third).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/completed all its stages.*accept/) });
   });
 
