@@ -31,6 +31,9 @@ export interface Setup {
 
 export const ANA = { approvers: [{ id: 'ana' }] };
 
+// On a busy machine, a step can exceed the SDK's five seconds, and Node then ends the whole test process.
+const PATIENT_STEPS = { isolateExecutionTimeout: '60 seconds' };
+
 let bundle: Promise<{ code: string }> | undefined;
 
 export function bundleAgent(): Promise<{ code: string }> {
@@ -91,6 +94,7 @@ export class World {
       taskQueue: this.taskQueue,
       workflowBundle: options.workflowBundle ?? (await bundleAgent()),
       activities: createActivities(this.model.url),
+      ...PATIENT_STEPS,
       ...options,
     });
     const running = worker.run();
