@@ -1,5 +1,5 @@
 import { ActivityNotFoundError, type ActivityExecutionDescription, type Client } from '@temporalio/client';
-import { ApplicationFailure } from '@temporalio/common';
+import { ApplicationFailure, TimeoutFailure } from '@temporalio/common';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { effectActivityId } from '../contract/ids.ts';
 import type { Json, JsonObject } from '../contract/json.ts';
@@ -78,15 +78,17 @@ async function toAttemptState(described: ActivityExecutionDescription): Promise<
   if (status === 'COMPLETED') return readResult(described);
   if (status !== 'FAILED' && !CLOSED_BY_TEMPORAL.has(status)) return { id, is: 'open' };
 
+  const failure = await described.getOutcomeFailure().catch(() => new Error(UNDECODABLE_ERROR));
   const wasTaken = status === 'FAILED' || (lastStartedTime ?? lastWorkerIdentity) !== undefined;
-  if (!wasTaken && status === 'TIMED_OUT') return { id, is: 'missed' };
+  // Another attempt follows, so missing fields aren't enough.
+  if (!wasTaken && failure instanceof TimeoutFailure && failure.timeoutType === 'SCHEDULE_TO_START')
+    return { id, is: 'missed' };
   if (status !== 'FAILED') {
     const message =
       status === 'TIMED_OUT' ? "its worker didn't answer in time" : 'it was cancelled or terminated in Temporal';
     return { id, is: wasTaken ? 'failed' : 'not_started', message, type: '', isFinal: true };
   }
 
-  const failure = await described.getOutcomeFailure().catch(() => new Error(UNDECODABLE_ERROR));
   const { type, nonRetryable } = failure instanceof ApplicationFailure ? failure : {};
   const error = { message: errorMessage(failure), type: type ?? '', isFinal: nonRetryable === true };
   return { id, is: isRefusalByWorker(error, activityType) ? 'not_started' : 'failed', ...error };
