@@ -51,14 +51,23 @@ export async function measureRequests({ few, many, loads }: RequestsSize): Promi
       const args = ['report', '--since', '30d', '--requests', ...options];
       const ofFew = await measureCommand(args, { MANDATE_DATA: small });
       const ofMany = await measureCommand(args, { MANDATE_DATA: large });
-      figures.push({
-        name: `export as ${format}, peak memory, ${many} against ${few} requests`,
-        unit: 'MiB',
-        bare: ofFew.mib,
-        mandate: ofMany.mib,
-        goal: { atMost: 1.2 },
-        note: `${ofMany.seconds.toFixed(1)} s against ${ofFew.seconds.toFixed(1)} s`,
-      });
+      figures.push(
+        {
+          name: `export as ${format}, peak memory, ${many} against ${few} requests`,
+          unit: 'MiB',
+          bare: ofFew.mib,
+          mandate: ofMany.mib,
+          goal: { atMost: 1.2 },
+        },
+        {
+          name: `export as ${format}, time per request, ${many} against ${few} requests`,
+          unit: 'ms',
+          bare: (ofFew.seconds * 1_000) / few,
+          mandate: (ofMany.seconds * 1_000) / many,
+          goal: { atMost: 1.2 },
+          note: `${ofMany.seconds.toFixed(1)} s against ${ofFew.seconds.toFixed(1)} s`,
+        },
+      );
     }
     return [...figures, ...(await timePages(large, many, loads))];
   } finally {
