@@ -17,6 +17,7 @@ import { startReceiver, type Receiver } from './support/receiver.ts';
 import { startScriptedTask } from './support/scripted-task.ts';
 import { startTemplate, TEMPLATES, type TemplateRun } from './support/templates.ts';
 import { selectRepetitions } from './support/repetitions.ts';
+import { Offboarding, payExpenses, revoke } from './workflows/plan/offboarding.ts';
 
 const RELEASES = new URL('releases/', import.meta.url);
 const VERSIONS = readdirSync(RELEASES).flatMap((file) => /^workflows-(.+)\.js\.gz$/.exec(file)?.[1] ?? []);
@@ -160,4 +161,23 @@ it('actions that wait under 0.6.0 follow the rules and the key that their kind g
 
   expect(ends).toEqual(['completed', 'key_used', 'denied', 'approval_missing']);
   expect(paid).toEqual([900]);
+});
+
+it('an exact plan that waits under 0.7.0 runs its ticked steps once', async () => {
+  await mandate.rest();
+  const world = new Offboarding();
+  await world.open({ roles: [] });
+  onTestFinished(() => world.close());
+  await world.startWorker();
+  await world.mandate.work(undefined, await unpackBundle('0.7.0'));
+  const { run } = await world.plan([revoke('Slack'), revoke('Payroll'), payExpenses('E-1', 40)]);
+
+  await world.mandate.rest();
+  await world.mandate.work(undefined, inject('workflowBundle'));
+  await run.decide('approve', { edits: { skip: [2] } });
+  (await run.next()).finish();
+
+  expect(await run.result()).toMatchObject({ status: 'completed' });
+  expect(await run.effects()).toEqual(["Revoke Jonas's access to Slack", 'Pay expense claim E-1']);
+  expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
 });

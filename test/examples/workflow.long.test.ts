@@ -14,7 +14,7 @@ import { built } from '../cli/support/built.ts';
 import { HAS_TERMINAL } from '../cli/support/narrow-terminal.ts';
 import { startMandate } from '../support/mandate.ts';
 import { listProcessesIn } from '../support/processes.ts';
-import { RUNS_REPETITIONS } from '../support/repetitions.ts';
+import { RUNS_REPETITIONS, selectRepetitions } from '../support/repetitions.ts';
 import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
 
@@ -96,19 +96,22 @@ it('passes its type check and its tests', async () => {
   expect(await npm('test')).toMatchObject({ all: expect.stringContaining('4 passed (4)'), exitCode: 0 });
 });
 
-it("still compiles the template of 0.6.0, and a program that reads a loaded pipeline's approvers", async () => {
-  const released = join(project, 'released');
-  mkdirSync(released);
-  onTestFinished(() => rmSync(released, { recursive: true }));
-  await extract({ file: join(ROOT, 'test', 'releases', 'template-0.6.0.tar.gz'), cwd: released });
-  const program = `import { loadPipeline } from 'mandate';
+it.each(selectRepetitions(['0.6.0', '0.7.0']))(
+  "compiles the template of %s, and a program that reads a loaded pipeline's approvers",
+  async (version) => {
+    const released = join(project, 'released');
+    mkdirSync(released);
+    onTestFinished(() => rmSync(released, { recursive: true }));
+    await extract({ file: join(ROOT, 'test', 'releases', `template-${version}.tar.gz`), cwd: released });
+    const program = `import { loadPipeline } from 'mandate';
     const { stages } = await loadPipeline('pipeline.yaml');
     const actions = stages.flatMap((stage) => (stage.kind === 'agent' ? stage.actions : []));
     console.log(actions.map(({ approval }) => approval !== 'none' && approval.approvers));`;
-  writeFileSync(join(released, 'src', 'approvers.ts'), program);
+    writeFileSync(join(released, 'src', 'approvers.ts'), program);
 
-  expect(await npm('exec', '--call', 'tsc -p released')).toMatchObject({ all: '', exitCode: 0 });
-});
+    expect(await npm('exec', '--call', 'tsc -p released')).toMatchObject({ all: '', exitCode: 0 });
+  },
+);
 
 it('continues on a new worker after kill -9, on its own server, and leaves no process behind', async () => {
   const others = { TEMPORAL_ADDRESS: '?', MANDATE_URL: '?', MANDATE_TOKEN: '?', MANDATE_DATA: join(folder, 'other') };

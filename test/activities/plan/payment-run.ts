@@ -80,17 +80,26 @@ export async function openPaymentRuns({
       },
       ...input,
     });
-    let { requestId: planId } = await ensureAgentRecord(id, spec, store);
+    await ensureAgentRecord(id, spec, store);
     await store.agents.update(id, (changing) => {
       changing.enterPhase('PREFLIGHT');
       changing.beginWork();
     });
+    const run = await resume(runId);
+    await run.openTurn('PLAN');
+    return run;
+  }
+
+  /** Continues a run that is in the database. */
+  async function resume(runId: string) {
+    const id = agentWorkflowId(runId, 'pay');
+    const readAgent = async () => (await store.agents.get(id))!;
+    const { spec, requestId } = await readAgent();
+    let planId = requestId;
     const openTurn = (phase: 'PLAN' | 'EXECUTE') =>
       asActivity(() => openWorkflowTurn(id, { phase, secret: runId, asked: planId }, deps));
-    await openTurn('PLAN');
 
     const call = () => ({ workflowId: approvalWorkflowId(planId), call: randomUUID(), nowMs: Date.now() });
-    const readAgent = async () => (await store.agents.get(id))!;
     const readPlan = async () => (await payables.readRequest({ draftId: planId }))!;
     let events = 0;
 
@@ -150,7 +159,7 @@ export async function openPaymentRuns({
         };
         const messages = [{ kind: verdict, payload, atMs: Date.now() }];
         const seen = (await store.requests.get(planId))!.version;
-        await judgeMessages({ seen, messages, untilMs: Date.now() }, call(), planId, workerDeps);
+        await asActivity(() => judgeMessages({ seen, messages, untilMs: Date.now() }, call(), planId, workerDeps));
         return readPlan();
       },
       /** Runs steps until the plan ends, or returns the one that waits, with its request. */
@@ -177,5 +186,5 @@ export async function openPaymentRuns({
     return { ...run, ...(await run.submit()) };
   }
 
-  return { ...payables, start, plan };
+  return { ...payables, start, resume, plan };
 }

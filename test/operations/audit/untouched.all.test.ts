@@ -65,19 +65,22 @@ describeOnSqlite('the data of a released format', (fresh) => {
     expect(await auditDatabase(store)).toMatchObject({ ok: true, signatures: { valid: 1 } });
   });
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])('verifies in format %d, before and after its erasure', async (format) => {
-    const { store } = await openRecorded(fresh, format);
+  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, '9-plan'])(
+    'verifies in format %s, before and after its erasure',
+    async (format) => {
+      const { store } = await openRecorded(fresh, format);
 
-    const before = await auditDatabase(store);
-    await eraseEverything(store);
-    const after = await auditDatabase(store);
+      const before = await auditDatabase(store);
+      await eraseEverything(store);
+      const after = await auditDatabase(store);
 
-    expect(before).toMatchObject({ ok: true, erased: 0, report: { erasedRows: 0, differences: [] } });
-    expect(before.report?.rows).toBeGreaterThan(0);
-    expect(after).toMatchObject({ ok: true, report: { rows: before.report?.rows, differences: [] } });
-    // The recording of format 4 only has open requests.
-    expect(after.report?.erasedRows === 0).toBe(format === 4);
-  });
+      expect(before).toMatchObject({ ok: true, erased: 0, report: { erasedRows: 0, differences: [] } });
+      expect(before.report?.rows).toBeGreaterThan(0);
+      expect(after).toMatchObject({ ok: true, report: { rows: before.report?.rows, differences: [] } });
+      // The recording of format 4 only has open requests.
+      expect(after.report?.erasedRows === 0).toBe(format === 4);
+    },
+  );
 
   it('has valid signatures in format 2, one of them for an edit', async () => {
     const { store } = await openRecorded(fresh, 2);
