@@ -49,12 +49,18 @@ function findAmountField(
   { tool, requested, approved, line, context, madeAtMs }: ReportedCall,
   rules: RuleSet,
 ): ShowField | undefined {
+  // An export gets here for every row, so this avoids evaluating the rules when the result is already certain.
+  const cited = rules.lines.find((rule) => line !== undefined && rule.line === line && rule.show !== undefined);
+  const citedField = findMoneyField(cited?.show);
+  if (citedField !== undefined) return citedField;
+  const paths = new Set(listToolLines(tool, rules).flatMap(({ show }) => findMoneyField(show)?.path ?? []));
+  if (paths.size === 0) return undefined;
+
   const formats = findFormats({ tool, input: requested, context }, rules, line, madeAtMs);
   const own = findMoneyField(formats.filter(({ isShared }) => !isShared));
   if (own !== undefined) return own;
 
   // If the rules disagree about which argument is the amount, a fee could end up in the total.
-  const paths = new Set(listToolLines(tool, rules).flatMap(({ show }) => findMoneyField(show)?.path ?? []));
   if (paths.size !== 1) return undefined;
   return findMoneyField(formats.filter((field) => paths.has(field.path ?? '') && !hasOtherCurrency(field, approved)));
 }

@@ -128,18 +128,7 @@ export function listToolLines(tool: string, rules: RuleSet): RuleLine[] {
   return matchTool(tool, rules).map(({ line }) => line);
 }
 
-// Each row of an export needs its tool's lines several times. Only the last tool is kept, because agents choose the names.
-const lastMatches = new WeakMap<RuleSet['lines'], { tool: string; matches: readonly LineMatch[] }>();
-
-function matchTool(tool: string, { lines }: RuleSet): readonly LineMatch[] {
-  const last = lastMatches.get(lines);
-  if (last?.tool === tool) return last.matches;
-  const matches = searchLines(tool, lines);
-  lastMatches.set(lines, { tool, matches });
-  return matches;
-}
-
-function searchLines(tool: string, lines: RuleSet['lines']): LineMatch[] {
+function matchTool(tool: string, { lines }: RuleSet): LineMatch[] {
   const isExcepted = ({ verdict, except = [] }: RuleLine): boolean =>
     except.some(({ kind, text }) => namesTool({ kind, text, verdict: verdict === 'allow' ? 'deny' : 'allow' }, tool));
   return lines.flatMap((line): LineMatch[] => {
