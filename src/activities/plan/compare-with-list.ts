@@ -59,6 +59,11 @@ async function explainChangedFacts(
   const isStored = contextDigest !== undefined && shownFacts.length > 0;
   const seen = isStored ? await callLog.findFacts(planId, contextDigest) : undefined;
   const current = judged?.context ?? {};
-  const changes = [...compareFacts(seen ?? {}, current, shownFacts), ...compareFacts({}, current, notShown)];
-  return changes.length === 0 ? undefined : `These facts differ from those in the plan: ${listChangedPaths(changes)}.`;
+  const changed = seen === undefined ? [] : compareFacts(seen, current, shownFacts);
+  const unseen = compareFacts({}, current, seen === undefined ? [...shownFacts, ...notShown] : notShown);
+
+  const causes: string[] = [];
+  if (changed.length > 0) causes.push(`These facts differ from those in the plan: ${listChangedPaths(changed)}.`);
+  if (unseen.length > 0) causes.push(`These facts are missing from the plan: ${listChangedPaths(unseen)}.`);
+  return causes.length === 0 ? undefined : causes.join(' ');
 }

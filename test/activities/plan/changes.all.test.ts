@@ -91,11 +91,11 @@ describe('after the approval, a step', () => {
     found.push({ vendor: { iban: 'GB33 9999', isBlocked: false } });
 
     expect(run.steps[0]?.warnings).toMatchObject([{ code: 'checked_later' }]);
-    expect(await run.apply()).toMatchObject(asksBecause(/vendor\.iban/));
+    expect(await run.apply()).toMatchObject(asksBecause(/^These facts are missing.*vendor\.iban/));
   });
 
   it.each([
-    { cause: /vendor\.iban/, rules: PAYABLES_RULES.replaceAll('500', '0') },
+    { cause: /missing.*vendor\.iban/, rules: PAYABLES_RULES.replaceAll('500', '0') },
     { cause: /undone/, rules: '{ version: 2, approvers: [lea], ask: [{ tool: pay_invoice, irreversible: true }] }' },
   ])('asks if new rules would show more: $cause', async ({ cause, rules }) => {
     const { plan, writeRules } = await openPaymentRuns({ kind: { undo: 'yes' } });
