@@ -385,15 +385,17 @@ describe('mandate prove start', () => {
 
   it('replaces an earlier proof, which is refused for another id', async () => {
     const first = await prove('first', '-', YAML);
-    const second = await prove('second', '-', first.stdout);
+    const second = await prove('proven-again', '-', first.stdout);
 
     const refused = await start('third', first.stdout);
-    await start('second', second.stdout);
+    await start('proven-again', second.stdout);
 
     await expect(refused.result()).rejects.toMatchObject({
       cause: { type: 'InvalidInput', message: expect.stringMatching(/than third\. .*mandate prove start/) },
     });
-    expect(await until('the run', () => mandate.store.runs.get('second'))).toMatchObject({ isRequesterProven: true });
+    expect(await until('the run', () => mandate.store.runs.get('proven-again'))).toMatchObject({
+      isRequesterProven: true,
+    });
   });
 
   it.each([

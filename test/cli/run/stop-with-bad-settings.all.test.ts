@@ -28,7 +28,7 @@ beforeAll(async () => {
     await mandate.store.tokens.issueToActivePerson({ id, principal, label: '', publicKey, expiresAt }, BY);
   }
   const client = createMandate(mandate.client, { token: TOKENS.olga.token });
-  for (const runId of ['first', 'second']) {
+  for (const runId of ['to-cancel', 'to-revoke']) {
     await client.start(aRunRequest([aGate()]), { runId });
     await until('the run', () => mandate.store.runs.has(runId));
   }
@@ -76,9 +76,9 @@ it.each([
 });
 
 it.each([
-  'pause first',
-  'cancel first',
-  'revoke second',
+  'pause to-cancel',
+  'cancel to-cancel',
+  'revoke to-revoke',
   'pause --agent packer',
   'limits pause --tool webhook',
   'executor stop',
@@ -146,7 +146,9 @@ it('never starts workers without their configuration', async () => {
   await store.accessSettings.save({ trustNamespace: true, operators });
   writeFileSync(join(local.folder, 'temporal.db'), '');
 
-  expect((await local.run(['cancel', 'first', '--as', 'olga'])).stderr).toContain("can't start with invalid settings");
+  expect((await local.run(['cancel', 'to-cancel', '--as', 'olga'])).stderr).toContain(
+    "can't start with invalid settings",
+  );
   expect(await store.accessSettings.get()).toMatchObject({ operators });
   expect(existsSync(join(local.folder, 'draft-key.json'))).toBe(false);
 });
