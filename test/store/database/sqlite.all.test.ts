@@ -3,6 +3,7 @@ import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { sql } from 'kysely';
@@ -63,11 +64,10 @@ it('a statement that met a lock is given up: it would keep all others from commi
   other.exec('begin immediate');
   const refused = await tell().then(String, String);
   other.exec('commit');
-  // Until it is garbage, this is tried again.
-  await createDatabase(connection).write((tx) => {
-    collectGarbage();
-    return sql`update told set value = 2`.execute(tx);
-  });
+  // This comes before the write, because a collection on a busy machine can outlast its retries.
+  await setImmediate();
+  collectGarbage();
+  await createDatabase(connection).write((tx) => sql`update told set value = 2`.execute(tx));
 
   expect(refused).toContain('database is locked');
   expect(other.prepare('select value from told').all()).toEqual([{ value: 2 }]);
