@@ -31,7 +31,8 @@ function runShell(script: string, cwd: string, variables: Record<string, string>
 
 beforeAll(async () => {
   await execa('git', ['clone', '--quiet', ROOT, clone]);
-  const [, command = ''] = /^## Install\n.*?`([^`]*)`/ms.exec(read(clone, 'README.md')) ?? [];
+  const [, command] = /^## Build your own\n\n```sh\n(.+)/m.exec(read(clone, 'README.md')) ?? [];
+  if (command === undefined) throw new Error("The README's installation command wasn't found.");
   const { exitCode, all } = await runShell(command, clone);
   if (exitCode !== 0) throw new Error(`${command} failed: ${all}`);
 });
