@@ -40,12 +40,15 @@ export function createKillScript(prefix: string): string {
   return `for _ in 1 2 3; do kill -KILL $(${list}); done`;
 }
 
-// The input closes without a line only if this process has died.
-const WATCHDOG = `read -r _ && exit; kill -KILL "-$1"; ${createKillScript(`${PROGRAM_MARK}=`)}`;
+const KILL_MARKED = `kill -KILL "-$1"; ${createKillScript(`${PROGRAM_MARK}=`)}`;
+// A program may exit by itself when its input closes, and a wrapper such as `docker run` can only pass on SIGTERM.
+const END_GROUP = 'sleep 1; kill -TERM "-$1" || exit; sleep 2; kill -KILL "-$1"';
 
-/** Starts a process that kills a program if this process dies. Returns the function that dismisses it. */
-export function startWatchdog(groupId: number, mark: string, searchPath = ''): () => void {
-  const watchdog = spawn('/bin/sh', ['-c', WATCHDOG, 'sh', String(groupId), mark], {
+/** Starts a process that ends a program if this process dies. Returns the function that dismisses it. */
+export function startWatchdog(groupId: number, mark: string | undefined, searchPath = ''): () => void {
+  // The input closes without a line only if this process has died.
+  const script = `read -r _ && exit; ${mark === undefined ? END_GROUP : KILL_MARKED}`;
+  const watchdog = spawn('/bin/sh', ['-c', script, 'sh', String(groupId), mark ?? ''], {
     cwd: '/',
     env: { PATH: `/usr/bin:/bin:${searchPath}` },
     detached: true,

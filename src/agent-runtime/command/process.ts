@@ -37,13 +37,13 @@ export interface StartOptions {
   readonly user?: AgentUser | undefined;
   readonly killGraceMs: number;
   /**
-   * Whether processes that leave the group are halted and ended with it, also if this process dies. Coding agents and
-   * the sandbox start each command in a session of its own.
+   * Whether processes that leave the group are halted and ended with it. Coding agents and the sandbox start each
+   * command in a session of its own.
    */
   readonly ownsDescendants?: boolean;
 }
 
-/** Starts a program in a new process group. When the program exits, the rest of the group is ended. */
+/** Starts a program in a new process group. The group is ended when the program exits or this process dies. */
 export async function startProgram(options: StartOptions): Promise<Program | StartFailure> {
   const [program, ...args] = options.command;
   if (program === undefined || program === '') {
@@ -70,7 +70,7 @@ export async function startProgram(options: StartOptions): Promise<Program | Sta
   }
   const groupId = child.pid as number;
 
-  const dismissWatchdog = mark === undefined ? undefined : startWatchdog(groupId, mark, options.env.PATH);
+  const dismissWatchdog = process.platform === 'win32' ? undefined : startWatchdog(groupId, mark, options.env.PATH);
   const listOthers = (): number[] => (mark === undefined ? [] : listDescendants(mark));
 
   let ended: Promise<void> | undefined;
