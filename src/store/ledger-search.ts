@@ -43,6 +43,10 @@ type Condition = RawBuilder<unknown>;
 const PERSON_FIELDS = ['by', 'requester', 'principal', 'founder'];
 const STAGE_VERDICTS = { allowed: 'allow', denied: 'deny' } as const;
 
+// The subquery repeats the condition of the index `ledger_plan_stops`, so an agent's other events are never read.
+const IS_PLAN_STOP = sql`position in (
+  select position from ledger where type || '' = 'agent.event' and body like '%"event":"plan_stopped"%')`;
+
 export function createLedgerSearch(database: Database): SearchLedger {
   const select = (conditions: readonly Condition[], order: Condition, limit: number): Promise<LedgerEntry[]> =>
     database.read(async (db) => {
@@ -72,7 +76,7 @@ export function createLedgerSearch(database: Database): SearchLedger {
       type !== undefined && sql`type = ${type}`,
       query.except !== undefined &&
         query.except.length > 0 &&
-        sql`(type not in (${sql.join(query.except)}) or ${sqlIsPlanStop()})`,
+        sql`(type not in (${sql.join(query.except)}) or ${IS_PLAN_STOP})`,
       from !== undefined && sql`${time} >= ${from}`,
       to !== undefined && sql`${time} < ${to}`,
       after !== undefined &&
@@ -127,10 +131,6 @@ function sqlRanInPlanOf(person: string, kind: DatabaseKind): Condition {
   return sql`case when type in ('effect.claimed', 'effect.settled') and not (${sqlHas('"kind":"tool_call"')}) then (
     select (select ${isCovered} from requests where id = request_keys.request_id) from request_keys
     where request_id = ${requestId} and key = ${toKey('person', person)}) end`;
-}
-
-function sqlIsPlanStop(): Condition {
-  return sql`(type || '' = 'agent.event' and ${sqlHas('"event":"plan_stopped"')})`;
 }
 
 export function sqlIsInSessionOf(agent: string): Condition {

@@ -4,6 +4,7 @@ import { createRequestEvidence } from '../../../src/store/approval/request-evide
 import { createRequestTable } from '../../../src/store/approval/request-table.ts';
 import { createToolCalls } from '../../../src/store/call/tool-calls.ts';
 import type { Database } from '../../../src/store/database/database.ts';
+import { createLedgerSearch } from '../../../src/store/ledger-search.ts';
 import { openDatabase } from '../../../src/store/open.ts';
 import { readPeriodReport } from '../../../src/store/operations/period-report.ts';
 import { createPruning } from '../../../src/store/operations/retention.ts';
@@ -89,5 +90,18 @@ describeOnSqlite('the time that a list takes', (fresh) => {
 
     expect(plans).toContain('INDEX ledger_by_entry (entry_id>? AND entry_id<?)');
     expect(plans).not.toContain('SCAN ledger');
+  });
+
+  it("finds the stops of plans without reading an agent's other events", async () => {
+    const created = await fresh();
+    await (await created.open()).migrate();
+    const database = await openDatabase(created.location);
+    onTestFinished(() => database.close());
+
+    const plans = await explain(database, (watched) =>
+      createLedgerSearch(watched)({ agent: 'packer', except: ['agent.event'], limit: 1 }),
+    );
+
+    expect(plans).toContain('INDEX ledger_plan_stops');
   });
 });
