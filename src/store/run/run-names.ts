@@ -1,7 +1,7 @@
 import { sql, type Kysely, type RawBuilder } from 'kysely';
 import { nameRun, type RunName } from '../../policy/display-names.ts';
 import type { RunLabel } from '../../policy/run/record.ts';
-import { sqlContainsIgnoringCase } from '../database/contains.ts';
+import { sqlContainsLowerCase } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
 import { omitNull } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
@@ -40,16 +40,17 @@ export function sqlObjectiveOfTask(database: Database): RawBuilder<string | null
 function sqlOfTask(database: Database, ...field: readonly string[]): RawBuilder<string | null> {
   const read = (stage: number, ...path: readonly string[]): RawBuilder<unknown> =>
     sqlReadJson(database, 'runs.request', ['pipeline', 'stages', stage, ...path]);
-  // The first condition spares parsing the requests of other pipelines.
-  return sql`case when runs.request not like '%"name":"task"%' then null
+  // The first condition spares parsing the requests of other pipelines. A leading quote would slow it down, because
+  // SQLite tries a match at every occurrence of the pattern's first character.
+  return sql`case when runs.request not like '%task"%' then null
     when ${read(0, 'name')} = 'task' and ${read(1, 'name')} is null then ${read(0, ...field)} end`;
 }
 
 /** SQL for whether the title or the objective of a row of `runs` contains a text. */
 export function sqlLabelContains(database: Database, search: string): RawBuilder<boolean> {
   // The first condition spares parsing most states.
-  return sql`case when ${sqlContainsIgnoringCase(sql`runs.state`, JSON.stringify(search).slice(1, -1))}
-    then ${sqlContainsIgnoringCase(sqlOfLabel(database, 'searchText'), search)} else false end`;
+  return sql`case when ${sqlContainsLowerCase(sql`runs.state`, JSON.stringify(search).slice(1, -1))}
+    then ${sqlContainsLowerCase(sqlOfLabel(database, 'searchText'), search)} else false end`;
 }
 
 /** The same for the run whose ID is in a column of another table. */
