@@ -94,7 +94,7 @@ describe('the title of a request', () => {
     const gate = run.stages.at(-1);
 
     expect(gate && prepareStageInput(run, gate)).toMatchObject({
-      step: { request: { title: 'Gate ask of test' } },
+      step: { request: { title: 'Continue: test (ask)' } },
     });
   });
 });

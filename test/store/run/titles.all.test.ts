@@ -5,7 +5,7 @@ import { formatRunName } from '../../../src/policy/display-names.ts';
 import { prepareStageInput } from '../../../src/policy/run/step.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
-import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
+import { aGate, anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { openOn } from '../../support/requests.ts';
 import { openRun } from '../../support/run-lifecycle.ts';
 import { RunOnStore } from '../../support/run-on-store.ts';
@@ -31,6 +31,24 @@ it.each([
   const { run } = openRun(offboard('Jonas', TITLE, stageNames));
 
   expect(prepareStageInput(run, run.stages[0]!)).toMatchObject({ input: { stage: { plan: { approval: { title } } } } });
+});
+
+it('names a written plan after the pipeline if the run has no title', () => {
+  const { run } = openRun(offboard('Jonas'));
+
+  expect(prepareStageInput(run, run.stages[0]!)).toHaveProperty('input.stage.plan.approval.title', 'Plan: test');
+});
+
+it('names a gate after its run', () => {
+  const { run } = openRun(aRunRequest([aGate()], { title: 'Release 2.0' }));
+
+  expect(prepareStageInput(run, run.stages[0]!)).toHaveProperty('step.request.title', 'Continue: Release 2.0 (ask)');
+});
+
+it('keeps the title that 0.6.0 gave to a gate, so that it reopens after a reset', () => {
+  const { label: _label, ...run } = openRun(aRunRequest([anAgentStage(), aGate()])).run;
+
+  expect(prepareStageInput(run, run.stages[1]!)).toHaveProperty('step.request.title', 'Gate ask of test');
 });
 
 it('shows the part of a long objective that tells runs apart', () => {

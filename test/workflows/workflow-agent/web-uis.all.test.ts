@@ -77,7 +77,7 @@ it('labels the phases in Temporal', async () => {
   expect((await listSummaries(run.agentId)).slice(1)).toEqual([
     'BOOTSTRAP, PREFLIGHT',
     'oncall: PLAN of work',
-    'Plan of oncall for stage work',
+    'Plan: test',
     'oncall: EXECUTE of work',
     'VERIFY, PACKAGE, REPORT',
   ]);
