@@ -37,13 +37,13 @@ async function restore(backup: Backup, hasGap: boolean, ended: readonly string[]
     const query = `WorkflowId = "${id}" AND ExecutionStatus = "Completed"`;
     await until(`${id} to be listed`, async () => (await client.workflow.count(query)).count > 0);
   }
-  // The executor keeps running here. With the backup's old heartbeat, it wouldn't be asked for the next plan's facts.
   const executors = await store.executors.listAlive(new Date().toISOString());
   backup.restore();
-  for (const executor of executors) await store.executors.recordHeartbeat(executor);
   const database = await openDatabase({ file: getFile() });
   await holdOpenWork(database, new Date().toISOString(), 'olga', true);
   await database.close();
+  // A restore forgets the executors, but this one keeps running. Until its next heartbeat, plans would lack their facts.
+  for (const executor of executors) await store.executors.recordHeartbeat(executor);
 
   const deps = { workflows: client.workflow, store, limits: { limits: undefined, perAgent: undefined } };
   await guardAgainstLoss(deps);
