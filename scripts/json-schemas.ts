@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { AgentAnswer, AgentEvent, AgentPacket, OutputEvent } from '../src/contract/agent/protocol.ts';
-import { EventAnswer, TurnPacket } from '../src/contract/agent/workflow-protocol.ts';
+import { ClearPlanEvent, EventAnswer, TurnPacket } from '../src/contract/agent/workflow-protocol.ts';
 import * as terms from '../src/contract/approval/terms.ts';
 import { BuiltInKind, Kind } from '../src/contract/dispatch/kinds.ts';
 import { JsonObject } from '../src/contract/json.ts';
@@ -33,12 +33,13 @@ export function agentProtocolJsonSchema(): Record<string, unknown> {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
     title: 'Mandate agent protocol',
     description:
-      'JSON Lines between Mandate and an agent. Standard input: one Packet, then Answers. Standard output: Events. A workflow agent takes a Turn instead, and gets an EventAnswer for each Event.',
+      'JSON Lines between Mandate and an agent. Standard input: one Packet, then Answers. Standard output: Events. A workflow agent takes a Turn instead, and gets an EventAnswer for each Event or ClearPlanEvent.',
     $defs: {
       Packet: schemaOf(AgentPacket),
       Event: schemaOf(AgentEvent),
       Answer: schemaOf(AgentAnswer),
       Turn: schemaOf(TurnPacket),
+      ClearPlanEvent: schemaOf(ClearPlanEvent),
       EventAnswer: schemaOf(EventAnswer),
     },
   };

@@ -1,5 +1,6 @@
 import type { ClarifiedPlan } from '../contract/agent/plan.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
+import { awaitsExactPlan } from '../policy/agent/answer.ts';
 import type { AgentRecord } from '../policy/agent/record.ts';
 import type { Store } from '../store/open.ts';
 
@@ -37,6 +38,11 @@ export function findLatestPlanForAgent(
   stage: string,
 ): ClarifiedPlan | undefined {
   return plans.findLast((plan) => plan.agentId === agentId && plan.stage === stage);
+}
+
+/** Returns whether an agent waits for the approval of an exact plan that it made before its latest instructions. */
+export async function awaitsOutdatedPlan(agent: AgentRecord, store: Pick<Store, 'ledger'>): Promise<boolean> {
+  return awaitsExactPlan(agent) && new Redirections(agent, store, undefined).hasNewPlans();
 }
 
 /** Instructions that an operator gave since the agent's turn started. */

@@ -57,9 +57,9 @@ export async function listRunActions(
       digest: draft.digests[0],
       createdAtMs,
     })),
-    ...(agent?.stepList?.steps.map(({ step }) => ({ ...step, createdAtMs: Infinity })) ?? []).filter(
-      ({ digest }) => !proposed.some(({ draft }) => draft.digests[0] === digest),
-    ),
+    ...[...(agent?.stepList?.steps ?? []), ...(agent?.nextList?.steps ?? [])]
+      .map(({ step }) => ({ ...step, createdAtMs: Infinity }))
+      .filter(({ digest }) => !proposed.some(({ draft }) => draft.digests[0] === digest)),
   ];
   return [
     ...others.map((each, index) => describeAction(each, [own, ...others.slice(0, index)])),
@@ -146,6 +146,8 @@ function hasTarget({ target }: Action): boolean {
 }
 
 function listUnticked({ stepList, planProgress }: AgentRecord, { step }: DraftState): RunAction[] {
+  // The record only has the list of the latest plan.
+  if (step !== undefined && step.planId !== planProgress?.requestId) return [];
   const before = stepList?.steps.slice(0, step?.number) ?? [];
   return before
     .filter((_, index) => planProgress?.skip.includes(index + 1))

@@ -22,7 +22,7 @@ export async function rebuildStep(
   if (copy === undefined) return undefined;
   const { planId, number } = copy;
   const question = (await requests.get(planId))?.state.question;
-  const steps = readExactPlan(question?.approval.action)?.steps ?? [];
+  const { steps = [], number: planNumber } = readExactPlan(question?.approval.action) ?? {};
   const listed = steps[number - 1];
   const step = { planId, number, title: listed?.title ?? kind };
   // Temporal's retention may have deleted the plan.
@@ -30,7 +30,7 @@ export async function rebuildStep(
 
   const { stage } = question.subject;
   const { action, digest, adjustments } = listed;
-  const name = nameStepProposal(listed, steps.slice(0, number - 1));
+  const name = nameStepProposal(listed, steps.slice(0, number - 1), planNumber);
   return {
     draft: { step, ...omitUndefined({ adjustments, edited }) },
     input: { action, stage, requester: question.approval.terms.requester },

@@ -17,6 +17,8 @@ export interface AgentAttempt {
   readonly proposed?: ReadonlyMap<string, string>;
   /** Set instead if the agent is a workflow. */
   readonly sender?: EventSender;
+  /** Set instead if Mandate proposes the next step of an exact plan. */
+  readonly isStep?: boolean;
   /** The workflow IDs of the same stage in the runs that this run restarts. */
   readonly predecessors: readonly string[];
 }

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { Transaction } from 'kysely';
+import type { Kysely, Transaction } from 'kysely';
 import type { EarlierAction, ProposalEvent } from '../../contract/agent/protocol.ts';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import { digestOf } from '../../contract/canonical.ts';
@@ -117,13 +117,9 @@ export function createAgents(database: Database) {
           await saveAgent(database, tx, id, current, markAwaitingOutcome(new AgentLifecycle(current.agent), answer));
           return answer;
         }
-        const { before } = await tx
-          .selectFrom('proposals')
-          .select(({ fn }) => fn.countAll().as('before'))
-          .where('agentId', '=', id)
-          .executeTakeFirstOrThrow();
+        const before = await countProposals(tx, id);
         const trust = await readTrust(tx, current.agent.spec.stage.agent.id);
-        const { answer: judged, request, changed } = judgeProposal(current.agent, Number(before), trust);
+        const { answer: judged, request, changed } = judgeProposal(current.agent, before, trust);
         if (changed === undefined) return judged;
         const lost = request && attempt && (await readRecoveredDigest(tx, request.draftId));
         if (request !== undefined && lost !== undefined && lost !== digest) {
@@ -152,6 +148,8 @@ export function createAgents(database: Database) {
         await saveAgent(database, tx, id, current, markAwaitingOutcome(changed, answer));
         return answer;
       }),
+
+    countProposals: (id: string): Promise<number> => database.read((db) => countProposals(db, id)),
 
     listDuplicatedActions: (draftId: string): Promise<EarlierAction[]> =>
       database.read((db) => readDuplicatedActions(db, draftId)),
@@ -237,6 +235,15 @@ export function createAgents(database: Database) {
       return rows.map(({ draftId, status }) => ({ draftId: draftId ?? '', status: status ?? 'cancelled' }));
     },
   };
+}
+
+async function countProposals(db: Kysely<Tables>, id: string): Promise<number> {
+  const { count } = await db
+    .selectFrom('proposals')
+    .select(({ fn }) => fn.countAll().as('count'))
+    .where('agentId', '=', id)
+    .executeTakeFirstOrThrow();
+  return Number(count);
 }
 
 /** Saved in the proposal's transaction, so that the awaited draft is known even if the agent's program dies. */

@@ -56,10 +56,13 @@ export async function markPossibleDuplicate(
   answeredKeys: readonly string[] = [],
 ): Promise<ProposalAnswer> {
   if (answer.outcome !== 'accepted' || attempt === undefined) return answer;
+  // Before a step, the agent's only proposals are other steps, which the plan's approvers saw beside it.
+  const agentIds = attempt.isStep === true ? attempt.predecessors : [id, ...attempt.predecessors];
+  if (agentIds.length === 0) return answer;
   const rows = await db
     .selectFrom('proposals')
     .select(['agentId', 'name', 'digest', 'draftId', 'answer'])
-    .where('agentId', 'in', [id, ...attempt.predecessors])
+    .where('agentId', 'in', agentIds)
     .execute();
   const { sender, proposed } = attempt;
   const isKnown = (row: (typeof rows)[number]): boolean => {

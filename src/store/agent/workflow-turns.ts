@@ -46,6 +46,7 @@ export function createWorkflowTurnQueries(database: Database) {
     /** Returns the actions of these agents, oldest first. */
     listEarlierActions: (ids: readonly string[]): Promise<EarlierAction[]> =>
       database.read(async (db) => {
+        if (ids.length === 0) return [];
         const rows = await db.selectFrom('proposals').select('draftId').where('agentId', 'in', ids).execute();
         const draftIds = rows.flatMap(({ draftId }) => draftId ?? []);
         return (await readEarlierActions(db, draftIds)).reverse();

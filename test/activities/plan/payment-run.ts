@@ -32,6 +32,7 @@ export const invoice = (amount: number, more: JsonObject = {}): Action => anInvo
 interface Setup {
   /** Default: Lea. */
   readonly plan?: object;
+  readonly replan?: boolean;
   /** The stage's terms for `pay_invoice`. Default: the rules. */
   readonly terms?: object;
   readonly stage?: object;
@@ -61,7 +62,7 @@ export async function openPaymentRuns({
     agentWorkflows: [{ name: 'clerk', taskQueue: 'books' }],
   } as unknown as WorkflowAgentDeps;
 
-  async function start({ plan = by('lea'), terms, stage, input }: Setup = {}) {
+  async function start({ plan = by('lea'), replan, terms, stage, input }: Setup = {}) {
     const runId = randomUUID();
     const id = agentWorkflowId(runId, 'pay');
     const spec = AgentRunInput.parse({
@@ -74,7 +75,7 @@ export async function openPaymentRuns({
         kind: 'agent',
         name: 'pay',
         agent: { id: 'clerk', workflow: 'clerk', objective: 'Pay the open invoices.' },
-        plan: { agent: true, exact: true, approval: plan },
+        plan: { agent: true, exact: true, replan, approval: plan },
         actions: [{ kind: 'pay_invoice', approval: 'rules', ...terms }],
         ...stage,
       },

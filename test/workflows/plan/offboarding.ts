@@ -20,6 +20,9 @@ export const payExpenses = (claim: string, amount: number) => call('pay_expenses
 
 export const fourteenActions = () => [transfer(), ...SYSTEMS.map((system) => revoke(system)), deleteMailbox()];
 
+/** A stage whose agent plans again. */
+export const REPLAN = { stage: { plan: { agent: true, exact: true, replan: true, approval: ANA } } } satisfies Setup;
+
 /** An agent that offboards an employee with an exact plan, which Ana approves. */
 export class Offboarding extends World {
   protected override readonly kinds = { names: KINDS, module: new URL('fixtures/kinds.mjs', import.meta.url) };

@@ -15,7 +15,7 @@ describe('the types of mandate/turn', () => {
   it("match the protocol's schemas", () => {
     expectTypeOf<TurnPacket>().toExtend<Turn>();
     expectTypeOf<keyof Turn>().toEqualTypeOf<keyof TurnPacket>();
-    expectTypeOf<keyof Decision>().toEqualTypeOf<keyof EventAnswer>();
+    expectTypeOf<keyof Decision | 'removed'>().toEqualTypeOf<keyof EventAnswer>();
     expectTypeOf<(Decision | Recorded)['outcome']>().toEqualTypeOf<EventAnswer['outcome']>();
   });
 

@@ -45,6 +45,7 @@ async function listWithRestarts(first: string, { ledger }: Pick<Store, 'ledger'>
   return [...runs];
 }
 
-async function findContinuedRun(run: string, { ledger }: Pick<Store, 'ledger'>): Promise<string | undefined> {
+/** Returns the run that this one restarts with `--of`. */
+export async function findContinuedRun(run: string, { ledger }: Pick<Store, 'ledger'>): Promise<string | undefined> {
   return findContinuation(await ledger.listEntries({ run, type: 'run.started' }))?.of;
 }

@@ -6,7 +6,7 @@ import { readStartedEvent } from '../../../lib/read-workflows.ts';
 import type { EventSender, Execution } from '../../../policy/agent/earlier-actions.ts';
 
 // The turn's workflow, and ten levels of sub-agents.
-const MAX_LINEAGE = 11;
+export const MAX_LINEAGE = 11;
 
 export interface IdentifiedSender extends EventSender {
   /** The workflow ID of the agent. */
@@ -48,15 +48,23 @@ export async function requireSender({
     const started = await readStartedEvent(Context.current().client.workflow, execution);
     if (started?.parent === undefined) break;
     lineage.push(execution);
-    numbering ??= toShortHash(started.originalRunId);
+    numbering ??= toNumbering(started.originalRunId);
     const turn = parseTurnWorkflowId(execution.workflowId);
     if (turn?.id === started.parent.workflowId) {
-      const eventKey = toShortHash(`${numbering}/${historyEventId}/${eventWorkflowId}`);
+      const eventKey = toEventKey(numbering, historyEventId, eventWorkflowId);
       return { ...turn, numbering, historyEventId, lineage, eventWorkflowId, eventKey };
     }
     execution = started.parent;
   }
   throw createStrangerFailure();
+}
+
+export function toNumbering(originalRunId: string): string {
+  return toShortHash(originalRunId);
+}
+
+export function toEventKey(numbering: string, historyEventId: number, eventWorkflowId: string): string {
+  return toShortHash(`${numbering}/${historyEventId}/${eventWorkflowId}`);
 }
 
 function toShortHash(text: string): string {

@@ -1,0 +1,48 @@
+import type { StepWarning } from '../../contract/agent/exact-plan.ts';
+import type { EventAnswer } from '../../contract/agent/workflow-protocol.ts';
+import { joinSentences } from '../call/model-messages.ts';
+
+// What a model reads while it makes a list. These texts follow the rules in `model-messages.ts`.
+
+export const ALREADY_PLANNED =
+  'Already planned: the plan has an identical call, so this one was not added. It has not run, and runs once if the plan is approved.';
+
+export const CLEARED_SINCE: EventAnswer = {
+  outcome: 'refused',
+  reason: 'The plan was cleared after this call.',
+  message: 'Not added to the plan: the plan was cleared after this call. If you still need it, call again.',
+};
+
+const NO_LIST = 'A plan can only be cleared while it is being made, in a stage with plan.replan.';
+export const NOTHING_TO_CLEAR: EventAnswer = { outcome: 'refused', reason: NO_LIST, message: `Not done: ${NO_LIST}` };
+
+export function confirmStep(warnings: readonly StepWarning[]): string {
+  return joinSentences(
+    'Planned: this call is now in the plan. It has not run, and only runs if the plan is approved. Do not repeat it.',
+    ...warnings.map(({ text }) => `The approver will see this note: ${JSON.stringify(text)}`),
+  );
+}
+
+export function explainRefusedStep(reason: string): string {
+  return `Not added to the plan: ${reason} If that is a mistake in the arguments, correct them and call again. Otherwise leave it out, and say so in your explanation.`;
+}
+
+export function explainFullList(reason: string): string {
+  return `Not added to the plan: ${reason} Leave this call and all later ones for your next plan, and say so in your explanation.`;
+}
+
+export function explainDoneStep(isEdited: boolean): string {
+  const version = isEdited ? ', as changed by an approver' : '';
+  return `Already done: this call ran in an earlier plan${version}, so it was not added and does not run again. Do not repeat it.`;
+}
+
+export function confirmClearing(removed: readonly string[]): EventAnswer {
+  const titles = removed.map((title) => JSON.stringify(title)).join(', ');
+  const message = joinSentences(
+    removed.length === 0
+      ? 'Cleared: the plan had no steps.'
+      : `Cleared: these steps were removed, and did not run: ${titles}.`,
+    'Add every action that the plan should have, in order.',
+  );
+  return { outcome: 'recorded', removed: [...removed], message };
+}
