@@ -1,5 +1,6 @@
-import { WorkflowNotFoundError, type WorkflowClient } from '@temporalio/client';
+import type { WorkflowClient } from '@temporalio/client';
 import { EVENT_WORKFLOW, parseTurnWorkflowId } from '../../../contract/ids.ts';
+import { isWorkflowMissing } from '../../../lib/read-workflows.ts';
 import { MAX_LINEAGE, toEventKey, toNumbering } from './sender.ts';
 
 interface Sender {
@@ -42,6 +43,6 @@ function isNewSubAgent(workflowId: string, known: readonly Sender[]): boolean {
 }
 
 function ignoreMissing(error: unknown): undefined {
-  if (!(error instanceof WorkflowNotFoundError)) throw error;
+  if (!isWorkflowMissing(error)) throw error;
   return undefined;
 }
