@@ -19,6 +19,7 @@ allow:
   - { tool: refund, when: input.amount <= 100, budget: { sum: input.amount, max: 500, per: 24h } }
 `;
 const RULES = `approvers: [ana]\n${LINES}`;
+// Searches also match random IDs, so the orders have names that can't occur in one.
 const ZOE = { order: { user: 'zoe' } };
 
 const textOf = (html: string): string =>
@@ -66,10 +67,10 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
     operator = await page.signIn('gus');
     cookie = await page.signIn('ben');
     await apply(RULES, 'first');
-    await refund('A-1', 40);
-    await refund('A-2', 40, { order: { user: 'eve' } });
+    await refund('Order-A-1', 40);
+    await refund('Order-A-2', 40, { order: { user: 'eve' } });
     await apply(`approvers: [ana]\n# moved\n${LINES}`, 'a comment');
-    await refund('A-3', 60.5);
+    await refund('Order-A-3', 60.5);
     const id = await refund('=50%_ü', 900);
     await until('the request', async () => (await world.client.inbox()).some(({ requestId }) => requestId === id));
     await castVote(world.client, id, { verdict: 'reject', by: 'ana', reason: 'too much' });
@@ -129,16 +130,23 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
   });
 
   it('searches the ledger for a text as typed, a person, and the calls behind a figure', async () => {
-    expect(await rowsOf('q=a-2')).toEqual([expect.stringContaining('A-2')]);
+    expect(await rowsOf('q=order-a-2')).toEqual([expect.stringContaining('A-2')]);
     expect(await rowsOf(`q=${encodeURIComponent('%_ü')}`)).toContainEqual(expect.stringMatching(/was rejected/));
-    expect([await rowsOf('q=A_2'), await rowsOf('q=%00%22%5C'), await rowsOf('person=ANA')]).toEqual([[], [], []]);
+    expect([await rowsOf('q=Order-A_2'), await rowsOf('q=%00%22%5C'), await rowsOf('person=ANA')]).toEqual([
+      [],
+      [],
+      [],
+    ]);
     expect(await rowsOf('person=ana&q=much')).toEqual([expect.stringMatching(/^ana rejected .*50%/)]);
     const link = /href="\/ledger\?(calls=allowed[^"]*)"/.exec(await read('/overview'))?.[1] ?? 'none';
     expect(await rowsOf(link.replaceAll('&amp;', '&'))).toHaveLength(2);
   });
 
   it('downloads what the ledger shows', async () => {
-    const [csv, lines] = [await read('/ledger/found.csv?person=ana&q=much'), await read('/ledger/found.jsonl?q=a-2')];
+    const [csv, lines] = [
+      await read('/ledger/found.csv?person=ana&q=much'),
+      await read('/ledger/found.jsonl?q=order-a-2'),
+    ];
 
     expect(csv.trim().split('\r\n').slice(1)).toEqual([
       expect.stringMatching(/^\d+,"[^"]+","ana rejected .*too much.*","approval.decision","ana","support",/),
@@ -165,9 +173,9 @@ allow:
       await apply(lines, 'credits');
       const expiring = await ask('G-1', 'gift');
       const [approved, edited, takenBack, tip] = [
-        await ask('C-1'),
-        await ask('C-2'),
-        await ask('C-3'),
+        await ask('Order-C-1'),
+        await ask('Order-C-2'),
+        await ask('Order-C-3'),
         await ask('T-1', 'tip'),
       ];
       for (const id of [approved, edited, takenBack]) await approve(id, 'ana');
@@ -176,7 +184,7 @@ allow:
       await world.client.takeBack({ requestId: takenBack, by: 'ben', reason: 'wrong customer' });
       await approve(edited, 'ana', { digest: (await world.client.request(edited)).digest });
       await castVote(world.client, tip, { verdict: 'reject', by: 'ben', reason: 'no tips' });
-      for (const order of ['C-1', 'C-2']) await world.call(toCall(order));
+      for (const order of ['Order-C-1', 'Order-C-2']) await world.call(toCall(order));
       await until('the expiry', async () => (await world.client.request(expiring)).status === 'expired');
       await apply(`# moved\n${lines}`, 'a comment');
     });
@@ -206,16 +214,16 @@ allow:
           row.replaceAll(/Credit \d+( \(edited\))?| Order: .*/g, '').replaceAll(/ +/g, ' '),
         );
 
-      expect(await listVotes('C-3')).toEqual(
+      expect(await listVotes('Order-C-3')).toEqual(
         ['ben', 'ana'].map((by) => `${by} approved , but ben took the approval back later`),
       );
-      expect(await listVotes('C-2')).toEqual(
+      expect(await listVotes('Order-C-2')).toEqual(
         ['ana approved', 'ben approved', 'ana approved , but an edit by ben removed this vote'].map((text) =>
           expect.stringMatching(`^${text} ?$`),
         ),
       );
       expect((await rowsOf('agent=support')).filter((row) => / edited Credit/.test(row))).toHaveLength(1);
-      expect(await read('/ledger/found.csv?q=C-3')).toMatch(/was approved, but ben took the approval back later/);
+      expect(await read('/ledger/found.csv?q=Order-C-3')).toMatch(/was approved, but ben took the approval back later/);
       expect(textOf(await read('/sessions/support/answers'))).toMatch(/C-3.*Rejected by ben.* wrong customer/);
     });
 
@@ -258,10 +266,10 @@ allow:
       const { rows } = await readPastCalls(world.mandate.store, { since: new Date(0).toISOString(), limit: 50 });
 
       expect(Object.fromEntries(rows.map(({ input, answer }) => [input['order'], answer]))).toMatchObject({
-        'A-1': undefined,
-        'C-1': { result: 'approved' },
-        'C-2': { result: 'edited', by: 'ben', edits: [{ field: 'amount', before: 90, after: 9 }] },
-        'C-3': { result: 'rejected', by: 'ben', reason: 'wrong customer', isTakenBack: true },
+        'Order-A-1': undefined,
+        'Order-C-1': { result: 'approved' },
+        'Order-C-2': { result: 'edited', by: 'ben', edits: [{ field: 'amount', before: 90, after: 9 }] },
+        'Order-C-3': { result: 'rejected', by: 'ben', reason: 'wrong customer', isTakenBack: true },
         'G-1': { result: 'expired' },
         'T-1': { result: 'rejected', isOverBudget: true },
       });
