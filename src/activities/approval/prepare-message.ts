@@ -1,8 +1,10 @@
+import { awaitsOutdatedPlan } from '../../agent-runtime/clarified-plans.ts';
 import { parseDecision, type IncomingDecision } from '../../contract/approval/decision.ts';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import type { AuthorVerification } from '../../contract/approval/proof.ts';
 import { Supersession } from '../../contract/approval/request.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { PLAN_REDIRECTED } from '../../policy/agent/answer.ts';
 import { toSentSignal } from '../../policy/approval/objecting-signal.ts';
 import { isRequester } from '../../policy/approval/quorum.ts';
 import { explainUnknownSignal } from '../../policy/approval/refused-signal.ts';
@@ -13,6 +15,7 @@ import { didRejectActionOf } from './earlier-rejections.ts';
 import { findObjectors } from './find-objectors.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { listAuthors } from './requester.ts';
+import { findAskingAgent } from './sent-back-actions.ts';
 import { verifyOneDecision } from './verify-decision.ts';
 import { omitNullFields } from '../../values/omit-null-fields.ts';
 
@@ -43,7 +46,8 @@ export type PreparedMessage =
   | { readonly kind: 'rejected alike' }
   /** The caller of a tool has changed the request, which the workflow reads again. */
   | { readonly kind: 'changed' }
-  | { readonly kind: 'cancel'; readonly atMs: number }
+  /** Temporal's cancellation has no reason, so `why` is only set if the database shows one. */
+  | { readonly kind: 'cancel'; readonly atMs: number; readonly why?: string }
   | { readonly kind: 'lost'; readonly error: string };
 
 export async function prepareMessage(
@@ -65,8 +69,12 @@ export async function prepareMessage(
   switch (kind) {
     case 'unknown':
       return refuse(explainUnknownSignal(toSentSignal(message).name, ['approve', 'reject', 'supersede']));
-    case 'cancel':
-      return { kind, atMs };
+    case 'cancel': {
+      const asker =
+        existing && existing.state.draft === undefined && (await findAskingAgent(existing.state, deps.store));
+      const isOutdated = asker && (await awaitsOutdatedPlan(asker, deps.store));
+      return { kind, atMs, ...(isOutdated && { why: PLAN_REDIRECTED }) };
+    }
     case 'changed':
       return { kind };
     case 'lost':

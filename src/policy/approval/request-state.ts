@@ -67,7 +67,7 @@ export interface ApprovalQuestion {
   readonly refused: number;
   /** Why the last refused decision did not count. */
   readonly lastRefusal?: string;
-  /** Says why the request was withdrawn: by its agent, or because the approval rules have changed. */
+  /** Says why the request was withdrawn: by its agent, after a redirect, or because the approval rules changed. */
   readonly withdrawal?: string;
   /** The earlier request in which people rejected the same action, if that ended this one. */
   readonly rejectedIn?: string;
