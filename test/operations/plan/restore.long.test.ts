@@ -9,7 +9,8 @@ import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { backUp, type Backup } from '../../support/backup.ts';
 import { closeGap, openGap, resumeEverything } from '../../support/gap.ts';
 import { until } from '../../support/until.ts';
-import { Offboarding, payExpenses, revoke } from '../../workflows/plan/offboarding.ts';
+import { Offboarding, payExpenses, REPLAN, revoke } from '../../workflows/plan/offboarding.ts';
+import { tool } from '../../workflows/workflow-agent/model.ts';
 import { Run } from '../../workflows/workflow-agent/world.ts';
 import { finish, listRows } from './world.ts';
 
@@ -131,6 +132,56 @@ describe('a run that is ahead of the backup', () => {
     expect(await run.result()).toMatchObject({ status: 'failed', error: expect.stringContaining('backup') });
     expect(await run.effects()).toEqual(effects);
     expect(await listSteps(run)).toEqual(steps);
+  });
+});
+
+describe('with replan', () => {
+  const LOST = { status: 'failed', error: expect.stringContaining('backup'), summary: undefined };
+
+  it('a lost first list fails its stage, instead of reading as nothing to do', async () => {
+    const run = await world.start(REPLAN);
+    const planning = await run.next();
+    const backup = backUp(getFile());
+    planning.call(tool('delegate', {}));
+    (await (await run.next()).step(revoke('Slack'))).finish();
+    const planned = await run.next();
+    await restore(backup, false);
+    planned.finish('This revokes his access.');
+
+    expect(await run.result()).toMatchObject(LOST);
+  });
+
+  it('a lost second list fails its stage, instead of reading as the final answer', async () => {
+    const { run } = await world.plan([revoke('Slack')], REPLAN);
+    await run.decide('approve');
+    const planning = await run.next();
+    const backup = backUp(getFile());
+    (await planning.step(revoke('Jira'))).reply({ end: 'continue as new' });
+    const planned = await run.next();
+    await restore(backup, false);
+    planned.finish('This revokes the rest.');
+
+    expect(await run.result()).toMatchObject(LOST);
+    expect(await run.effects()).toHaveLength(1);
+  });
+
+  it("a second plan's steps that ran since the backup are found again", async () => {
+    const { run } = await world.plan([revoke('Slack')], REPLAN);
+    await run.decide('approve');
+    (await (await run.next()).step(revoke('Jira'), revoke('Zoom'))).finish();
+    const planId = await run.request();
+    const backup = backUp(getFile());
+    await run.decide('approve');
+    const lastTurn = await run.next();
+    const steps = await listSteps(run);
+    await restore(backup, false, [approvalWorkflowId(planId), ...Object.keys(steps).map(actionWorkflowId)]);
+    lastTurn.finish();
+    await run.result();
+
+    const names = (await world.mandate.store.agents.listAcceptedProposals(run.agentId)).map(({ name }) => name);
+    expect(names.map((name) => name.split('/')[0]).toSorted()).toEqual(['plan', 'plan-2', 'plan-2']);
+    expect(await listSteps(run)).toEqual(steps);
+    expect(await run.effects()).toHaveLength(3);
   });
 });
 

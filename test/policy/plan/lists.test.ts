@@ -56,6 +56,7 @@ it.each([
   [/needs approvers/, { plan: { agent: true, exact: true } }],
   [/timeout/, { plan: { ...plan, approval: { ...approval, onTimeout: 'approve' } } }],
   [/kinds/, { actions: [] }],
+  [/set plan.exact/, { plan: { agent: true, replan: true, approval } }],
 ])('an exact plan is refused with the cause: %s', (cause, change: object) => {
   const { stage } = anAgentInput({ agent: { id: 'a', objective: 'o', workflow: 'w' }, plan, ...change });
 

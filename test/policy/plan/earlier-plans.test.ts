@@ -1,0 +1,77 @@
+import { describe, expect, it } from 'vitest';
+import { digestOf } from '../../../src/contract/canonical.ts';
+import { describeEarlierPlans } from '../../../src/policy/plan/earlier-steps.ts';
+import { describeApprovedPlans } from '../../../src/policy/plan/history-prompt.ts';
+import { askForExactPlan } from '../../../src/policy/plan/prompt.ts';
+import type { ApprovedPlan } from '../../../src/policy/plan/state.ts';
+import { abridgeJson } from '../../../src/values/abridge-json.ts';
+import { openedAgent } from '../../support/agent-record.ts';
+
+function aStep(name: string) {
+  const action = { kind: 'pay', target: {}, payload: { name } };
+  return { title: name.padEnd(200, 'ä'), action, digest: digestOf(action), irreversible: false, warnings: [] };
+}
+
+function aPlan(number: number, length: number, progress: Partial<ApprovedPlan> = {}): ApprovedPlan {
+  const actionIds = Array.from({ length }, (_, index) => `${number}-${index + 1}`);
+  return { requestId: '', number, steps: actionIds.map(aStep), actionIds, skip: [], lastDone: length, ...progress };
+}
+
+describe('what a request says about earlier plans', () => {
+  it('keeps failures and unticked steps within its size, and counts the others', () => {
+    const stop = { step: 100, cause: 'failed', reason: 'It failed.' } as const;
+    const before = describeEarlierPlans(
+      [aPlan(1, 100, { skip: [7], lastDone: 99, stop }), aPlan(2, 100)],
+      new Map(),
+      [],
+    );
+
+    expect(Buffer.byteLength(JSON.stringify(before))).toBeLessThan(25 * 1_024);
+    expect(before.steps.filter(({ outcome }) => outcome !== 'done')).toMatchObject([
+      { number: 7, outcome: 'skipped' },
+      { number: 100, outcome: 'failed' },
+    ]);
+    expect(before.omitted).toEqual([{ outcome: 'done', count: 200 - before.steps.length }]);
+  });
+
+  it('only finds one of two identical steps in a plan that lists it once', () => {
+    const stop = { step: 1, cause: 'redirected', reason: '' } as const;
+    const plan = aPlan(1, 2, { steps: [aStep('rent'), aStep('rent')], lastDone: 0, stop });
+
+    expect(describeEarlierPlans([plan], new Map(), [aStep('rent')]).steps.map((step) => step.plannedAgainIn)).toEqual([
+      2,
+      undefined,
+    ]);
+  });
+});
+
+describe("the agent's prompt", () => {
+  const receipt = { body: 'x'.repeat(60_000), rows: Array(100).fill({ cell: 1 }), id: 'FORM-4711' };
+  const describeResults = (count: number): string => {
+    const plan = aPlan(1, count);
+    const actions = plan.steps.map(({ action }, index) => ({ actionId: `1-${index + 1}`, action, receipt }));
+    const completed = actions.map((each) => ({ ...each, status: 'completed' as const }));
+    return describeApprovedPlans({ plans: [plan], actions: completed, refusals: [] }).join();
+  };
+
+  it('quotes one large result in full', () => {
+    expect(describeResults(1)).toContain(JSON.stringify(receipt));
+  });
+
+  it('shortens many large results, and keeps the ID at the end of each', () => {
+    const prompt = describeResults(100);
+
+    expect(prompt.match(/FORM-4711/g)).toHaveLength(100);
+    expect(prompt.length).toBeLessThan(120_000);
+  });
+
+  it('says to leave out what must follow a missing action, also without replan', () => {
+    expect(askForExactPlan(['pay'], openedAgent().agent)).toContain('any that must come after such an action');
+  });
+});
+
+it('JSON without long texts or arrays is cut at its end', () => {
+  const wide = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`field${index}`, true]));
+
+  expect(abridgeJson(wide, 200)).toMatch(/^\{"field0".{180,190}…$/);
+});
