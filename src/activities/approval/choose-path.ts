@@ -29,7 +29,7 @@ export async function choosePath(proposed: NewAction, nowMs: number, deps: Reque
     const mandate = mayUseStandingApproval ? await findStandingApproval(deps, covered, notCoveredBy, sets) : undefined;
     if (mandate !== undefined) return { kind: 'covered', mandate };
   }
-  if (lacksProof) return { kind: 'refused', reason: explainMissingProof(input) };
+  if (lacksProof) return { kind: 'refused', reason: explainMissingProof(input), lacksProof };
   return askAboutAction({ ...proposed, input: { ...input, ...omitUndefined({ concern }) } }, nowMs, deps);
 }
 

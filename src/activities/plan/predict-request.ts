@@ -14,13 +14,13 @@ export interface Prediction {
   readonly question?: ApprovalQuestion | undefined;
   /** Why that request couldn't be made now. */
   readonly fault?: string;
+  readonly lacksProof?: true;
   readonly asks?: SeparateRequest | undefined;
   readonly budget?: RecordedStep['budget'];
 }
 
 /**
- * Predicts whether a step will get its own request. Nothing depends on this but the list. `cause` is why it gets one
- * whoever approves the plan.
+ * Predicts whether a step will get its own request. `cause` is why it gets one whoever approves the plan.
  */
 export async function predictRequest(
   proposed: NewAction,
@@ -30,9 +30,12 @@ export async function predictRequest(
   const { judged, mustAsk } = proposed;
   // Earlier steps may lift a denial, and the rules may then ask.
   const isOpen = judged?.verdict === 'deny';
-  const assumed = isOpen ? assumeAsking(proposed) : proposed;
-  const path = await choosePath({ ...assumed, mustAsk: mustAsk || cause !== undefined }, Date.now(), deps);
-  if (path.kind === 'refused') return { fault: path.reason };
+  const current = { ...proposed, mustAsk: mustAsk || cause !== undefined };
+  const path = await choosePath(isOpen ? assumeVerdict(current, 'ask') : current, Date.now(), deps);
+  if (path.kind === 'refused') {
+    const isFinal = path.lacksProof === true && !(await mayBeAllowedLater(current, deps));
+    return isFinal ? { lacksProof: true } : { fault: path.reason };
+  }
   if (path.kind !== 'asked') return { budget: await predictSpentBudget(proposed, deps) };
 
   const { question } = path;
@@ -46,14 +49,23 @@ export async function predictRequest(
   };
 }
 
-function assumeAsking({ judged, ...proposed }: NewAction): NewAction {
-  return { ...proposed, judged: judged && { ...judged, verdict: 'ask' } };
+/** An earlier step may lift a denial or create missing facts, and an allowed step may then need no proof. */
+async function mayBeAllowedLater(proposed: NewAction, deps: RequestDeps): Promise<boolean> {
+  const { judged, admitted } = proposed;
+  if (judged === undefined) return false;
+  const lacksFacts = admitted.ready.context !== undefined && judged.ruling.contextDigest === undefined;
+  if (judged.verdict !== 'deny' && !lacksFacts) return false;
+  return (await choosePath(assumeVerdict(proposed, 'allow'), Date.now(), deps)).kind !== 'refused';
+}
+
+function assumeVerdict({ judged, ...proposed }: NewAction, verdict: 'allow' | 'ask'): NewAction {
+  return { ...proposed, judged: judged && { ...judged, verdict } };
 }
 
 async function predictSpentBudget(proposed: NewAction, deps: RequestDeps): Promise<RecordedStep['budget']> {
   const { judged } = proposed;
   if (judged === undefined || judged.charges.length === 0) return undefined;
-  const path = await choosePath(assumeAsking(proposed), Date.now(), deps);
+  const path = await choosePath(assumeVerdict(proposed, 'ask'), Date.now(), deps);
   if (path.kind !== 'asked') return undefined;
 
   const { approval } = path.question;
