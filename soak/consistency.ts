@@ -18,6 +18,7 @@ export interface Fault {
     | 'undelivered'
     | 'unexplained'
     | 'skipped'
+    | 'unfinished'
     | 'order'
     | 'incomplete'
     | 'restricted'

@@ -49,6 +49,7 @@ export function formatReport(report: Report): string {
   row('  watched calls reported after it', outages.watchedReportedLate);
   row('effects of workflow agents', runs.effects);
   row('  approved by an exact plan', runs.covered);
+  row('    that followed another plan', runs.replanned);
   for (const [end, count] of Object.entries(runs.ends)) row(`  runs: ${end}`, count);
   for (const [verdict, count] of Object.entries(runs.decisions)) row(`  people said ${verdict}`, count);
   row('runs that paid invoices', invoices.runs);

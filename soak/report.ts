@@ -8,8 +8,14 @@ import { summarizeOutages, type OutageSummary } from './outages/summary.ts';
 import { checkPayments, sumUnasked, type PaymentFacts } from './payment-consistency.ts';
 import type { Received } from './receiver.ts';
 import type { LedgerSummary } from './ledger-summary.ts';
-import { checkRuns, countCoveredSteps, type ObservedRun, type RunFacts } from './runs/consistency.ts';
-import { isPlannedRun } from './runs/plan.ts';
+import {
+  checkRuns,
+  countCoveredSteps,
+  countReplannedSteps,
+  type ObservedRun,
+  type RunFacts,
+} from './runs/consistency.ts';
+import { isPlannedRun, readPlanning } from './runs/plan.ts';
 
 type Counts = Readonly<{ [what: string]: number }>;
 
@@ -61,6 +67,8 @@ export interface Report {
     readonly effects: number;
     /** The effects that had no approval but their exact plan's. */
     readonly covered: number;
+    /** Those of them that a later plan approved. */
+    readonly replanned: number;
     readonly decisions: Counts;
   };
   /** The runs that race for keys and budgets. */
@@ -150,6 +158,7 @@ export function reportOf(findings: Findings): Report {
       ends: countBy(runs.runs.map(describeRunEnd)),
       effects: runs.effects.length,
       covered: countCoveredSteps(runs),
+      replanned: countReplannedSteps(runs),
       decisions: countVerdicts(runs.decisions),
     },
     invoices: {
@@ -168,7 +177,7 @@ export function reportOf(findings: Findings): Report {
 }
 
 function describeRunEnd({ id, restore, status }: ObservedRun): string {
-  return `${isPlannedRun(id) ? 'plan, ' : ''}${restore?.temporal ?? 'kills'}, ${status}`;
+  return `${isPlannedRun(id) ? `${readPlanning(id)}, ` : ''}${restore?.temporal ?? 'kills'}, ${status}`;
 }
 
 function settlerOf(by: string | undefined): string {

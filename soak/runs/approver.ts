@@ -6,7 +6,7 @@ import type { Environment } from '../environment.ts';
 import { isAttemptOver } from '../reconciler.ts';
 import type { StepDecision, StepEffect } from './consistency.ts';
 import type { Holds } from './holds.ts';
-import { identifyStep, isPlannedRun, isWorkflowRun, UNTICKED } from './plan.ts';
+import { identifyStep, isPlannedRun, isWorkflowRun, nameList, UNTICKED } from './plan.ts';
 
 const WARNING = /may have happened|possible duplicate/i;
 
@@ -44,10 +44,11 @@ export async function decideSteps(environment: Environment, holds: Holds, decisi
   };
 
   const approvePlan = async (requestId: string, runId: string, plan: ExactPlan): Promise<void> => {
-    if (holds.arrive(runId, 'approve plan')) return;
     const steps = plan.steps.map(({ action }) => identifyStep(action.target['url']).step);
-    const skip = [steps.indexOf(UNTICKED) + 1];
-    await approve({ requestId, isWarned: false, plan: { runId, ticked: selectTicked(steps, skip) } }, skip);
+    if (holds.arrive(runId, `approve ${nameList(plan.number === undefined, steps)} list`)) return;
+    const skip = steps.includes(UNTICKED) ? [steps.indexOf(UNTICKED) + 1] : [];
+    const approved = { runId, number: plan.number ?? 1, ticked: selectTicked(steps, skip) };
+    await approve({ requestId, isWarned: false, plan: approved }, skip.length > 0 ? skip : undefined);
   };
 
   const decide = async (requestId: string, runId = ''): Promise<void> => {

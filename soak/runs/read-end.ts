@@ -1,9 +1,11 @@
 import { agentWorkflowId, runWorkflowId, turnWorkflowId } from '../../src/contract/ids.ts';
 import type { RunReport } from '../../src/contract/run/run.ts';
 import { describeWorkflow } from '../../src/lib/read-workflows.ts';
+import { MAX_PLANS } from '../../src/policy/agent/plan.ts';
 import { createDirectReader } from '../chats/approver.ts';
 import type { Environment } from '../environment.ts';
 import type { RunEnd } from './consistency.ts';
+import { readPlanning } from './plan.ts';
 
 /** A run has ended once the database says so, and neither its own workflow nor the user's still runs. */
 export async function readRunEnd(environment: Environment, runId: string): Promise<RunEnd> {
@@ -17,7 +19,8 @@ async function read(environment: Environment, runId: string): Promise<RunEnd> {
   if (row !== undefined && row.endedAt === undefined) return { status: 'open', reason: 'it is open in the database' };
 
   const run = await describeWorkflow(client.workflow, runWorkflowId(runId));
-  const turnIds = [1, 2].map((number) => turnWorkflowId(agentWorkflowId(runId, 'work'), number));
+  const length = readPlanning(runId) === 'replan' ? MAX_PLANS + 1 : 2;
+  const turnIds = Array.from({ length }, (_, index) => turnWorkflowId(agentWorkflowId(runId, 'work'), index + 1));
   const turns = await Promise.all(turnIds.map((id) => describeWorkflow(client.workflow, id)));
   const running = [run, ...turns].find((workflow) => workflow?.status.name === 'RUNNING');
   if (running !== undefined) return { status: 'open', reason: `${running.workflowId} is running` };

@@ -14,8 +14,9 @@ import type { Tally } from '../tally.ts';
 import { decideSteps, listStepEffects } from './approver.ts';
 import type { ObservedRun, RunFacts, StepDecision } from './consistency.ts';
 import { Holds } from './holds.ts';
-import { CROSSINGS, toRunId, toRunRequest, WORKFLOW } from './plan.ts';
+import { CROSSINGS, readPlanning, toRunId, toRunRequest, WORKFLOW, type Planning } from './plan.ts';
 import { readRunEnd } from './read-end.ts';
+import { createReplanScript } from './replan-script.ts';
 import { createScript, type ToolResult } from './script.ts';
 
 /** The runs whose agents are the user's workflows. */
@@ -49,14 +50,17 @@ export async function openRuns(environment: Environment, random: Random): Promis
   const targetUrl = `${operations.url}/slow/300`;
   const holds = new Holds();
   const conversations = new Map<string, readonly ToolResult[]>();
-  const model = new Model(createScript(targetUrl, holds, random.fork('model'), conversations));
+  const script = createScript(targetUrl, holds, random.fork('model'), conversations);
+  const urls = { accepting: targetUrl, refusing: `${operations.url}/refuse/400` };
+  const replanScript = createReplanScript(urls, holds, random.fork('replanning model'), conversations);
+  const model = new Model((prompt) => (readPlanning(prompt.turn.runId) === 'replan' ? replanScript : script)(prompt));
   await model.listen();
   const worker = await createUserWorker(environment, model.url);
   worker.start();
   const runs: ObservedRun[] = [];
   const decisions: StepDecision[] = [];
 
-  const newRunId = (hasPlan = false): string => toRunId(random.id(), hasPlan);
+  const newRunId = (planning: Planning = 'none'): string => toRunId(random.id(), planning);
   const start = async (runId: string, needsApproval: boolean): Promise<void> => {
     const request = toRunRequest(runId, needsApproval, targetUrl);
     while ((await calls.attempt('start a run', () => mandate.start(request, { runId }))) === undefined)
@@ -83,7 +87,7 @@ export async function openRuns(environment: Environment, random: Random): Promis
     async keepBusy(tally, leaving) {
       const killing = killUserWorker(worker, random.fork('kills'), tally, leaving);
       while (!leaving.aborted) {
-        const ids = [newRunId(), newRunId(true), newRunId(), newRunId(true)];
+        const ids = [newRunId(), newRunId('plan'), newRunId(), newRunId('plan'), newRunId('replan')];
         await Promise.all(ids.map((id, index) => start(id, index > 1)));
         await drive(ids, leaving);
         runs.push(...(await Promise.all(ids.map(observe))));
@@ -91,7 +95,8 @@ export async function openRuns(environment: Environment, random: Random): Promis
       await killing;
     },
     planRestore(temporal) {
-      const planned = new Map(CROSSINGS.map((crossing) => [newRunId(crossing.hasPlan), crossing]));
+      const crossings = CROSSINGS.filter(({ needsCurrentTemporal }) => !needsCurrentTemporal || temporal === 'current');
+      const planned = new Map(crossings.map((crossing) => [newRunId(crossing.planning), crossing]));
       const started: string[] = [];
       const misplaced = new Set<string>();
       return {

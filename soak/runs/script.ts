@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Decision, Turn } from '../../src/turn.ts';
-import { tool, type Script } from '../../test/workflows/workflow-agent/model.ts';
+import { tool, type Prompt, type Script } from '../../test/workflows/workflow-agent/model.ts';
 import type { Random } from '../random.ts';
 import type { Holds } from './holds.ts';
 import { ASKS_SEPARATELY, identifyStep, isPlannedRun, listExpectedSteps, PLANNED, type Step } from './plan.ts';
@@ -21,10 +21,9 @@ export function createScript(
 ): Script {
   return async (prompt) => {
     const { runId } = prompt.turn;
-    const results = prompt.messages.flatMap(({ content }) => content.map(({ output }) => output.value as ToolResult));
+    const results = listResults(prompt);
     conversations.set(runId, results);
-    const finished = results.filter((each) => typeof each === 'string' || each.outcome !== 'completed_with_error');
-    const step = listCalls(prompt.turn)[finished.length];
+    const step = listCalls(prompt.turn)[countFinished(results)];
     do await sleep(random.int(50, 300));
     while (holds.arrive(runId, step === undefined ? 'answer' : `propose ${step}`));
     // With digits, the words would look like an invented ID.
@@ -39,6 +38,14 @@ export function createScript(
     const target = { url: `${targetUrl}/${runId}/${step}/${wording}` };
     prompt.call(tool('webhook', { target, payload: { body } }));
   };
+}
+
+export function listResults({ messages }: Prompt): ToolResult[] {
+  return messages.flatMap(({ content }) => content.map(({ output }) => output.value as ToolResult));
+}
+
+export function countFinished(results: readonly ToolResult[]): number {
+  return results.filter((each) => typeof each === 'string' || each.outcome !== 'completed_with_error').length;
 }
 
 /** After a plan, the model proposes each step that didn't complete, even the unticked one, and then a follow-up. */

@@ -79,9 +79,13 @@ export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void
           'old, completed',
           'plan, kills, completed',
           'plan, old, completed',
+          'replan, kills, completed',
+          'replan, old, completed',
+          ...(restores === 3 ? ['replan, current, completed', 'replan, current, failed'] : []),
         ]),
       );
       expect(report.runs.covered).toBeGreaterThan(0);
+      expect(report.runs.replanned).toBeGreaterThan(0);
       // After the restore, the model rewords a step that already ran.
       expect(report.runs.decisions['reject, warned']).toBeGreaterThan(0);
       expect(Object.keys(report.invoices.ends)).toEqual(expect.arrayContaining(['kills, completed', 'old, key_used']));

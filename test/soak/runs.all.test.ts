@@ -86,11 +86,11 @@ it.each<[string, string, Partial<RunFacts>]>([
 
 /** A run with an exact plan. A step with a `!` had its own approval, despite a warning. */
 function planned(steps: string, approvedAtMs = 0): RunFacts {
-  const id = toRunId('r1', true);
+  const id = toRunId('r1', 'plan');
   const words = steps.split(' ');
   const effects = words.map((word, index) => anEffect(word.replace('!', '') as Step, index + 1, id));
   const approval = { verdict: 'approve', isWarned: true } as const;
-  const plan = { runId: id, ticked: ['drain', 'scale', 'reopen'] } as const;
+  const plan = { runId: id, number: 1, ticked: ['drain', 'scale', 'reopen'] } as const;
   const own = effects
     .filter((_, index) => words[index]?.endsWith('!'))
     .map(({ actionId, atMs }) => ({ ...approval, requestId: actionId, sentAtMs: atMs }));
@@ -108,5 +108,48 @@ it.each<[string[], string, RunFacts]>([
   [['order', 'order'], 'swapped steps', planned('drain reopen scale! announce!')],
   [['skipped'], 'a missing step', planned('drain scale! announce!')],
 ])('reports %j for a plan with %s', (books, _, facts) => {
+  expect(checkRuns(facts).map(({ book }) => book)).toEqual(books);
+});
+
+/** A run with `replan`. Each plan is its ticked steps, and a step with a `?` didn't run under it. */
+function replanned(plans: string[], end: Partial<ObservedRun> = {}): RunFacts {
+  const id = toRunId('r1', 'replan');
+  const effects: StepEffect[] = [];
+  const decisions = plans.map((plan, index): StepDecision => {
+    const words = plan.split(' ');
+    const sentAtMs = index * 10;
+    const ran = words.filter((word) => !word.endsWith('?')) as Step[];
+    effects.push(...ran.map((step, at) => anEffect(step, sentAtMs + at + 1, id)));
+    const ticked = words.map((word) => word.replace('?', '') as Step);
+    const approval = { requestId: `plan${index}`, verdict: 'approve', isWarned: false, sentAtMs } as const;
+    return { ...approval, plan: { runId: id, number: index + 1, ticked } };
+  });
+  return { runs: [{ id, status: 'completed', ...end }], effects, decisions };
+}
+
+const TWO_PLANS = ['drain scale? reopen?', 'scale reopen'];
+const THREE_PLANS = replanned([...TWO_PLANS, 'announce']);
+const LOST_LIST = {
+  atBackup: 'dependent list of 0',
+  atLoss: 'dependent list of 1',
+  needsApproval: false,
+  planning: 'replan',
+  temporal: 'current',
+  restoredAtMs: 50,
+  wasInPlace: true,
+} as const;
+
+it.each<[string[], string, RunFacts]>([
+  [[], 'three plans', THREE_PLANS],
+  [[], 'a lost list that fails it', replanned(TWO_PLANS, { status: 'failed', restore: LOST_LIST })],
+  [['unfinished'], 'a lost list that reads as the end', replanned(TWO_PLANS, { restore: LOST_LIST })],
+  [['unfinished'], 'a lost first list that reads as nothing to do', replanned([], { restore: LOST_LIST })],
+  [['double'], 'a step that two plans ran', replanned([...TWO_PLANS, 'reopen announce'])],
+  [
+    ['unpermitted'],
+    'a step that only an earlier plan approved',
+    { ...replanned(['drain scale? reopen?', 'scale', 'announce']), effects: THREE_PLANS.effects },
+  ],
+])('reports %j for a run that plans again, with %s', (books, _, facts) => {
   expect(checkRuns(facts).map(({ book }) => book)).toEqual(books);
 });
