@@ -12,6 +12,22 @@ it('a long report is shortened to the size of a workflow result, and counts the 
   expect(short.violations.length + (short.leftOut ?? 0)).toBe(5_000 + 2);
 });
 
+it.each([
+  [18, 60_000],
+  [100, 10_000],
+  [200, 65_000],
+])('a report lists all of %i effects whose receipts have %i bytes', (length, size) => {
+  const effect = { kind: 'export', title: 'Export '.repeat(28), status: 'completed', receipt: { id: 7 } } as const;
+  const receipt = { rows: 'x'.repeat(size) };
+  const large = Array.from({ length }, (_, index) => ({ ...effect, draftId: `${index}`.padEnd(24, '-'), receipt }));
+  const short = shortenReport({ ...EMPTY, effects: [...large, { ...effect, draftId: 'small' }] });
+
+  expect(short.effects).toHaveLength(length + 1);
+  expect(short.leftOut).toBeUndefined();
+  expect(short.effects[0]?.receipt).toEqual({ size: size + 11, note: expect.stringContaining('mandate show 0-') });
+  expect(short.effects.at(-1)?.receipt).toEqual({ id: 7 });
+});
+
 it('a short report is complete', () => {
   expect(shortenReport(EMPTY)).toBe(EMPTY);
 });
