@@ -6,17 +6,22 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { mayTakeEffect } from '../../policy/agent/earlier-actions.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
-import { currentAction, currentDigest, type DraftState } from '../../policy/dispatch/draft-state.ts';
+import { currentAction, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import { actionLabel } from '../../policy/dispatch/status-text.ts';
-import { readPlannedSteps } from '../../policy/plan/recording.ts';
 import { readChangesInError } from '../../policy/review/requested-changes.ts';
 import { findContinuation } from '../../policy/run/continuation.ts';
-import { isCorrectedPayload } from '../../policy/run/corrected-payload.ts';
+import { findCorrected, hasOtherKey } from '../../policy/run/corrections.ts';
+import {
+  listProposedActions,
+  listUncorrectedRefusals,
+  type ProposedAction,
+} from '../../policy/run/proposed-actions.ts';
 import type { Store } from '../../store/open.ts';
 import { toLabel } from '../../values/label.ts';
 import { asText } from '../../values/own-value.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { findActionTitle, summarizeByKind } from '../run/action-titles.ts';
+import { KIND_CHECKS } from '../run/read-actions.ts';
 
 /** Another action of a request's run, or of a run that it restarts. */
 export interface RunAction {
@@ -26,7 +31,7 @@ export interface RunAction {
   /** Such as `Done`, `Failed` or `Skipped`. */
   readonly label: string;
   readonly isDone?: boolean;
-  /** Unset if it's done or open, if the same action has completed since, or if it was sent back and corrected. */
+  /** Unset if it's done or open, or if it has been corrected since. */
   readonly problem?: 'failed' | 'unknown' | 'not_run' | undefined;
   readonly error?: string | undefined;
   readonly errorCause?: ErrorCause | undefined;
@@ -46,46 +51,58 @@ export async function listRunActions(
 ): Promise<RunAction[]> {
   // Of two parallel proposals, the later one can fail while the first still waits.
   const untilMs = own.question === undefined ? own.createdAtMs : (own.question.approval.endedAtMs ?? Infinity);
-  const proposed = await listProposed(run, store);
+  const runs = await listRestartedRuns(run, store);
+  const proposed = (await Promise.all(runs.map((each) => store.agents.listProposedInRun(each)))).flat();
   const others = proposed
     .filter(({ requestId, createdAtMs }) => requestId !== own.requestId && createdAtMs <= untilMs)
     .toSorted((a, b) => b.createdAtMs - a.createdAtMs);
-  const refusals = await store.ledger.listEntries({ run, type: 'proposal.refused' });
-  const accepted = [
-    ...proposed.map(({ draft, createdAtMs }) => ({
-      action: draft.request.action,
-      digest: draft.digests[0],
-      createdAtMs,
-    })),
-    ...[...(agent?.stepList?.steps ?? []), ...(agent?.nextList?.steps ?? [])]
-      .map(({ step }) => ({ ...step, createdAtMs: Infinity }))
-      .filter(({ digest }) => !proposed.some(({ draft }) => draft.digests[0] === digest)),
-  ];
+  const allRefusals = await store.ledger.listEntries({ run, type: 'proposal.refused' });
+  const refusals = allRefusals.filter(({ time }) => Date.parse(time) <= untilMs);
+
+  // Most runs have nothing to correct, and a ledger can be long.
+  const hasProblems = refusals.length > 0 || others.some(({ draft }) => findProblem(draft) !== undefined);
+  const ledgers = hasProblems ? await Promise.all(runs.map((each) => store.ledger.listEntries({ run: each }))) : [];
+  const attempts = ledgers.toReversed().flatMap((entries) => listProposedActions(entries, KIND_CHECKS));
+  const madeUp = findMadeUp([own, ...others], attempts);
   return [
-    ...others.map((each, index) => describeAction(each, [own, ...others.slice(0, index)])),
-    ...listRefused(
-      refusals.filter(({ time }) => Date.parse(time) <= untilMs),
-      accepted,
-    ),
+    ...others.map((each) => describeAction(each, madeUp.has(each.requestId))),
+    ...listRefused(refusals, listUncorrectedRefusals(attempts, ledgers[0] ?? [], own.requestId)),
     ...(own.draft === undefined || agent === undefined ? [] : listUnticked(agent, own.draft)),
   ].toSorted((a, b) => ORDER.indexOf(a.problem) - ORDER.indexOf(b.problem));
 }
 
-async function listProposed(run: string, store: ActionStore): Promise<ActionRequest[]> {
-  const own = await store.agents.listProposedInRun(run);
+/** Returns a run, followed by those that it restarts. */
+async function listRestartedRuns(run: string, store: ActionStore): Promise<string[]> {
   const restarted = findContinuation(await store.ledger.listEntries({ run, type: 'run.started' }))?.of;
-  return restarted === undefined ? own : [...own, ...(await listProposed(restarted, store))];
+  return restarted === undefined ? [run] : [run, ...(await listRestartedRuns(restarted, store))];
 }
 
-function describeAction(state: ActionRequest, later: readonly RequestState[]): RunAction {
+/** Returns the IDs of the requests that another one has corrected. `states` has the latest first. */
+function findMadeUp(states: readonly RequestState[], attempts: readonly ProposedAction[]): Set<string | undefined> {
+  const drafts = new Map(states.map(({ requestId, draft }) => [requestId, draft]));
+  const shown = attempts.filter(({ actionId = '' }) => drafts.has(actionId));
+  // A retry doesn't settle an unknown outcome.
+  const missed = shown.filter(({ status }) => status !== 'refused' && status !== 'dropped' && !mayTakeEffect(status));
+  const completed = shown.filter(({ status }) => status === 'completed');
+  const corrected = [...findCorrected(missed, completed)].map(({ actionId }) => actionId);
+
+  // Approvers may ask to change any value, so the request for the new version doesn't count the old one as a problem.
+  const readKey = (state: RequestState): Pick<ProposedAction, 'keyDigest'> =>
+    shown.find(({ actionId }) => actionId === state.requestId) ?? {};
+  const isRevised = (state: RequestState, index: number): boolean =>
+    state.draft?.error !== undefined &&
+    readChangesInError(state.draft) !== undefined &&
+    states
+      .slice(0, index)
+      .filter((later) => later.draft?.request.action.kind === state.draft?.request.action.kind)
+      .some((later) => !hasOtherKey(readKey(later), readKey(state)));
+  return new Set([...corrected, ...states.filter(isRevised).map(({ requestId }) => requestId)]);
+}
+
+function describeAction(state: ActionRequest, isMadeUp: boolean): RunAction {
   const { requestId: id, draft } = state;
   const { status, error, errorCause } = draft;
   const changes = error === undefined ? undefined : readChangesInError(draft);
-  const isMadeUp = later.some(({ draft: other }) =>
-    changes === undefined
-      ? other?.status === 'completed' && currentDigest(other) === currentDigest(draft)
-      : other?.request.action.kind === draft.request.action.kind,
-  );
   return {
     id,
     title: findActionTitle(state) ?? summarize(currentAction(draft), draft.adjustments),
@@ -107,42 +124,23 @@ function summarize(action: Action, adjustments?: Adjustments): string {
   return summarizeByKind(action, adjustments) ?? redactSecrets(toLabel(action.kind));
 }
 
-interface AcceptedProposal {
-  readonly action: Action;
-  readonly digest: string | undefined;
-  /** Infinite for a step that hasn't been reached. */
-  readonly createdAtMs: number;
-}
-
-/** Leaves out the proposals that the agent went on to correct. */
-function listRefused(refusals: readonly LedgerEntry[], accepted: readonly AcceptedProposal[]): RunAction[] {
+function listRefused(refusals: readonly LedgerEntry[], uncorrected: readonly ProposedAction[]): RunAction[] {
   const refused = new Map<string, RunAction>();
-  for (const entry of refusals) {
-    const action = Action.safeParse(entry.body['action']).data;
-    if (action === undefined || accepted.some((other) => isCorrection(other, action, entry))) continue;
-    const error = asText(entry.body['reason']);
-    refused.set(identifySubject(action), { title: summarize(action), label: 'Refused', problem: 'not_run', error });
+  for (const { body, position } of refusals) {
+    const action = Action.safeParse(body['action']).data;
+    const attempt = uncorrected.find(
+      ({ status, positions }) => status === 'refused' && positions.proposed === position,
+    );
+    if (action === undefined || attempt === undefined) continue;
+    const described = { title: summarize(action), label: 'Refused', error: asText(body['reason']) };
+    refused.set(identifySubject(action, attempt.keyDigest), { ...described, problem: 'not_run' });
   }
   return [...refused.values()];
 }
 
-function isCorrection(
-  { action, digest, createdAtMs }: AcceptedProposal,
-  refused: Action,
-  { body, time }: LedgerEntry,
-): boolean {
-  if (action.kind !== refused.kind || canonicalize(action.target) !== canonicalize(refused.target)) return false;
-  if (canonicalize(action.payload) === canonicalize(refused.payload)) return true;
-  if (createdAtMs < Date.parse(time) || readPlannedSteps(body).includes(digest)) return false;
-  return hasTarget(refused) || (body['outcome'] === 'Invalid' && isCorrectedPayload(refused.payload, action.payload));
-}
-
-function identifySubject(action: Action): string {
-  return canonicalize([action.kind, action.target, hasTarget(action) || action.payload]);
-}
-
-function hasTarget({ target }: Action): boolean {
-  return Object.keys(target).length > 0;
+/** Several tries at one action count once. */
+function identifySubject({ kind, target, payload }: Action, keyDigest = ''): string {
+  return canonicalize([kind, target, keyDigest, Object.keys(target).length > 0 || payload]);
 }
 
 function listUnticked({ stepList, planProgress }: AgentRecord, { step }: DraftState): RunAction[] {

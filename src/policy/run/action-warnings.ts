@@ -1,14 +1,11 @@
-import { digestOf } from '../../contract/canonical.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import type { RunWarning } from '../../contract/run/run.ts';
 import { isFinalStatus } from '../dispatch/draft-state.ts';
-import { isCorrectedPayload } from './corrected-payload.ts';
+import { findCorrected, isIdentical, isProposedAfter } from './corrections.ts';
 import type { ProposedAction } from './proposed-actions.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 
 type Ending = readonly [code: RunWarning['code'], words: string];
-
-const EMPTY = digestOf({});
 
 const ENDINGS: Partial<Record<ProposedAction['status'] | NonNullable<ProposedAction['flaw']>, Ending>> = {
   completed_with_error: ['action_failed', 'failed'],
@@ -18,6 +15,10 @@ const ENDINGS: Partial<Record<ProposedAction['status'] | NonNullable<ProposedAct
   cancelled: ['action_not_run', "was withdrawn, so it didn't run"],
   verify_failed: ['action_not_run', "was refused, so it didn't run"],
   refused: ['action_not_run', "was refused, so it didn't run"],
+  dropped: [
+    'action_not_run',
+    "was approved, but its plan stopped first and no later plan included it, so it didn't run",
+  ],
   invalid: ['action_not_run', "was invalid, so it didn't run"],
   unreadable: ['action_not_run', "was invalid, so it didn't run"],
   sent_back: ['action_not_run', "was sent back for changes, so it didn't run"],
@@ -32,6 +33,10 @@ export function listActionWarnings(
   all: readonly ProposedAction[],
 ): RunWarning[] {
   const completed = all.filter(({ status }) => status === 'completed');
+  const corrected = findCorrected(
+    all.filter(({ status }) => status !== 'completed'),
+    completed,
+  );
   const firstRuns = new Map(completed.toReversed().map((action) => [action.digest, action]));
   // A coding agent proposes nothing itself. Mandate delivers its work, and each round replaces the one before.
   const areDeliveries = stage.agent.adapter !== 'command';
@@ -42,19 +47,22 @@ export function listActionWarnings(
     const plannedRuns = timesPlanned > 1 ? listIdenticalRuns(action, own).slice(0, timesPlanned) : undefined;
     if (status === 'completed') {
       const first = firstRuns.get(action.digest) ?? action;
-      if (areDeliveries || first === action || !isSame('digest', first, action)) return undefined;
+      if (areDeliveries || first === action || !isIdentical(first, action)) return undefined;
       if (plannedRuns?.includes(action) && plannedRuns.includes(first)) return undefined;
       return ['action_repeated', `is identical to action ${first.actionId}, and both ran`];
     }
     // A retry doesn't make this harmless, because both may have run.
-    if (status !== 'refused' && !isFinalStatus(status)) return UNFINISHED;
-    if (action.isUnticked === true && (status === 'refused' || status === 'rejected')) return undefined;
-    if (plannedRuns !== undefined && plannedRuns.length < timesPlanned) return ENDINGS[flaw ?? status];
+    if (status !== 'refused' && status !== 'dropped' && !isFinalStatus(status)) return UNFINISHED;
+    if (action.isUnticked === true && ['refused', 'dropped', 'rejected'].includes(status)) return undefined;
+    if (plannedRuns !== undefined && plannedRuns.length < timesPlanned) {
+      const others = completed.filter((other) => !plannedRuns.includes(other));
+      return findCorrected([action], others).size > 0 ? undefined : ENDINGS[flaw ?? status];
+    }
     const later = own.filter((other) => other.kind === action.kind && isProposedAfter(other, action));
     if (areDeliveries && later.length > 0) return undefined;
     // A refused proposal has no ID, so only the last of several identical tries is worth naming.
-    if (status === 'refused' && later.some((other) => isSame('digest', other, action))) return undefined;
-    return completed.some((other) => makesUpFor(other, action, all)) ? undefined : ENDINGS[flaw ?? status];
+    if (status === 'refused' && later.some((other) => isIdentical(other, action))) return undefined;
+    return corrected.has(action) ? undefined : ENDINGS[flaw ?? status];
   };
 
   return own.flatMap((action) => {
@@ -69,63 +77,15 @@ export function findDeclaredKind({ actions }: AgentStage, { kind }: ProposedActi
 }
 
 function listIdenticalRuns(action: ProposedAction, actions: readonly ProposedAction[]): ProposedAction[] {
-  return actions.filter((other) => other.status === 'completed' && isSame('digest', other, action));
-}
-
-function makesUpFor(ran: ProposedAction, missed: ProposedAction, all: readonly ProposedAction[]): boolean {
-  if (ran.kind !== missed.kind) return false;
-  if (isSame('digest', ran, missed)) return true;
-  const { proposed, ended } = missed.positions;
-  if (ran.positions.proposed < proposed || missed.plannedBefore?.includes(ran.digest)) return false;
-  // A request is often withdrawn only after its replacement has run.
-  if (ran.positions.started < (missed.status === 'cancelled' ? proposed : ended)) return false;
-
-  const hasSameTarget = isSame('targetDigest', ran, missed);
-  const hasSamePayload = isSame('payloadDigest', ran, missed);
-  if (hasSameTarget && (missed.targetDigest !== EMPTY || hasSamePayload)) return true;
-  if (!isProposedAfter(ran, missed)) return false;
-  switch (missed.flaw) {
-    case undefined:
-      return false;
-    case 'sent_back':
-      // The payload was meant to change, so an empty target has to do.
-      return hasSameTarget;
-    case 'invalid':
-      return hasSamePayload || (hasSameTarget && isCorrectedPayload(missed.payload ?? {}, ran.payload ?? {}));
-    case 'unreadable':
-      return ran.stage === missed.stage && (hasSameTarget || (missed.targetDigest ?? EMPTY) === EMPTY);
-    case 'withheld':
-      return hasSamePayload && hasOwnCorrection(missed, ran, all);
-  }
-}
-
-/** If two IDs were withheld and the agent confirms or corrects one, the other is still missing. */
-function hasOwnCorrection(missed: ProposedAction, correction: ProposedAction, all: readonly ProposedAction[]): boolean {
-  const alike = all.filter((other) => other.kind === missed.kind && isSame('payloadDigest', other, missed));
-  const withheld = alike.filter(({ flaw }) => flaw === 'withheld');
-  const ran = alike.filter((other) => other.status === 'completed' && isProposedAfter(other, missed));
-  const since = withheld.filter((other) => !isProposedAfter(missed, other) && isProposedAfter(correction, other));
-  return countMissingFrom(withheld, ran) >= countMissingFrom(ran, since);
-}
-
-function countMissingFrom(others: readonly ProposedAction[], actions: readonly ProposedAction[]): number {
-  const known = new Set(others.map(({ digest }) => digest));
-  return new Set(actions.map(({ digest }) => digest).filter((digest) => !known.has(digest))).size;
-}
-
-function isProposedAfter(action: ProposedAction, earlier: ProposedAction): boolean {
-  return action.positions.proposed > earlier.positions.ended;
-}
-
-function isSame(part: 'digest' | 'targetDigest' | 'payloadDigest', a: ProposedAction, b: ProposedAction): boolean {
-  return a[part] !== undefined && a[part] === b[part];
+  return actions.filter((other) => other.status === 'completed' && isIdentical(other, action));
 }
 
 function createWarning(stage: AgentStage, action: ProposedAction, [code, words]: Ending): RunWarning {
   const { actionId, positions } = action;
   const kind = findDeclaredKind(stage, action);
   const subject = kind === undefined ? 'An action' : `The ${kind} action`;
-  const reference = actionId ?? `ledger entry ${positions.proposed}`;
+  const step = action.status === 'dropped' ? `step ${action.number} of request ${action.planId}` : undefined;
+  const reference = actionId ?? step ?? `ledger entry ${positions.proposed}`;
   const text = `${subject} in stage ${action.stage} (${reference}) ${words}.`;
   return { code, stage: action.stage, ...omitUndefined({ kind, actionId }), text };
 }

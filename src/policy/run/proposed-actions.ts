@@ -1,116 +1,135 @@
 import { Action } from '../../contract/action.ts';
-import { selectTicked, type PlanStep } from '../../contract/agent/exact-plan.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import type { RunEvent } from '../../contract/run/event.ts';
 import { asText } from '../../values/own-value.ts';
-import { REDACTED } from '../../values/secrets.ts';
 import { readPlannedSteps } from '../plan/recording.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
-import { trackPlans, type RecordedPlan } from './recorded-plans.ts';
+import { findCorrected, isIdentical, isProposedAfter, type Attempt } from './corrections.ts';
+import { describeParts, listPlannedSteps, type PlannedStep } from './planned-steps.ts';
 import { buildReport } from './report.ts';
 
 /** An action that an agent proposed, and what became of it. */
-export interface ProposedAction {
+export interface ProposedAction extends Attempt {
   readonly run: string;
-  readonly stage: string;
-  readonly kind: string;
-  /** Missing if the proposal was refused. */
+  /** Missing if it never became an action. */
   readonly actionId?: string;
-  readonly status: DraftStatus | 'refused';
-  /** Set if the agent was expected to propose a corrected version. */
-  readonly flaw?: 'withheld' | 'invalid' | 'unreadable' | 'sent_back' | undefined;
-  /** Includes any edits. */
-  readonly digest?: string | undefined;
-  /** These describe the action as it was proposed, and are missing if that part can't be compared. */
-  readonly targetDigest?: string | undefined;
-  readonly payloadDigest?: string | undefined;
-  readonly payload?: JsonObject;
-  /** For a refusal in PLAN: the digests of the steps that the agent had already proposed. */
-  readonly plannedBefore?: readonly unknown[];
-  /** How many ticked steps of its stage's exact plan are identical to it. */
+  /** `dropped` is an approved step that never started, and that the stage's later plans don't list. */
+  readonly status: DraftStatus | 'refused' | 'dropped';
+  /** With `dropped`: its number in the plan. */
+  readonly number?: number;
+  /** How often the approved plans of its stage want it to run. */
   readonly timesPlanned?: number;
-  /** Set if it's a step that approvers left out of a plan, or the refused first version of one. */
+  /** Set if it's a step that approvers left out of a plan, or an earlier version of one. */
   readonly isUnticked?: boolean;
-  /** Positions in the ledger. `started` is that of the claim, if there was one. */
-  readonly positions: Readonly<Record<'proposed' | 'started' | 'ended', number>>;
 }
 
-/** Lists the proposals in the ledger entries of one run. `isValid` checks an action against its kind. */
-export function listProposedActions(
-  entries: readonly LedgerEntry[],
-  isValid: (action: Action) => boolean,
-): ProposedAction[] {
+/** What only the kinds' modules know. */
+export interface KindChecks {
+  isValid(action: Action): boolean;
+  digestKey(action: Action, runInputs?: JsonObject): string | undefined;
+}
+
+/** Lists the proposals in the ledger entries of one run, oldest first. */
+export function listProposedActions(entries: readonly LedgerEntry[], kinds: KindChecks): ProposedAction[] {
   const report = buildReport(entries);
   const effects = new Map(report.effects.map((effect) => [effect.draftId, effect]));
   const votes = new Map(report.approvals.map(({ requestId, decisions }) => [requestId, decisions]));
-  const steps = new Map(entries.map((entry) => [`${entry.type} ${asText(entry.body['draftId'])}`, entry]));
+  const lastEntries = new Map(
+    entries.map((entry) => [`${entry.type} ${asText(entry.body['draftId'] ?? entry.body['requestId'])}`, entry]),
+  );
+  const steps = listPlannedSteps(entries);
 
   const findFlaw = (actionId: string, action: Action | undefined): ProposedAction['flaw'] => {
     const decisions = votes.get(actionId);
     if (decisions !== undefined) return hasRequestedChanges(decisions) ? 'sent_back' : undefined;
-    return action === undefined || isValid(action) ? undefined : 'invalid';
+    return action === undefined || kinds.isValid(action) ? undefined : 'invalid';
   };
 
   const readAccepted = ({ run, body, position }: LedgerEntry): ProposedAction => {
     const actionId = asText(body['draftId']) ?? '';
-    const findStep = (type: LedgerEntry['type']): LedgerEntry | undefined => steps.get(`${type} ${actionId}`);
-    const created = findStep('draft.created')?.body;
+    const findEntry = (type: LedgerEntry['type']): LedgerEntry | undefined => lastEntries.get(`${type} ${actionId}`);
+    const created = findEntry('draft.created')?.body;
     const action = Action.safeParse(created?.['action']).data;
+    const edited = Action.safeParse(findEntry('approval.edited')?.body['action']).data;
+    const editedKey = edited && kinds.digestKey(edited, Adjustments.safeParse(created?.['adjustments']).data?.inputs);
     const { status = 'pending', digests } = effects.get(actionId) ?? {};
-    const end = findStep('effect.reconciled') ?? findStep('effect.settled') ?? findStep('draft.ended');
+    const end = findEntry('effect.reconciled') ?? findEntry('effect.settled') ?? findEntry('draft.ended');
     const ended = end?.position ?? Infinity;
+    const stage = asText(body['stage']) ?? '';
+    const isStep = created?.['step'] !== undefined;
+    const step = steps.findLast((each) => isStep && each.stage === stage && each.positions.proposed < position);
     return {
       run,
-      stage: asText(body['stage']) ?? '',
+      stage,
       kind: asText(body['kind']) ?? '',
       actionId,
       status,
+      isWithdrawn: status === 'cancelled',
       flaw: status === 'rejected' ? findFlaw(actionId, action) : undefined,
       digest: digests?.at(-1) ?? asText(created?.['digest']),
-      positions: { proposed: position, started: findStep('effect.claimed')?.position ?? ended, ended },
+      keyDigest: editedKey ?? asText(body['keyDigest']),
+      planId: step?.planId,
+      siblings: step?.siblings,
+      positions: { proposed: position, started: findEntry('effect.claimed')?.position ?? ended, ended },
       ...(action && describeParts(action)),
     };
   };
 
+  const overflow = entries.filter(isOverflow).map(({ body }) => body['digest']);
   const actions = entries.flatMap((entry) => {
     if (entry.type === 'proposal.accepted') return readAccepted(entry);
     const isUnreadable = entry.type === 'message.refused' && entry.body['actionKind'] !== undefined;
-    return entry.type === 'proposal.refused' || isUnreadable ? readRefused(entry) : [];
+    return entry.type === 'proposal.refused' || isUnreadable ? readRefused(entry, overflow) : [];
   });
-  const plans = (entries as readonly (LedgerEntry & RunEvent)[]).reduce(trackPlans, []);
-  const approved = plans.filter(({ isApproved }) => isApproved);
-  return approved.length === 0 ? actions : actions.map((action) => compareWithPlans(action, approved));
+  return steps.length === 0 ? actions : compareWithPlans(actions, steps);
 }
 
-function compareWithPlans(action: ProposedAction, plans: readonly RecordedPlan[]): ProposedAction {
-  const own = plans.findLast(({ stage }) => stage === action.stage);
-  const isIdentical = ({ digest }: PlanStep): boolean => digest === action.digest;
-  const timesPlanned = selectTicked(own?.steps ?? [], own?.skip ?? []).filter(isIdentical).length;
-  if (timesPlanned > 0) return { ...action, timesPlanned };
-
-  // An unticked step is refused in later stages too.
-  const isRepeat = plans.flatMap(selectUnticked).some(isIdentical);
-  const isFirstVersion = own !== undefined && selectUnticked(own).some((step) => correctsProposal(step, action));
-  return { ...action, isUnticked: isRepeat || isFirstVersion };
+/** Returns the refused proposals that no later proposal or step corrects. `shownId` may be a plan that still waits. */
+export function listUncorrectedRefusals(
+  actions: readonly ProposedAction[],
+  entries: readonly LedgerEntry[],
+  shownId?: string,
+): ProposedAction[] {
+  const refused = actions.filter(({ status }) => status === 'refused');
+  const accepted = actions.filter(({ actionId }) => actionId !== undefined);
+  const steps = listPlannedSteps(entries, shownId).filter(({ fate }) => fate === 'listed' || fate === 'unticked');
+  const unproposed = steps.filter((step) => !accepted.some((action) => isIdentical(action, step)));
+  const corrected = findCorrected(refused, [...accepted, ...unproposed]);
+  return refused.filter((action) => !corrected.has(action));
 }
 
-function selectUnticked({ steps, skip }: RecordedPlan): PlanStep[] {
-  return steps.filter((_, index) => skip.includes(index + 1));
+function compareWithPlans(proposed: readonly ProposedAction[], steps: readonly PlannedStep[]): ProposedAction[] {
+  const dropped = steps
+    .filter(({ fate }) => fate === 'dropped')
+    .map((step) => ({ ...step, status: 'dropped' as const }));
+  const actions = [...proposed.map((action) => linkRefusedStep(action, steps)), ...dropped].sort(
+    (a, b) => a.positions.proposed - b.positions.proposed,
+  );
+  const unticked = steps.filter(({ fate }) => fate === 'unticked');
+  const wanted = steps.filter(({ fate, isMoved }) => fate !== 'unticked' && !isMoved);
+  const firstVersions = findCorrected(
+    actions.filter(({ status }) => status === 'refused' || status === 'dropped'),
+    unticked,
+  );
+
+  return actions.map((action) => {
+    const timesPlanned = wanted.filter((step) => step.stage === action.stage && isIdentical(step, action)).length;
+    if (timesPlanned > 0 && action.status !== 'dropped') return { ...action, timesPlanned };
+    // An unticked step is refused in later stages too.
+    const isRepeat = unticked.some((step) => isIdentical(step, action));
+    return { ...action, timesPlanned, isUnticked: isRepeat || firstVersions.has(action) };
+  });
 }
 
-function correctsProposal(
-  { action, digest: own }: PlanStep,
-  { status, kind, flaw, ...refused }: ProposedAction,
-): boolean {
-  if (status !== 'refused' || action.kind !== kind || refused.plannedBefore?.includes(own)) return false;
-  const matches = (part: JsonObject, digest: string | undefined): boolean =>
-    Object.keys(part).length > 0 && digestOf(part) === digest;
-  // The target is often the mistake in an invalid or withheld action.
-  const hasSamePayload = flaw !== undefined && matches(action.payload, refused.payloadDigest);
-  return hasSamePayload || matches(action.target, refused.targetDigest);
+/** A step that is refused when it's reached has no action that names its plan. */
+function linkRefusedStep(action: ProposedAction, steps: readonly PlannedStep[]): ProposedAction {
+  if (action.status !== 'refused') return action;
+  const stopped = steps.filter(({ fate, stage }) => fate === 'stopped' && stage === action.stage);
+  const step = stopped.findLast((each) => isIdentical(each, action) && isProposedAfter(action, each));
+  return step === undefined ? action : { ...action, planId: step.planId, siblings: step.siblings };
 }
 
 const FLAWS = new Map<unknown, ProposedAction['flaw']>([
@@ -119,14 +138,20 @@ const FLAWS = new Map<unknown, ProposedAction['flaw']>([
   ['Invalid', 'invalid'],
 ]);
 
-function readRefused({ run, type, body, position }: LedgerEntry): ProposedAction {
-  const positions = { proposed: position, started: position, ended: position };
+function isOverflow({ type, body }: LedgerEntry): boolean {
+  return type === 'proposal.refused' && body['outcome'] === 'TooMany' && body['digest'] !== undefined;
+}
+
+/** `overflow` has the digests of the steps that didn't fit into a list. */
+function readRefused(entry: LedgerEntry, overflow: readonly unknown[]): ProposedAction {
+  const { run, type, body, position } = entry;
   const refused = {
     run,
     stage: asText(body['stage']) ?? '',
     status: 'refused',
-    positions,
-    plannedBefore: readPlannedSteps(body),
+    keyDigest: asText(body['keyDigest']),
+    positions: { proposed: position, started: position, ended: position },
+    siblings: [...readPlannedSteps(body), ...(isOverflow(entry) ? overflow : [])],
   } as const;
   const targetDigest = asText(body['targetDigest']);
   if (type === 'message.refused')
@@ -134,26 +159,8 @@ function readRefused({ run, type, body, position }: LedgerEntry): ProposedAction
 
   const flaw = FLAWS.get(body['outcome']);
   const action = Action.safeParse(body['action']).data;
-  if (action === undefined) {
-    // A proposal that exceeds a limit isn't recorded in full.
-    return {
-      ...refused,
-      kind: asText(body['kind']) ?? '',
-      flaw,
-      targetDigest,
-    };
-  }
+  // A proposal that exceeds a limit isn't recorded in full.
+  if (action === undefined)
+    return { ...refused, kind: asText(body['kind']) ?? '', flaw, digest: asText(body['digest']), targetDigest };
   return { ...refused, kind: action.kind, flaw, digest: digestOf(action), ...describeParts(action) };
-}
-
-function describeParts({
-  target,
-  payload,
-}: Action): Pick<ProposedAction, 'targetDigest' | 'payloadDigest' | 'payload'> {
-  return { targetDigest: digestUnlessRedacted(target), payloadDigest: digestUnlessRedacted(payload), payload };
-}
-
-/** Two different credentials look the same in the ledger. */
-function digestUnlessRedacted(part: JsonObject): string | undefined {
-  return JSON.stringify(part).includes(REDACTED) ? undefined : digestOf(part);
 }

@@ -19,7 +19,8 @@ export function applyRunActions(run: RunRecord, { current, restarted }: RunActio
     const isCopied = own.some((action) => action.run !== run.runId);
     const interruptions = record.warnings?.filter(({ code }) => code === 'agent_interrupted') ?? [];
     const warnings = listActionWarnings(stage, own, isCopied ? [...current, ...restarted] : current);
-    const actions = own.map((action) => ({
+    const proposed = own.filter(({ status }) => status !== 'dropped');
+    const actions = proposed.map((action) => ({
       actionId: action.actionId ?? '',
       kind: findDeclaredKind(stage, action) ?? '',
       outcome: action.status,
