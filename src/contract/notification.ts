@@ -28,6 +28,7 @@ export const NotificationClass = z.enum([
   'violation_detected',
   'agent_revoked',
   'agent_stalled',
+  'plan_waiting',
   'plan_stopped',
   'run_paused',
   'run_failed',

@@ -34,7 +34,7 @@ export function applyRefusal(
     case 'rejected':
       return draft.endWithoutExecution('rejected', { error, errorCause });
     case 'postponed':
-      return draft.deferExecution({ result: 'frozen', awaits: 'rules', error }, nowMs);
+      return draft.awaitCheck({ result: 'frozen', awaits: 'rules', error }, nowMs);
     case 'no_worker':
       return draft.awaitWorker(error, nowMs);
     case 'not_covered':
