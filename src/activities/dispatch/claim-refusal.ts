@@ -4,7 +4,7 @@ import type { LimitAnswer } from '../../contract/dispatch/limits.ts';
 import { subjectOf } from '../../contract/dispatch/subject.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
-import { toKeyError } from '../../policy/dispatch/action-key.ts';
+import { explainAlreadyDone, toKeyError } from '../../policy/dispatch/action-key.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
 import type { ClaimResult } from '../../store/dispatch/claims.ts';
@@ -68,8 +68,13 @@ export function applyClaimRefusal(changing: DraftLifecycle, result: RefusedClaim
       return result.stop.kind === 'revoked'
         ? changing.endWithoutExecution('cancelled', toActionError('other', explainRevocation(draft)))
         : changing.deferExecution({ result: 'frozen', error: explainStoppedEffects(result.stop, draft) }, nowMs);
-    case 'duplicate':
+    case 'duplicate': {
+      // An edited step is no longer what its plan lists.
+      const isListed = changing.draft.step !== undefined && changing.draft.edited === undefined;
+      const done = isListed ? explainAlreadyDone(draft, result.other) : undefined;
+      if (done !== undefined) return changing.endWithoutExecution('cancelled', done);
       return changing.endWithoutExecution('rejected', toKeyError(result.other, draft.run));
+    }
     case 'unconfirmed':
       return changing.awaitConfirmation(result.restoredFrom, nowMs);
     case 'limited':

@@ -3,7 +3,7 @@ import type { Draft } from '../../contract/dispatch/draft.ts';
 import { parseActionWithItsKind, type ReadyAction } from '../../kinds/table.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import { digestGist } from '../../policy/call/remarks.ts';
-import { STARTED_STATUSES, digestKey } from '../../policy/dispatch/action-key.ts';
+import { OPEN_OR_DONE, STARTED_STATUSES, digestKey, pickKeyHolder } from '../../policy/dispatch/action-key.ts';
 import { readAdjustmentsField } from '../../policy/dispatch/adjustments.ts';
 import { currentAction, type DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
 import { toRuleInput } from '../../policy/dispatch/ruling.ts';
@@ -33,8 +33,6 @@ export function followEditedKey(state: RequestState): RequestState {
   return { ...state, draft: { ...draft, key: digestKey(action.kind, ready.key) } };
 }
 
-const OPEN_OR_DONE = ['pending', 'suspended', 'approved', ...STARTED_STATUSES];
-
 /** Spares approvers a request that couldn't run. Only the check in the claim's transaction is safe from races. */
 export async function findKeyHolder(
   draftId: string,
@@ -45,7 +43,7 @@ export async function findKeyHolder(
   if (key === undefined) return undefined;
   // Two actions that were opened together would refuse each other when both are sent for approval.
   const others = await claims.listDuplicates(draftId, { key }, isReopened ? STARTED_STATUSES : OPEN_OR_DONE);
-  return others.find(({ draft }) => STARTED_STATUSES.includes(draft.status)) ?? others[0];
+  return pickKeyHolder(others);
 }
 
 /** Includes actions that people have rejected, so that rewording one doesn't get around them. */

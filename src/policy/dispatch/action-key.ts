@@ -1,11 +1,13 @@
 import { digestOf } from '../../contract/canonical.ts';
+import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { ActionError } from '../../contract/dispatch/error-cause.ts';
+import { isReturnedError } from '../../values/is-returned-error.ts';
 import { describeEarlierStatus } from '../agent/earlier-actions.ts';
 import type { ActionRequest, RequestState } from '../approval/request-state.ts';
 import { listRequestWarnings } from '../approval/warnings.ts';
 import { toActionError } from './action-error.ts';
-import type { DraftState } from './draft-state.ts';
+import { currentAction, type DraftState } from './draft-state.ts';
 
 export function digestKey(kind: string, key: string): string {
   return digestOf(['key', kind, key]);
@@ -13,6 +15,14 @@ export function digestKey(kind: string, key: string): string {
 
 /** The statuses of an action that has had its effect, or may have. */
 export const STARTED_STATUSES: readonly DraftStatus[] = ['executing', 'needs_reconciliation', 'completed'];
+
+/** The statuses in which an action holds its key. */
+export const OPEN_OR_DONE: readonly string[] = ['pending', 'suspended', 'approved', ...STARTED_STATUSES];
+
+/** Of several actions with one key, the one that has started matters most. */
+export function pickKeyHolder(others: readonly ActionRequest[]): ActionRequest | undefined {
+  return others.find(({ draft }) => STARTED_STATUSES.includes(draft.status)) ?? others[0];
+}
 
 /** Returns whether an action is waiting to start, but may have run after a restored backup. */
 export function isHeldOpen({ restoredFrom, status }: DraftState): boolean {
@@ -25,6 +35,28 @@ export function toKeyError({ requestId, draft }: ActionRequest, run: string): Ac
   const status = isHeldOpen(draft) ? 'needs_reconciliation' : draft.status;
   const error = `${holder} has the same key, and ${describeEarlierStatus(status)}.`;
   return toActionError(draft.status === 'completed' ? 'key_used' : 'key_held', error);
+}
+
+/**
+ * Returns why a step isn't needed, if the action that has used its key did exactly what the step would do. Retention
+ * removes the values that this takes.
+ */
+export function explainAlreadyDone(
+  step: { readonly digest: string; readonly adjustments?: Adjustments | undefined; readonly run: string },
+  { requestId, draft }: ActionRequest,
+): ActionError | undefined {
+  const { status, receipt, adjustments } = draft;
+  if (status !== 'completed' || receipt === undefined || isReturnedError(receipt)) return undefined;
+  if (digestOf(currentAction(draft)) !== step.digest) return undefined;
+  if (adjustments === undefined || step.adjustments === undefined) return undefined;
+  if (digestAdjustments(adjustments) !== digestAdjustments(step.adjustments)) return undefined;
+
+  const other = draft.request.run === step.run ? `(${requestId})` : 'in another run';
+  return toActionError('already_done', `An identical action ${other} already ran, so this step wasn't needed.`);
+}
+
+function digestAdjustments({ added, dropped, inputs = {} }: Adjustments): string {
+  return digestOf([added, dropped, inputs]);
 }
 
 /** Returns whether all who approved an action knew of a possible duplicate, because one of the two requests warned. */
