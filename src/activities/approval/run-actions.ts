@@ -114,7 +114,8 @@ function describeAction(state: ActionRequest, isMadeUp: boolean): RunAction {
   };
 }
 
-function findProblem({ status, restoredFrom }: DraftState): RunAction['problem'] {
+function findProblem({ status, restoredFrom, errorCause }: DraftState): RunAction['problem'] {
+  if (errorCause?.code === 'already_done') return undefined;
   if (status === 'completed_with_error' || status === 'terminal_unrecoverable') return 'failed';
   if (status === 'needs_reconciliation' || (status === 'approved' && restoredFrom !== undefined)) return 'unknown';
   return mayTakeEffect(status) ? undefined : 'not_run';

@@ -42,6 +42,7 @@ export function listActionWarnings(
   const areDeliveries = stage.agent.adapter !== 'command';
 
   const findEnding = (action: ProposedAction): Ending | undefined => {
+    if (action.isAlreadyDone === true) return undefined;
     const { status, flaw, timesPlanned = 0 } = action;
     // A plan such as "restart, migrate, restart" needs both restarts, and no third.
     const plannedRuns = timesPlanned > 1 ? listIdenticalRuns(action, own).slice(0, timesPlanned) : undefined;

@@ -24,6 +24,8 @@ export interface ProposedAction extends Attempt {
   readonly timesPlanned?: number;
   /** Set if it's a step that approvers left out of a plan, or an earlier version of one. */
   readonly isUnticked?: boolean;
+  /** Set if its plan passed over it, because an identical action had run. */
+  readonly isAlreadyDone?: boolean;
 }
 
 /** What only the kinds' modules know. */
@@ -75,6 +77,7 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
       siblings: step?.siblings,
       positions: { proposed: position, started: findEntry('effect.claimed')?.position ?? ended, ended },
       ...(action && describeParts(action)),
+      ...(effects.get(actionId)?.errorCause?.code === 'already_done' && { isAlreadyDone: true }),
     };
   };
 
