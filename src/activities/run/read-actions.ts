@@ -21,8 +21,13 @@ export async function readRunActions(runId: string, store: Pick<Store, 'ledger' 
 
   const copied = listCopiedStages(await store.runs.get(runId), continuation.from);
   const earlier = await readRunActions(continuation.of, store);
+  // An operator may have found out since that a repeated action had no effect the first time.
+  const failed = [...earlier.current, ...earlier.restarted].filter(({ status }) => status === 'completed_with_error');
+  const checked = own.map((action) =>
+    failed.some(({ actionId }) => actionId === action.repeats) ? { ...action, repeats: undefined } : action,
+  );
   return {
-    current: [...earlier.current.filter(({ stage }) => copied.has(stage)), ...own],
+    current: [...earlier.current.filter(({ stage }) => copied.has(stage)), ...checked],
     restarted: [...earlier.restarted, ...earlier.current.filter(({ stage }) => !copied.has(stage))],
   };
 }

@@ -47,6 +47,11 @@ export function listActionWarnings(
     // A plan such as "restart, migrate, restart" needs both restarts, and no third.
     const plannedRuns = timesPlanned > 1 ? listIdenticalRuns(action, own).slice(0, timesPlanned) : undefined;
     if (status === 'completed') {
+      if (action.repeats !== undefined)
+        return [
+          'action_repeated',
+          `is identical to action ${action.repeats}, which ran or may have run before the restart`,
+        ];
       const first = firstRuns.get(action.digest) ?? action;
       if (areDeliveries || first === action || !isIdentical(first, action)) return undefined;
       if (plannedRuns?.includes(action) && plannedRuns.includes(first)) return undefined;

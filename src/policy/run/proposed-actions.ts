@@ -26,6 +26,8 @@ export interface ProposedAction extends Attempt {
   readonly isUnticked?: boolean;
   /** Set if its plan passed over it, because an identical action had run. */
   readonly isAlreadyDone?: boolean;
+  /** The identical action that ran or may have run before its stage was restarted. */
+  readonly repeats?: string | undefined;
 }
 
 /** What only the kinds' modules know. */
@@ -76,6 +78,7 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
       planId: step?.planId,
       siblings: step?.siblings,
       positions: { proposed: position, started: findEntry('effect.claimed')?.position ?? ended, ended },
+      repeats: digests?.at(-1) === digests?.[0] ? asText(body['repeats']) : undefined,
       ...(action && describeParts(action)),
       ...(effects.get(actionId)?.errorCause?.code === 'already_done' && { isAlreadyDone: true }),
     };
