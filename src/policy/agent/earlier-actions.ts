@@ -1,10 +1,9 @@
-import type { Action } from '../../contract/action.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
-import { digestOf } from '../../contract/canonical.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { truncate } from '../../contract/text.ts';
 import type { RequestState } from '../approval/request-state.ts';
 import { isFinalStatus } from '../dispatch/draft-state.ts';
+import type { Comparable } from './likeness.ts';
 
 // A restarted model rarely repeats itself word for word, and its framework may choose new IDs. Mandate can't tell such a
 // retry from a second action on the same target, so a person decides.
@@ -21,6 +20,14 @@ export interface AgentAttempt {
   readonly isStep?: boolean;
   /** The workflow IDs of the same stage in the runs that this run restarts. */
   readonly predecessors: readonly string[];
+  /** The digest of the proposal's key. A step's is in its list. */
+  readonly key?: string | undefined;
+}
+
+/** An earlier action, with what it's compared by. Agents only get the fields of `EarlierAction`. */
+export interface PastAction extends EarlierAction, Omit<Comparable, 'action' | 'title'> {
+  readonly agentId: string;
+  readonly isStep: boolean;
 }
 
 export interface Execution {
@@ -44,16 +51,6 @@ export interface EventSender {
 export function isSurelySameAttempt(sender: EventSender, other: EventSender, answeredKeys: readonly string[]): boolean {
   if (sender.lineage[0]?.runId !== other.lineage[0]?.runId) return false;
   return (sender.batch !== undefined && sender.batch === other.batch) || answeredKeys.includes(other.eventKey);
-}
-
-export function mayDuplicate(
-  { kind, target }: Action,
-  { action, status }: EarlierAction,
-  { sender }: AgentAttempt,
-): boolean {
-  if (!mayTakeEffect(status) || action.kind !== kind) return false;
-  // In a workflow, the model writes the target too, and may reword it.
-  return sender !== undefined || digestOf(action.target) === digestOf(target);
 }
 
 /**

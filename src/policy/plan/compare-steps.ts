@@ -3,30 +3,34 @@ import type { PlanStep, StepWarning } from '../../contract/agent/exact-plan.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { ownValue } from '../../values/own-value.ts';
+import { findLikeness, toTraits, type Likeness } from '../agent/likeness.ts';
 import type { RecordedStep } from './state.ts';
 
-/** Warns of a step that resembles one of those before it. */
-export function warnOfSimilarStep(own: RecordedStep, before: readonly RecordedStep[]): StepWarning | undefined {
-  // Different keys already say that two steps are different things.
-  if (own.key !== undefined) return undefined;
-  const findNumber = (matches: (other: RecordedStep) => boolean): number => before.findIndex(matches) + 1;
+/** Returns a warning for each step that resembles one of those before it. */
+export function warnOfSimilarSteps(steps: readonly RecordedStep[]): (StepWarning | undefined)[] {
+  const all = steps.map(({ step: { action, title }, key, gists, sender }) => ({
+    sender,
+    traits: toTraits({ action, title, key, gists }),
+  }));
+  return all.map((own, index) => {
+    // Another sender's model may have started over.
+    const likenesses = all
+      .slice(0, index)
+      .map(({ traits, sender }) => findLikeness(own.traits, traits, sender === own.sender ? 'remarks' : 'payload'));
+    return warnOfClosest(likenesses);
+  });
+}
 
-  const identical = findNumber(({ step }) => step.digest === own.step.digest);
+function warnOfClosest(likenesses: readonly (Likeness | undefined)[]): StepWarning | undefined {
+  const identical = likenesses.indexOf('identical') + 1;
   if (identical > 0) return { code: 'possible_duplicate', text: `Repeats step ${identical}.` };
-  const reworded = findNumber(({ gists }) => gists.some((gist) => own.gists.includes(gist)));
+  const reworded = likenesses.indexOf('reworded') + 1;
   if (reworded > 0) {
     const text = `Possible duplicate of step ${reworded}. If you approve both, both run.`;
     return { code: 'possible_duplicate', text };
   }
-
-  // Many steps can share a target, as the refunds for one event do. They only match if they also read the same, or if
-  // the model may have started over.
-  const hasTarget = Object.keys(own.step.action.target).length > 0;
-  const alike = findNumber(
-    ({ step, sender }) =>
-      hasSameTarget(step, own.step) && ((hasTarget && step.title === own.step.title) || sender !== own.sender),
-  );
-  return alike > 0 ? { code: 'same_target', text: `Similar to step ${alike}.` } : undefined;
+  const similar = likenesses.indexOf('similar') + 1;
+  return similar > 0 ? { code: 'same_target', text: `Similar to step ${similar}.` } : undefined;
 }
 
 function hasSameTarget({ action: one }: PlanStep, { action: other }: PlanStep): boolean {

@@ -126,14 +126,7 @@ export function createAgents(database: Database) {
           await restoreProposal(tx, { agentId: id, name: proposal.id, digest: lost }, request.draftId);
           return refuseTakenId(tx, request.draftId);
         }
-        const answer = await markPossibleDuplicate(
-          tx,
-          id,
-          proposal.action,
-          judged,
-          attempt,
-          current.agent.workflowTurn?.handled,
-        );
+        const answer = await markPossibleDuplicate(tx, id, proposal.action, judged, attempt, changed);
         await tx
           .insertInto('proposals')
           .values({

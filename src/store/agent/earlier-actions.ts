@@ -2,18 +2,20 @@ import type { Kysely } from 'kysely';
 import type { Action } from '../../contract/action.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
+import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import {
   isSurelySameAttempt,
   explainTakenId,
-  mayDuplicate,
   mayTakeEffect,
   takesPlaceOf,
   type AgentAttempt,
+  type PastAction,
 } from '../../policy/agent/earlier-actions.ts';
+import { planSearch, recordRepeat, selectDuplicates } from '../../policy/agent/possible-duplicates.ts';
 import type { AcceptedAnswer, ProposalAnswer } from '../../policy/agent/proposal.ts';
 import { listSharedComments } from '../../policy/approval/comments.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
-import { currentAction } from '../../policy/dispatch/draft-state.ts';
+import { currentAction, isEndedAfterExecution } from '../../policy/dispatch/draft-state.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import type { Tables } from '../database/tables.ts';
@@ -53,11 +55,11 @@ export async function markPossibleDuplicate(
   action: Action,
   answer: ProposalAnswer,
   attempt: AgentAttempt | undefined,
-  answeredKeys: readonly string[] = [],
+  changed: AgentLifecycle,
 ): Promise<ProposalAnswer> {
   if (answer.outcome !== 'accepted' || attempt === undefined) return answer;
-  // Before a step, the agent's only proposals are other steps, which the plan's approvers saw beside it.
-  const agentIds = attempt.isStep === true ? attempt.predecessors : [id, ...attempt.predecessors];
+  const { agent } = changed;
+  const { agentIds, knownIds } = planSearch(id, agent, attempt);
   if (agentIds.length === 0) return answer;
   const rows = await db
     .selectFrom('proposals')
@@ -69,11 +71,13 @@ export async function markPossibleDuplicate(
     // A program that repeats a proposal gets its outcome, so it knows about that action. In a new run, it doesn't.
     if (sender === undefined) return row.agentId === id && proposed?.get(row.name) === row.digest;
     const other = (JSON.parse(row.answer) as Partial<AcceptedAnswer>).sender;
-    return other !== undefined && isSurelySameAttempt(sender, other, answeredKeys);
+    return other !== undefined && isSurelySameAttempt(sender, other, agent.workflowTurn?.handled ?? []);
   };
   const draftIds = rows.filter((row) => !isKnown(row)).flatMap(({ draftId }) => draftId ?? []);
-  const earlier = await readEarlierActions(db, draftIds);
-  const duplicateOf = earlier.filter((each) => mayDuplicate(action, each, attempt)).map(({ actionId }) => actionId);
+  const unknownIds = draftIds.filter((draftId) => !knownIds.has(draftId));
+  const duplicates = selectDuplicates(action, await readPastActions(db, unknownIds), id, agent, attempt);
+  recordRepeat(changed, id, duplicates);
+  const duplicateOf = duplicates.map(({ actionId }) => actionId);
   return { ...answer, ...omitUndefined({ sender }), ...(duplicateOf.length > 0 && { duplicateOf }) };
 }
 
@@ -81,7 +85,7 @@ export async function markPossibleDuplicate(
 export async function readDuplicatedActions(db: Kysely<Tables>, draftId: string): Promise<EarlierAction[]> {
   const row = await db.selectFrom('proposals').select('answer').where('draftId', '=', draftId).executeTakeFirst();
   const answer = row && (JSON.parse(row.answer) as ProposalAnswer);
-  return answer?.outcome === 'accepted' ? readEarlierActions(db, answer.duplicateOf ?? []) : [];
+  return answer?.outcome === 'accepted' ? readPastActions(db, answer.duplicateOf ?? []) : [];
 }
 
 /** Returns a run's other proposals that have one of these digests, before or after edits, and ran or may still run. */
@@ -152,24 +156,53 @@ export async function readReplacementId(db: Kysely<Tables>, draftId: string): Pr
 }
 
 export async function readEarlierActions(db: Kysely<Tables>, draftIds: readonly string[]): Promise<EarlierAction[]> {
+  const rows = await readActionRows(db, draftIds);
+  return rows.flatMap((row) => toEarlierAction(row) ?? []);
+}
+
+export async function readPastActions(db: Kysely<Tables>, draftIds: readonly string[]): Promise<PastAction[]> {
+  const rows = await readActionRows(db, draftIds);
+  return rows.flatMap((row): PastAction[] => {
+    const earlier = toEarlierAction(row);
+    if (earlier === undefined) return [];
+    const { key, gists, edited, request, step, restoredFrom } = row.state?.draft ?? {};
+    const isStep = step !== undefined;
+    // A step that a restore has held may have run, even if it then expired.
+    const isLost = isStep && restoredFrom !== undefined && !isEndedAfterExecution(earlier.status);
+    const status = isLost ? 'needs_reconciliation' : earlier.status;
+    return [{ ...earlier, status, agentId: row.agentId, isStep, key, gists, proposed: edited && request?.action }];
+  });
+}
+
+interface ActionRow extends Pick<Tables['proposals'], 'agentId' | 'request'> {
+  readonly state: RequestState | undefined;
+}
+
+/** Returns the newest first. */
+async function readActionRows(db: Kysely<Tables>, draftIds: readonly string[]): Promise<ActionRow[]> {
   if (draftIds.length === 0) return [];
   const rows = await db
     .selectFrom('proposals')
     .leftJoin('requests', 'requests.id', 'proposals.draftId')
-    .select(['proposals.request', 'requests.state'])
+    .select(['proposals.agentId', 'proposals.request', 'requests.state'])
     .where('proposals.draftId', 'in', draftIds)
     .orderBy('requests.createdAt', 'desc')
     .execute();
-  return rows.flatMap(({ request, state }): EarlierAction[] => {
-    const { draft, question } = state === null ? {} : (JSON.parse(state) as RequestState);
-    if (draft !== undefined) {
-      const reason = draft.error && redactSecrets(draft.error);
-      const details = omitUndefined({ receipt: draft.receipt, reason, comments: listSharedComments(question) });
-      return [{ actionId: draft.request.draftId, action: currentAction(draft), status: draft.status, ...details }];
-    }
-    if (request === null) return [];
-    // The action's workflow hasn't stored its request yet.
-    const { draftId, action } = JSON.parse(request) as DispatchRequest;
-    return [{ actionId: draftId, action, status: 'pending' }];
-  });
+  return rows.map((row) => ({
+    ...row,
+    state: row.state === null ? undefined : (JSON.parse(row.state) as RequestState),
+  }));
+}
+
+function toEarlierAction({ request, state }: ActionRow): EarlierAction | undefined {
+  const { draft, question } = state ?? {};
+  if (draft !== undefined) {
+    const reason = draft.error && redactSecrets(draft.error);
+    const details = omitUndefined({ receipt: draft.receipt, reason, comments: listSharedComments(question) });
+    return { actionId: draft.request.draftId, action: currentAction(draft), status: draft.status, ...details };
+  }
+  if (request === null) return undefined;
+  // The action's workflow hasn't stored its request yet.
+  const { draftId, action } = JSON.parse(request) as DispatchRequest;
+  return { actionId: draftId, action, status: 'pending' };
 }

@@ -1,11 +1,13 @@
-import { sql } from 'kysely';
+import { sql, type Kysely } from 'kysely';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import type { PastAction } from '../../policy/agent/earlier-actions.ts';
 import type { AcceptedAnswer } from '../../policy/agent/proposal.ts';
 import type { WorkflowTurn } from '../../policy/agent/record.ts';
 import type { Database } from '../database/database.ts';
 import { readStateField } from '../database/state-field.ts';
-import { readEarlierActions } from './earlier-actions.ts';
+import type { Tables } from '../database/tables.ts';
+import { readEarlierActions, readPastActions } from './earlier-actions.ts';
 
 export interface AcceptedProposal extends AcceptedAnswer {
   readonly name: string;
@@ -45,12 +47,11 @@ export function createWorkflowTurnQueries(database: Database) {
 
     /** Returns the actions of these agents, oldest first. */
     listEarlierActions: (ids: readonly string[]): Promise<EarlierAction[]> =>
-      database.read(async (db) => {
-        if (ids.length === 0) return [];
-        const rows = await db.selectFrom('proposals').select('draftId').where('agentId', 'in', ids).execute();
-        const draftIds = rows.flatMap(({ draftId }) => draftId ?? []);
-        return (await readEarlierActions(db, draftIds)).reverse();
-      }),
+      database.read(async (db) => (await readEarlierActions(db, await readDraftIds(db, ids))).reverse()),
+
+    /** Like `listEarlierActions`, with what the actions are compared by. */
+    listPastActions: (ids: readonly string[]): Promise<PastAction[]> =>
+      database.read(async (db) => (await readPastActions(db, await readDraftIds(db, ids))).reverse()),
 
     /** Replaces the actions that an accepted proposal may duplicate. */
     async saveDuplicates(accepted: AcceptedAnswer, duplicateOf: readonly string[]): Promise<void> {
@@ -82,4 +83,10 @@ export function createWorkflowTurnQueries(database: Database) {
         .filter(({ turn: { clock, stall } }) => clock !== undefined && ('deadlineMs' in clock || stall !== undefined));
     },
   };
+}
+
+async function readDraftIds(db: Kysely<Tables>, agentIds: readonly string[]): Promise<string[]> {
+  if (agentIds.length === 0) return [];
+  const rows = await db.selectFrom('proposals').select('draftId').where('agentId', 'in', agentIds).execute();
+  return rows.flatMap(({ draftId }) => draftId ?? []);
 }

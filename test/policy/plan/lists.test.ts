@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { digestOf } from '../../../src/contract/canonical.ts';
-import { compareLists, warnOfSimilarStep } from '../../../src/policy/plan/compare-steps.ts';
+import { compareLists, warnOfSimilarSteps } from '../../../src/policy/plan/compare-steps.ts';
 import { nameSteps } from '../../../src/policy/plan/skip.ts';
 import { validateExactPlan } from '../../../src/policy/run/workflow-agents.ts';
 import { anAgentInput } from '../../support/agent-record.ts';
@@ -36,7 +36,7 @@ it('steps with one target are only similar if they read the same, or the model h
   });
   const later = [record(2, 'Add two'), record(2, 'Add some'), record(2, 'Add two', 'second')];
 
-  expect(later.map((each) => warnOfSimilarStep(each, [record(1, 'Add some')])?.code)).toEqual([
+  expect(later.map((each) => warnOfSimilarSteps([record(1, 'Add some'), each])[1]?.code)).toEqual([
     undefined,
     'same_target',
     'same_target',

@@ -131,7 +131,7 @@ describe.concurrent('an exact plan', () => {
     expect(await run.effects()).toEqual(revoked('Slack'));
 
     const again = new Run(world, (await world.client.start({ of: run.id, from: 'work', requester: 'gus' })).runId);
-    const planned = await (await again.next()).step(revoke('Payroll'), revoke('Jira'), revoke('Slack', 'to be sure'));
+    const planned = await (await again.next()).step(revoke('Payroll'), revoke('Jira'), revoke('Slack'));
     planned.finish();
     const { steps, earlier } = await readList(again);
     await again.decide('approve');

@@ -1,0 +1,57 @@
+import type { EarlierPlans, EarlierStep, ExactPlan } from '../../contract/agent/exact-plan.ts';
+import { countJsonBytes } from '../../values/json-bytes.ts';
+
+// Leaves 32 KiB of a request for its explanation and its terms.
+export const MAX_LIST_BYTES = 224 * 1_024;
+const MAX_EARLIER_BYTES = 24 * 1_024;
+
+type RestartedAction = ExactPlan['earlier'][number];
+
+/** An action that a plan's request should list: one from before a restart, or a step that `before` has left out. */
+export type EarlierEntry = { readonly actionId: string } & (
+  { readonly restarted: RestartedAction } | { readonly step: EarlierStep }
+);
+
+export interface ListedActions extends Pick<ExactPlan, 'earlier' | 'moreEarlier' | 'before'> {
+  /** The candidates that didn't fit. */
+  readonly unlistedIds: readonly string[];
+}
+
+/** Lists as many candidates as fit into `room` bytes, and counts the others. The most important ones come first. */
+export function listCandidates(
+  candidates: readonly EarlierEntry[],
+  before: EarlierPlans | undefined,
+  room: number,
+): ListedActions {
+  const limit = Math.min(room, MAX_EARLIER_BYTES);
+  let bytes = 0;
+  const listed = candidates.filter((each) => (bytes += countJsonBytes(selectEntry(each)) + 1) <= limit);
+  const unlisted = candidates.slice(listed.length);
+
+  const counts = new Map<string, number>();
+  for (const { kind } of selectRestarted(unlisted)) counts.set(kind, (counts.get(kind) ?? 0) + 1);
+  const steps = listed.flatMap((each) => ('step' in each ? each.step : []));
+  return {
+    earlier: selectRestarted(listed),
+    ...(counts.size > 0 && { moreEarlier: [...counts].map(([kind, count]) => ({ kind, count })) }),
+    ...(before !== undefined && { before: addDoneSteps(before, steps) }),
+    unlistedIds: unlisted.map(({ actionId }) => actionId),
+  };
+}
+
+function selectEntry(candidate: EarlierEntry): RestartedAction | EarlierStep {
+  return 'step' in candidate ? candidate.step : candidate.restarted;
+}
+
+function selectRestarted(candidates: readonly EarlierEntry[]): RestartedAction[] {
+  return candidates.flatMap((each) => ('restarted' in each ? each.restarted : []));
+}
+
+function addDoneSteps({ steps, omitted }: EarlierPlans, added: readonly EarlierStep[]): EarlierPlans {
+  return {
+    steps: [...steps, ...added].toSorted((a, b) => a.plan - b.plan || a.number - b.number),
+    omitted: omitted
+      .map((group) => (group.outcome === 'done' ? { ...group, count: group.count - added.length } : group))
+      .filter(({ count }) => count > 0),
+  };
+}
