@@ -1,3 +1,5 @@
+import { countJsonBytes } from '../values/json-bytes.ts';
+
 // Temporal's default for limit.userMetadataSummarySize is 400 bytes of JSON, and encryption adds 55. Beyond it, the
 // workflow's tasks fail forever.
 const MAX_SUMMARY = 400 - 60;
@@ -16,8 +18,4 @@ export function truncateSummary(text: string): string {
 /** The Temporal UI renders summaries and details as Markdown, in which an agent's text could hide a link. */
 export function escapeTemporalMarkup(text: string): string {
   return text.replaceAll(/[\\[<]/g, '\\$&');
-}
-
-export function countJsonBytes(value: unknown): number {
-  return new TextEncoder().encode(JSON.stringify(value)).length;
 }

@@ -1,3 +1,3 @@
-export function countJsonBytes(value: object): number {
+export function countJsonBytes(value: unknown): number {
   return new TextEncoder().encode(JSON.stringify(value)).length;
 }

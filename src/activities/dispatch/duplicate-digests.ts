@@ -1,7 +1,5 @@
-import type { Action } from '../../contract/action.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
-import type { JsonObject } from '../../contract/json.ts';
 import { parseActionWithItsKind, type ReadyAction } from '../../kinds/table.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import { digestGist } from '../../policy/call/remarks.ts';
@@ -10,7 +8,6 @@ import { readAdjustmentsField } from '../../policy/dispatch/adjustments.ts';
 import { currentAction, type DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
 import { toRuleInput } from '../../policy/dispatch/ruling.ts';
 import type { Store } from '../../store/open.ts';
-import { adjustNewAction } from './admission.ts';
 
 /** `key` works for any kind. Without one, only the actions that the rules judge are compared. */
 export function digestForDuplicates(draft: Draft, ready: ReadyAction, isRuled: boolean): DuplicateDigests {
@@ -21,12 +18,6 @@ export function digestForDuplicates(draft: Draft, ready: ReadyAction, isRuled: b
   // Parsing makes `ACME` and `acme` alike, but a generated default makes even identical proposals differ.
   const gists = [toRuleInput(draft), read.value.input].map((input) => digestGist(run, kind, input, true));
   return { gists: [...new Set(gists)] };
-}
-
-/** Returns the key that a proposal will have as an action. */
-export function digestProposedKey(action: Action, runInputs: JsonObject): string | undefined {
-  const ready = parseActionWithItsKind(action, adjustNewAction(action, runInputs).adjustments);
-  return ready.ok && ready.key !== undefined ? digestKey(action.kind, ready.key) : undefined;
 }
 
 /** Gives an edited action its new key before the claim, because a backup may be taken in between. */

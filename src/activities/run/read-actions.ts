@@ -4,7 +4,7 @@ import { findContinuation, listCopiedStages } from '../../policy/run/continuatio
 import { listProposedActions, type KindChecks } from '../../policy/run/proposed-actions.ts';
 import type { RunActions } from '../../policy/run/stage-actions.ts';
 import type { Store } from '../../store/open.ts';
-import { digestKeyForLedger } from '../dispatch/ledger-key.ts';
+import { digestKeyForLedger } from '../dispatch/proposed-key.ts';
 
 /** The web UI may lack the kinds' modules. */
 export const KIND_CHECKS: KindChecks = {

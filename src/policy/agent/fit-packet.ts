@@ -1,5 +1,5 @@
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
-import { countJsonBytes } from '../../contract/temporal-metadata.ts';
+import { countJsonBytes } from '../../values/json-bytes.ts';
 import { noteLargeValue, shrinkLargest } from '../run/large-values.ts';
 
 /** Replaces the largest receipts of earlier actions with notes until a packet fits, and then the largest payloads. */

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../contract/json.ts';
-import { countJsonBytes } from '../../contract/temporal-metadata.ts';
+import { countJsonBytes } from '../../values/json-bytes.ts';
 import { quoteIdForShell } from '../../values/plain-text.ts';
 
 /** Replaces the largest items with their shorter forms, until that has saved `excess` bytes or nothing is left to save. */

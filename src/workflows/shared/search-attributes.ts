@@ -2,7 +2,7 @@ import { defineSearchAttributeKey, type SearchAttributePair } from '@temporalio/
 import { patched, upsertMemo, upsertSearchAttributes } from '@temporalio/workflow';
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import type { RunReport } from '../../contract/run/run.ts';
-import { countJsonBytes } from '../../contract/temporal-metadata.ts';
+import { countJsonBytes } from '../../values/json-bytes.ts';
 
 /**
  * Search attributes for Temporal's web interface, registered by `mandate migrate` and the embedded server. They contain

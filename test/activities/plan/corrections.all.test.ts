@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { readRunContext } from '../../../src/activities/approval/run-context.ts';
-import { digestKeyForLedger } from '../../../src/activities/dispatch/ledger-key.ts';
+import { digestKeyForLedger } from '../../../src/activities/dispatch/proposed-key.ts';
 import { readRunActions } from '../../../src/activities/run/read-actions.ts';
 import type { Action } from '../../../src/contract/action.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';

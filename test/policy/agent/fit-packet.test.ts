@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { EarlierAction } from '../../../src/contract/agent/protocol.ts';
-import { countJsonBytes } from '../../../src/contract/temporal-metadata.ts';
+import { countJsonBytes } from '../../../src/values/json-bytes.ts';
 import { fitPacket } from '../../../src/policy/agent/fit-packet.ts';
 import { describeApprovedPlans } from '../../../src/policy/plan/history-prompt.ts';
 

@@ -2,7 +2,7 @@ import { defaultPayloadConverter } from '@temporalio/common';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { summarizeProposal } from '../../../packages/tools/turn/summary.ts';
 import { actionWorkflowId } from '../../../src/contract/ids.ts';
-import { countJsonBytes } from '../../../src/contract/temporal-metadata.ts';
+import { countJsonBytes } from '../../../src/values/json-bytes.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { postStatus, scale } from './model.ts';
 import { ANA, World, type Run } from './world.ts';

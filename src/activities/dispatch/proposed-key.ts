@@ -5,12 +5,17 @@ import { digestKey } from '../../policy/dispatch/action-key.ts';
 import { isRedacted, REDACTED, redactSecretsIn } from '../../values/secrets.ts';
 import { adjustNewAction } from './admission.ts';
 
+/** Returns the digest of the key that a proposal will have as an action. */
+export function digestProposedKey(action: Action, runInputs: JsonObject): string | undefined {
+  const key = readKey(action, runInputs);
+  return key === undefined ? undefined : digestKey(action.kind, key);
+}
+
 /**
  * Returns the digest of a valid action's key, for readers that lack the kind's module. The ledger is permanent, and the
  * digest of a credential would confirm a guess, so such a key becomes `[removed]`.
  */
 export function digestKeyForLedger(action: Action, runInputs?: JsonObject): string | undefined {
-  if (!hasKey(action.kind)) return undefined;
   const key = readKey(action, runInputs);
   if (key === undefined) return undefined;
   const redacted = redactSecretsIn({ action, runInputs });
@@ -19,6 +24,7 @@ export function digestKeyForLedger(action: Action, runInputs?: JsonObject): stri
 }
 
 function readKey(action: Action, runInputs: JsonObject | undefined): string | undefined {
+  if (!hasKey(action.kind)) return undefined;
   const ready = parseActionWithItsKind(action, adjustNewAction(action, runInputs).adjustments);
   return ready.ok ? ready.key : undefined;
 }
