@@ -1,4 +1,4 @@
-# These rules apply to every step of a plan, and to any action after it.
+# These rules apply to every step of every plan.
 version: 2
 extends: built-in
 deny:

@@ -12,6 +12,7 @@ stages:
     plan:
       agent: true
       exact: true # you approve a list of actions, and Mandate runs exactly those
+      replan: true # what's left after a result or a failure becomes the next list
       approval:
         approvers: [{ id: '{{run.requester}}' }] # you; on a team's server, name a colleague
         rule: { requesterMayDecide: true }

@@ -20,7 +20,12 @@ import { until } from '../support/until.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const EFFECTS = /^web-4711: added 2\nweb-4712: added 2\ncheckout: posted .*\n$/;
-const REQUEST = /title +Post a status for checkout: Back to normal.*mandate approve/s;
+const REQUEST = /title +Plan 2: .*Post a status for checkout: Back to normal.*mandate approve/s;
+
+interface ChatRequest {
+  readonly messages: readonly { readonly role: string; readonly content: string }[];
+  readonly tools: readonly { readonly function: { readonly name: string } }[];
+}
 
 let folder: string;
 let project: string;
@@ -53,6 +58,14 @@ function edit(file: string, before: string, after: string): void {
   onTestFinished(() => writeFileSync(join(project, file), original));
 }
 
+async function extractReleased(version: string): Promise<string> {
+  const released = join(project, 'released');
+  mkdirSync(released);
+  onTestFinished(() => rmSync(released, { recursive: true }));
+  await extract({ file: join(ROOT, 'test', 'releases', `template-${version}.tar.gz`), cwd: released });
+  return released;
+}
+
 function launch([program = '', ...args]: string[], env: Record<string, string> = {}) {
   const variables = { NO_COLOR: '1', MODE: undefined, ...env };
   const child = execa(program, args, { cwd: project, env: variables, all: true, reject: false });
@@ -72,12 +85,17 @@ const start = (env?: Record<string, string>) => launch(['npm', 'start'], env);
 const stop = () => npm('exec', '--call', 'MANDATE_DATA=.mandate-data mandate dev --stop');
 const waitForNoProcesses = () => until('all processes to exit', () => listProcessesIn(project).length === 0);
 
+const add = (count: number) => ['add_servers', JSON.stringify({ target: { cluster: 'web-4711' }, payload: { count } })];
+
 /** Each step is an answer, a tool's name and arguments, or an HTTP status. `results` collects what the tools return. */
 async function startModel(script: (string | string[] | number)[]) {
   const results: unknown[] = [];
+  const offered = new Set<string>();
   const model = createServer((request, response) => {
     void json(request).then((body) => {
-      const last = (body as { messages: { role: string; content: string }[] }).messages.at(-1);
+      const { messages, tools } = body as ChatRequest;
+      for (const tool of tools) offered.add(tool.function.name);
+      const last = messages.at(-1);
       if (last?.role === 'tool') results.push(JSON.parse(last.content));
       const step = script.shift() ?? '';
       if (typeof step === 'number') return response.writeHead(step).end();
@@ -88,7 +106,7 @@ async function startModel(script: (string | string[] | number)[]) {
   });
   await once(model.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void model.close());
-  return { env: { MODEL_URL: `http://127.0.0.1:${(model.address() as AddressInfo).port}/v1` }, results };
+  return { env: { MODEL_URL: `http://127.0.0.1:${(model.address() as AddressInfo).port}/v1` }, results, offered };
 }
 
 it('passes its type check and its tests', async () => {
@@ -99,10 +117,7 @@ it('passes its type check and its tests', async () => {
 it.each(selectRepetitions(['0.6.0', '0.7.0']))(
   "compiles the template of %s, and a program that reads a loaded pipeline's approvers",
   async (version) => {
-    const released = join(project, 'released');
-    mkdirSync(released);
-    onTestFinished(() => rmSync(released, { recursive: true }));
-    await extract({ file: join(ROOT, 'test', 'releases', `template-${version}.tar.gz`), cwd: released });
+    const released = await extractReleased(version);
     const program = `import { loadPipeline } from 'mandate';
     const { stages } = await loadPipeline('pipeline.yaml');
     const actions = stages.flatMap((stage) => (stage.kind === 'agent' ? stage.actions : []));
@@ -112,6 +127,17 @@ it.each(selectRepetitions(['0.6.0', '0.7.0']))(
     expect(await npm('exec', '--call', 'tsc -p released')).toMatchObject({ all: '', exitCode: 0 });
   },
 );
+
+it("replays the runs of the template of 0.7.0, on that template's code and on the current one", async () => {
+  await extractReleased('0.7.0');
+  const program = `import { replayHistories } from 'mandate/testing';
+    for (const workflowsPath of ['released/src/workflows.ts', 'src/workflows.ts'])
+      console.log((await replayHistories('released/test/histories', { workflowsPath })).length);`;
+
+  const replayed = await launch([process.execPath, '--input-type=module', '--eval', program]).child;
+
+  expect(replayed).toMatchObject({ stdout: '2\n2', exitCode: 0 });
+});
 
 it('continues on a new worker after kill -9, on its own server, and leaves no process behind', async () => {
   const others = { TEMPORAL_ADDRESS: '?', MANDATE_URL: '?', MANDATE_TOKEN: '?', MANDATE_DATA: join(folder, 'other') };
@@ -165,7 +191,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     const client = launch(['npm', 'run', 'client'], { ...shared, MANDATE_TOKEN: await tokenFor(server.store, 'gus') });
     const runId = (await client.waitFor(/Started run (\S+)\./)) ?? '';
     const inbox = () => launch([mandate, 'inbox', '--json'], { ...asLea, ...own }).child;
-    for (const title of ['Plan', 'Post a status']) {
+    for (const title of ['Plan:', 'Plan 2:']) {
       const { requestId } = await until(title, async () =>
         (JSON.parse((await inbox()).stdout) as InboxRow[]).find((row) => row.title.startsWith(title)),
       );
@@ -214,12 +240,13 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     type('y');
     await waitFor(REQUEST);
     type('reject because it may take longer');
-    await waitFor(/couldn't post a status.*until you press Ctrl-C/s);
+    await waitFor(/\(pager\) failed.*until you press Ctrl-C/s);
     expect(await fetch((await waitFor(/Temporal UI +(\S+)/)) ?? '')).toMatchObject({ status: 200 });
 
     child.stdin.write('\u0003');
 
-    expect(await child).toMatchObject({ exitCode: 0 });
+    // A rejected plan fails the run.
+    expect(await child).toMatchObject({ exitCode: 1 });
     expect(read('cloud.log')).not.toContain('Back to normal');
     await waitForNoProcesses();
   });
@@ -261,10 +288,6 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
   });
 
   it('answers each mistake of the model at MODEL_URL, and keeps a denied action out of the plan', async () => {
-    const add = (count: number) => [
-      'add_servers',
-      JSON.stringify({ target: { cluster: 'web-4711' }, payload: { count } }),
-    ];
     const script = [
       ['reboot', '{}'],
       ['add_servers', '{"target":'],
@@ -291,6 +314,34 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
       { outcome: 'planned', message: expect.not.stringContaining('web-4711') },
     ]);
     expect(read('cloud.log')).toBe('web-4711: added 3\n');
+  });
+
+  it('lets the model clear its plan and start again', async () => {
+    const script = [['read_metrics', ''], add(1), ['clear_plan', '{}'], add(3), 'I will add servers.', 'Done.'];
+    const { env, results, offered } = await startModel(script);
+
+    const { child, type } = start(env);
+    type('approve');
+
+    expect(await child).toMatchObject({ exitCode: 0 });
+    expect(offered).toContain('clear_plan');
+    expect(results[2]).toMatchObject({ removed: ['Add 1 server to web-4711'] });
+    expect(read('cloud.log')).toBe('web-4711: added 3\n');
+  });
+
+  it('asks about the status by itself without replan, and offers no tool to clear a plan', async () => {
+    edit('pipeline.yaml', 'replan: true', '');
+    const post = ['post_status', JSON.stringify({ target: { service: 'checkout' }, payload: { text: 'Soon.' } })];
+    const { env, results, offered } = await startModel([add(3), 'I will add servers.', post, 'Done.']);
+
+    const { child, waitFor, type } = start(env);
+    type('approve');
+    await waitFor(/title +Post a status.*mandate approve/s);
+    type('approve');
+
+    expect(await child).toMatchObject({ exitCode: 0 });
+    expect(results).toMatchObject([{ outcome: 'planned' }, { outcome: 'completed' }]);
+    expect(offered).not.toContain('clear_plan');
   });
 
   it('plans a job of 14 actions, one at a time', async () => {

@@ -40,7 +40,7 @@ describe.skipIf(!isLinux)('the workflow template on a team server', () => {
 
   it("completes the client's run after a colleague's approvals, although Mandate restarts in between", async () => {
     const client = machine.run('ada', quoteGuide('npm run client').replace('mdt_...', tokens.ada));
-    const plan = await waitForRequest('plan', client);
+    const plan = await waitForRequest('Plan:', client);
     expect(plan.requester).toBe('ada');
     const unproven = machine.run('mandate', `mandate approve ${plan.requestId} --as lea`);
     await expect(unproven).rejects.toMatchObject({ exitCode: 3 });
@@ -50,7 +50,7 @@ describe.skipIf(!isLinux)('the workflow template on a team server', () => {
     await machine.run('root', 'systemctl restart mandate');
     await machine.getService('mandate').waitFor(READY);
     await approveAsLea(plan.requestId);
-    await approveAsLea((await waitForRequest('post_status', client)).requestId);
+    await approveAsLea((await waitForRequest('Plan 2:', client)).requestId);
 
     expect(await within('the client', client)).toMatch(/^Run \S+: completed$/m);
     expect(await readEffects()).toMatch(/^web-4711: added 2\nweb-4712: added 2\ncheckout: posted .*$/);
@@ -112,9 +112,9 @@ async function signIn(printed: string): Promise<string> {
   return /name="token" value="([^"]*)"/.exec(await welcome.text())?.[1] ?? '';
 }
 
-function waitForRequest(kind: string, client: Promise<string>) {
+function waitForRequest(title: string, client: Promise<string>) {
   return Promise.race([
-    until(`the ${kind} request`, async () => (await as('lea').inbox()).find((item) => item.kind === kind)),
+    until(`the request "${title}"`, async () => (await as('lea').inbox()).find((item) => item.title.startsWith(title))),
     client.then((printed) => Promise.reject(new Error(`The client ended early:\n${printed}`))),
   ]);
 }

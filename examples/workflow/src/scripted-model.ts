@@ -2,12 +2,18 @@
 import type { Message, Reply } from './activities.ts';
 
 export function scriptedReply(messages: Message[]): Reply {
-  const [system = '', prompt = ''] = messages.map(({ content }) => content as string);
+  const prompt = messages.find(({ role }) => role === 'user')?.content as string;
   const results = messages.filter(({ role }) => role === 'tool').map(({ content }) => content as string);
-  return system.includes('PLAN') ? plan(results) : followUp(prompt, results);
+
+  // The prompt says what has become of each earlier plan, with the result of each step that ran.
+  if (prompt.includes('"posted":true')) return say('I added servers and posted a status.');
+  const minutes = /"readyInMinutes":(\d+)/.exec(prompt)?.[1];
+  if (minutes !== undefined) return postStatus(minutes, results);
+  if (prompt.includes('was approved')) return say("I didn't add any servers.");
+  return addServers(results);
 }
 
-function plan(results: string[]): Reply {
+function addServers(results: string[]): Reply {
   const [metrics, ...answers] = results.map((result) => JSON.parse(result));
   if (metrics === undefined) return call('read_metrics', {});
   const { service, clusters, cpuPercent } = metrics;
@@ -19,15 +25,12 @@ function plan(results: string[]): Reply {
   return say(`The ${service} servers are at ${cpuPercent}% CPU, so they need more capacity.`);
 }
 
-/** The prompt contains the result of each step that ran. */
-function followUp(prompt: string, [posting]: string[]): Reply {
-  const minutes = /"readyInMinutes":(\d+)/.exec(prompt)?.[1];
-  if (minutes === undefined) return say("I didn't add any servers.");
-
+function postStatus(minutes: string, [answer]: string[]): Reply {
   const text = `Back to normal in ${minutes} minutes.`;
-  if (posting === undefined) return call('post_status', { target: { service: 'checkout' }, payload: { text } });
-  const isPosted = JSON.parse(posting).outcome === 'completed';
-  return say(`I added servers ${isPosted ? 'and posted' : "but couldn't post"} a status.`);
+  if (answer === undefined) return call('post_status', { target: { service: 'checkout' }, payload: { text } });
+  const { outcome } = JSON.parse(answer);
+  if (outcome === 'planned') return say(`The new servers will be ready in ${minutes} minutes.`);
+  return say(`I added servers ${outcome === 'completed' ? 'and posted' : "but couldn't post"} a status.`);
 }
 
 function say(content: string): Reply {
