@@ -1,4 +1,4 @@
-"""An agent that is a Temporal workflow: proposes to close the item "example", and waits for the decision.
+"""An agent that is a Temporal workflow: proposes to close items, and waits for each decision.
 
 Register it in Mandate's configuration file:
 
@@ -13,6 +13,11 @@ Then name it in a pipeline, and run this file as your worker:
         name: work
         agent: { id: closer, workflow: closeItem, objective: Close the item. }
         actions: [{ kind: ledger_done, approval: { approvers: [{ id: ana }] } }]
+
+It closes the item "example", unless the run has a list in the input `items`. To approve all items at once, add this to
+the stage:
+
+        plan: { agent: true, exact: true, replan: true, approval: { approvers: [{ id: ana }] } }
 """
 
 import asyncio
@@ -31,6 +36,16 @@ async def send(**event: Any) -> dict[str, Any]:
     )
 
 
+async def give_up(turn: dict[str, Any], reason: str) -> str:
+    """Takes back this turn's steps if it may, so that nobody is asked to approve half of the job."""
+    reply = f"An item wasn't closed: {reason}"
+    if not turn.get("mayClearPlan"):
+        return reply
+    # If your agent has a model, offer this as the tool `clear_plan`, and pass the answer's `message` back to it.
+    cleared = await send(type="clear_plan")
+    return "\n".join([reply, *(f"Left out: {title}" for title in cleared.get("removed", []))])
+
+
 @workflow.defn(name="closeItem")
 class CloseItem:
     def __init__(self) -> None:
@@ -43,18 +58,21 @@ class CloseItem:
 
     @workflow.run
     async def run(self, turn: dict[str, Any]) -> str:
-        action = {"kind": "ledger_done", "target": {"item": "example"}, "payload": {}}
-        if turn["phase"] == "PLAN":
-            if turn.get("exactPlan"):
-                await self.propose(action, "Close the item example")  # only adds it to the plan
-            return "Close the item and write a note."
+        if turn["phase"] == "EXECUTE":
+            await send(type="output", name="note", content=turn["objective"])
+        elif not turn.get("listsActions"):
+            return "Close the items and write a note."
 
-        await send(type="output", name="note", content=turn["objective"])
-        # If an exact plan has already run this action, the answer is its outcome.
-        decision = await self.propose(action, "Close the item example")
-        if decision["outcome"] != "completed":
-            return f"The item wasn't closed: {decision.get('reason', decision['outcome'])}"
-        return "The item is closed."
+        outcomes: list[str] = []
+        for item in turn["inputs"].get("items", ["example"]):
+            action = {"kind": "ledger_done", "target": {"item": item}, "payload": {}}
+            # With `listsActions`, this only adds a step to the plan. If a plan has run it, the answer is its outcome.
+            decision = await self.propose(action, f"Close the item {item}")
+            if decision["outcome"] not in ("planned", "completed"):
+                return await give_up(turn, decision.get("reason", decision["outcome"]))
+            outcomes.append(decision["outcome"])
+        # After a new step, the reply explains the plan to its approver. Otherwise it's the final answer.
+        return "These items are still open." if "planned" in outcomes else "The items are closed."
 
 
 async def main() -> None:

@@ -123,6 +123,30 @@ it('makes an exact plan with the same workflow, which runs after one approval', 
   expect(await run.effects()).toEqual(['scale', 'post_status']);
 });
 
+it('clears a plan, and makes a second one after the first has run', async () => {
+  const plan = { agent: true, exact: true, replan: true, approval: ANA } as const;
+  const run = await world.start({ approval: ANA, stage: { plan } });
+  const first = await next();
+  expect(listTools(first)).toEqual(['metrics', 'scale', 'post_status', 'clear_plan']);
+  call(first, postStatus());
+  call(await next(), tool('clear_plan', {}));
+  const cleared = await next();
+  expect(readDecision(cleared)).toMatchObject({ outcome: 'completed', removed: [expect.any(String)] });
+  call(cleared, scale());
+  (await next()).reply({ text: 'Checkout needs more servers.' });
+  await run.decide('approve');
+
+  call(await next(), postStatus());
+  const planned = await next();
+  expect(readDecision(planned)).toMatchObject({ outcome: 'planned' });
+  planned.reply({ text: 'Customers should know.' });
+  await run.decide('approve');
+  (await next()).reply({ text: 'Checkout is fast again.' });
+
+  expect(await run.result()).toMatchObject({ status: 'completed', summary: 'Checkout is fast again.' });
+  expect(await run.effects()).toEqual(['scale', 'post_status']);
+});
+
 it('blocks an invented ID, even after a refusal and an error have quoted it', async () => {
   const run = await world.start();
   call(await next(), tool('metrics', { service: 'checkout' }));

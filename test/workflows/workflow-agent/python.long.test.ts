@@ -7,6 +7,8 @@ import { ANA, World, type Setup } from './world.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../../examples/agents/workflow_agent.py', import.meta.url));
 
+const REPLAN = { plan: { agent: true, exact: true, replan: true, approval: ANA } } as const;
+
 const world = new World();
 let worker: ChildProcess | undefined;
 beforeAll(async () => {
@@ -23,13 +25,15 @@ afterAll(async () => {
   await world.close();
 });
 
-function start(overrides: Setup['stage'] = {}) {
+function start(overrides: Setup['stage'] = {}, items?: string[]) {
   const stage = anAgentStage([], {
     agent: { id: 'closer', workflow: 'closeItem', objective: 'Close the item.' },
     actions: [{ kind: 'ledger_done', approval: ANA }],
     ...overrides,
   });
-  return world.start({ request: aRunRequest([stage], { items: ['example'] }) });
+  if (items === undefined) return world.start({ request: aRunRequest([stage], { items: ['example'] }) });
+  const inputs = { items: { type: 'list' as const, entries: { type: 'string' as const }, default: items } };
+  return world.start({ request: aRunRequest([stage], { items: ['example', 'other'], inputs }) });
 }
 
 describe.concurrent('the Python example of a workflow agent', () => {
@@ -44,8 +48,24 @@ describe.concurrent('the Python example of a workflow agent', () => {
     const run = await start({ plan: { agent: true, exact: true, approval: ANA } });
     await run.decide('approve');
 
-    expect(await run.result()).toMatchObject({ status: 'completed', summary: 'The item is closed.' });
+    expect(await run.result()).toMatchObject({ status: 'completed', summary: 'The items are closed.' });
     expect(await run.entries('draft.created')).toHaveLength(1);
+  });
+
+  it('ends with its answer when nothing is left for another plan', async () => {
+    const run = await start(REPLAN, ['example', 'other']);
+    await run.decide('approve');
+
+    expect(await run.result()).toMatchObject({ status: 'completed', summary: 'The items are closed.' });
+    expect(await run.entries('item.closed')).toHaveLength(2);
+  });
+
+  it('clears its plan when a step is refused', async () => {
+    const run = await start(REPLAN, ['example', 'not a name']);
+    const { action } = await world.client.request(await run.request());
+
+    expect(action.payload).toMatchObject({ steps: [] });
+    expect(await run.turn().result()).toMatch(/Left out: .*example/);
   });
 
   it('plans, stores an output and closes the item', async () => {
@@ -53,7 +73,7 @@ describe.concurrent('the Python example of a workflow agent', () => {
     await run.decide('approve');
     await run.decide('approve');
 
-    expect(await run.result()).toMatchObject({ status: 'completed', summary: 'The item is closed.' });
+    expect(await run.result()).toMatchObject({ status: 'completed', summary: 'The items are closed.' });
     expect(await world.mandate.store.outputs.list({ run: run.id })).toContainEqual(
       expect.objectContaining({ name: 'note', content: { content: 'Close the item.' } }),
     );
