@@ -21,7 +21,7 @@ export const FULL = {
   due: { few: 10_000, many: 100_000, waiting: 50, passes: 500 },
   storage: { few: 2_000, many: 20_000 },
   workflowAgents: { few: 20, many: 200, warmUp: 20, settleMs: 15_000 },
-  planSteps: { few: 10, many: 100 },
+  planSteps: { few: 10, many: 100, replanned: 40 },
 };
 // To see that it runs; its figures say nothing.
 export const QUICK = {
@@ -46,6 +46,6 @@ export const QUICK = {
   due: { few: 10, many: 100, waiting: 2, passes: 5 },
   storage: { few: 20, many: 100 },
   workflowAgents: { few: 2, many: 6, warmUp: 1, settleMs: 1_000 },
-  planSteps: { few: 2, many: 4 },
+  planSteps: { few: 2, many: 4, replanned: 2 },
 };
 export type Size = typeof FULL;

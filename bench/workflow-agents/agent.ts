@@ -1,15 +1,30 @@
+import { condition, setHandler } from '@temporalio/workflow';
 import { propose, type Turn } from '../../src/turn.ts';
 import { oncall as runToolLoop } from '../../test/workflows/workflow-agent/fixtures/workflows.ts';
+import { planSignal, type Notices } from './messages.ts';
 
 export function oncall(turn: Turn): Promise<unknown> {
   // Temporal only notices a task that never reached a worker when this timeout expires.
   return runToolLoop(turn, [], { startToCloseTimeout: '30 seconds' });
 }
 
-/** Makes all its proposals at once, each with an ID that it has read. */
+/** Makes all its proposals at once. */
 export async function notifyAll({ inputs: { count, url = '' }, phase, exactPlan }: Turn): Promise<string> {
   if (exactPlan && phase === 'EXECUTE') return 'Every customer was told.';
-  const customers = Array.from({ length: Number(count) }, (_, index) => `customer-${1_000 + index}`);
+  return notify({ first: 0, count: Number(count), url: url as string });
+}
+
+/** Waits to be told what to plan, so that the benchmark can measure between two plans. */
+export async function notifyNext(): Promise<string> {
+  const received: Notices[] = [];
+  setHandler(planSignal, (notices) => void received.push(notices));
+  await condition(() => received.length > 0);
+  return notify(received[0] as Notices);
+}
+
+/** Each proposal has an ID that the agent has read. */
+async function notify({ first, count, url }: Notices): Promise<string> {
+  const customers = Array.from({ length: count }, (_, index) => `customer-${1_000 + first + index}`);
   await Promise.all(
     customers.map((text) =>
       propose({ action: { kind: 'webhook', target: { url }, payload: { body: { text } } }, seen: text }),

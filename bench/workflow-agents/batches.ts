@@ -5,8 +5,8 @@ import { approveSignal } from '../../src/workflows/messages.ts';
 import { forEachAtOnce } from '../actions.ts';
 import type { AgentSetup } from './setup.ts';
 
-const POLL_MS = 50;
-const MAX_WAIT_MS = 600_000;
+export const POLL_MS = 50;
+export const MAX_WAIT_MS = 600_000;
 
 /** A run whose agent proposes all its actions at once. */
 interface Batch {
@@ -57,7 +57,7 @@ async function runBatch({ count, hasPlan }: Batch, { environment, store, service
 }
 
 /** Returns the IDs of their workflows. */
-async function waitForRequests(run: string, count: number, { requests }: Store): Promise<string[]> {
+export async function waitForRequests(run: string, count: number, { requests }: Store): Promise<string[]> {
   for (let waitedMs = 0; waitedMs < MAX_WAIT_MS; waitedMs += POLL_MS) {
     const open = await requests.listStates({ run, openStatus: 'pending', limit: count });
     if (open.length === count) return open.map(({ workflowId }) => workflowId);

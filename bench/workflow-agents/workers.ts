@@ -35,7 +35,7 @@ interface WorkerProcess {
 
 export async function prepareWorkers({ folder, settings }: BenchEnvironment, services: Services): Promise<Workers> {
   const config = path.join(folder, 'workflow-agents.json');
-  const workflows = ['oncall', 'notifyAll'].map((name) => ({ name, taskQueue: TASK_QUEUE }));
+  const workflows = ['oncall', 'notifyAll', 'notifyNext'].map((name) => ({ name, taskQueue: TASK_QUEUE }));
   await writeFile(config, JSON.stringify({ workflows }));
   const env = {
     ...settings,
