@@ -21,6 +21,7 @@ export type ApproverComment = z.infer<typeof ApproverComment>;
 export const TurnComment = ApproverComment.extend({
   about: z.string().describe('the kind of the request, such as plan or finding'),
   title: z.string().optional().describe("the finding's title"),
+  planNumber: z.int().optional().describe("the plan's number, in a stage with replan"),
 });
 export type TurnComment = z.infer<typeof TurnComment>;
 

@@ -189,6 +189,14 @@ describe('a later plan', () => {
     expect(JSON.stringify(changes.notices)).not.toContain('T-77');
   });
 
+  it('tells the agent which plan each comment is about', async () => {
+    const run = await startReplanning();
+    await run.carryOut([FIRST], { reason: 'Fine' });
+    const { prompt } = await run.carryOut([SECOND], { reason: 'Last one' });
+
+    expect(prompt).toMatch(/your plan 1, and wrote: "Fine".*your plan 2, and wrote: "Last one"/s);
+  });
+
   it("doesn't copy the lists of earlier plans into the agent's record", async () => {
     const run = await startReplanning();
     await run.carryOut([FIRST]);
