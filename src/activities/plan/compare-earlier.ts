@@ -8,7 +8,7 @@ import {
   listMatches,
   markBriefly,
   markStep,
-  type Match,
+  type SimilarAction,
   type RanAction,
   type Resemblance,
 } from '../../policy/plan/repeated-steps.ts';
@@ -83,7 +83,7 @@ export async function compareWithEarlier(
 /** Returns the actions that `before` doesn't show. Those that a step resembles come first. */
 async function findCandidates(
   ran: readonly RanAction[],
-  matches: readonly Match[],
+  matches: readonly SimilarAction[],
   plans: readonly ApprovedPlan[],
   before: EarlierPlans | undefined,
   nameAction: NameAction,

@@ -57,7 +57,14 @@ describe('an empty first list', () => {
   it.each<[string, (run: Run) => Promise<unknown>]>([
     ['it was cleared', (run) => run.add(FIRST).then(() => run.send(CLEAR))],
     ['a request for changes', (run) => run.carryOut([FIRST], { verdict: 'reject', reason: 'Request changes: no' })],
-    ['a redirect', (run) => run.redirect('Only pay Acme.').then(run.endTurn).then(run.nextTurn)],
+    [
+      'a redirect',
+      (run) =>
+        run
+          .redirect('Only pay Acme.')
+          .then(() => run.endTurn())
+          .then(run.nextTurn),
+    ],
   ])('needs approval after %s', async (_, prepare) => {
     const run = await startReplanning();
     await prepare(run);

@@ -179,7 +179,7 @@ describe('with replan', () => {
     await run.result();
 
     const names = (await world.mandate.store.agents.listAcceptedProposals(run.agentId)).map(({ name }) => name);
-    expect(names.map((name) => name.split('/')[0]).toSorted()).toEqual(['plan', 'plan-2', 'plan-2']);
+    expect(names.map((name) => name.replace(/\/.*/, '')).toSorted()).toEqual(['plan', 'plan-2', 'plan-2']);
     expect(await listSteps(run)).toEqual(steps);
     expect(await run.effects()).toHaveLength(3);
   });

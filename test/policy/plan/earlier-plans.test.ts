@@ -46,7 +46,11 @@ describe('what a request says about earlier plans', () => {
 });
 
 describe("the agent's prompt", () => {
-  const receipt = { body: 'x'.repeat(60_000), rows: Array(100).fill({ cell: 1 }), id: 'FORM-4711' };
+  const receipt = {
+    body: 'x'.repeat(60_000),
+    rows: Array.from({ length: 100 }, (_, cell) => ({ cell })),
+    id: 'FORM-4711',
+  };
   const describeResults = (count: number): string => {
     const plan = aPlan(1, count);
     const actions = plan.steps.map(({ action }, index) => ({ actionId: `1-${index + 1}`, action, receipt }));
