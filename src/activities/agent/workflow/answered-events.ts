@@ -1,45 +1,55 @@
 import type { WorkflowClient } from '@temporalio/client';
+import type { temporal } from '@temporalio/proto';
 import { EVENT_WORKFLOW, parseTurnWorkflowId } from '../../../contract/ids.ts';
-import { isWorkflowMissing } from '../../../lib/read-workflows.ts';
-import { MAX_LINEAGE, toEventKey, toNumbering } from './sender.ts';
+import type { Execution } from '../../../policy/agent/earlier-actions.ts';
+import { describeWorkflow, isWorkflowMissing } from '../../../lib/read-workflows.ts';
+import { toEventKey, toNumbering } from './sender.ts';
 
-interface Sender {
-  readonly workflowId: string;
-  /** Default: the latest execution. */
-  readonly runId?: string;
-  readonly depth: number;
-}
+type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
 
-/** Returns the keys of the events whose answers a turn has received, in any of its executions or sub-agents. */
+/**
+ * Returns the keys of the events whose answers a turn has received, in any of its executions or sub-agents. It follows
+ * run IDs, because another run may have reused a sub-agent's workflow ID.
+ */
 export async function listAnsweredEvents(workflows: WorkflowClient, turnId: string): Promise<string[]> {
+  const turn = await describeWorkflow(workflows, turnId);
+  const executions = new Map<string, Execution>(turn && [[turn.runId, turn]]);
   const keys: string[] = [];
-  const senders: Sender[] = [{ workflowId: turnId, depth: 1 }];
-  for (const { workflowId, runId, depth } of senders) {
+  for (const { workflowId, runId } of executions.values()) {
     const history = await workflows.getHandle(workflowId, runId).fetchHistory().catch(ignoreMissing);
     const events = history?.events ?? [];
-    const started = events[0]?.workflowExecutionStartedEventAttributes;
-    if (started?.continuedExecutionRunId) senders.push({ workflowId, runId: started.continuedExecutionRunId, depth });
-
-    const numbering = toNumbering(started?.originalExecutionRunId ?? '');
-    for (const event of events) {
-      const answered = event.childWorkflowExecutionCompletedEventAttributes;
-      if (answered?.workflowType?.name === EVENT_WORKFLOW)
-        keys.push(
-          toEventKey(numbering, Number(answered.initiatedEventId), answered.workflowExecution?.workflowId ?? ''),
-        );
-
-      const { workflowType, workflowExecution } = event.childWorkflowExecutionStartedEventAttributes ?? {};
-      const childId = workflowType?.name === EVENT_WORKFLOW ? undefined : workflowExecution?.workflowId;
-      if (childId && depth < MAX_LINEAGE && isNewSubAgent(childId, senders))
-        senders.push({ workflowId: childId, depth: depth + 1 });
-    }
+    keys.push(...listAnsweredKeys(events));
+    for (const each of events.flatMap((event) => listLinkedExecutions(event, workflowId)))
+      if (!executions.has(each.runId)) executions.set(each.runId, each);
   }
   return keys;
 }
 
-/** A workflow may start a governed run of its own, whose turns belong to other agents. */
-function isNewSubAgent(workflowId: string, known: readonly Sender[]): boolean {
-  return parseTurnWorkflowId(workflowId) === undefined && !known.some((each) => each.workflowId === workflowId);
+function listAnsweredKeys(events: readonly HistoryEvent[]): string[] {
+  const numbering = toNumbering(events[0]?.workflowExecutionStartedEventAttributes?.originalExecutionRunId ?? '');
+  return events.flatMap(({ childWorkflowExecutionCompletedEventAttributes: child }) =>
+    child?.workflowType?.name === EVENT_WORKFLOW
+      ? toEventKey(numbering, Number(child.initiatedEventId), child.workflowExecution?.workflowId ?? '')
+      : [],
+  );
+}
+
+/** Returns the executions before and after this one, and those of a sub-agent. */
+function listLinkedExecutions(event: HistoryEvent, workflowId: string): Execution[] {
+  const end =
+    event.workflowExecutionContinuedAsNewEventAttributes ??
+    event.workflowExecutionFailedEventAttributes ??
+    event.workflowExecutionTimedOutEventAttributes;
+  const ownRunId = end?.newExecutionRunId || event.workflowExecutionStartedEventAttributes?.continuedExecutionRunId;
+  if (ownRunId) return [{ workflowId, runId: ownRunId }];
+
+  // After a reset, only its completion names a sub-agent's last execution.
+  const child =
+    event.childWorkflowExecutionStartedEventAttributes ?? event.childWorkflowExecutionCompletedEventAttributes;
+  const { workflowId: childId, runId } = child?.workflowExecution ?? {};
+  if (!childId || !runId || child?.workflowType?.name === EVENT_WORKFLOW) return [];
+  // A workflow may start a governed run of its own, whose turns belong to other agents.
+  return parseTurnWorkflowId(childId) === undefined ? [{ workflowId: childId, runId }] : [];
 }
 
 function ignoreMissing(error: unknown): undefined {

@@ -6,7 +6,7 @@ import { readStartedEvent } from '../../../lib/read-workflows.ts';
 import type { EventSender, Execution } from '../../../policy/agent/earlier-actions.ts';
 
 // The turn's workflow, and ten levels of sub-agents.
-export const MAX_LINEAGE = 11;
+const MAX_LINEAGE = 11;
 
 export interface IdentifiedSender extends EventSender {
   /** The workflow ID of the agent. */
