@@ -47,6 +47,8 @@ export function explainAlreadyDone(
 ): ActionError | undefined {
   const { status, receipt, adjustments } = draft;
   if (status !== 'completed' || receipt === undefined || isReturnedError(receipt)) return undefined;
+  // A receipt that was too large for the database may be an error too, such as a gateway's page.
+  if (typeof receipt['size'] === 'number' && 'note' in receipt) return undefined;
   if (digestOf(currentAction(draft)) !== step.digest) return undefined;
   if (adjustments === undefined || step.adjustments === undefined) return undefined;
   if (digestAdjustments(adjustments) !== digestAdjustments(step.adjustments)) return undefined;
