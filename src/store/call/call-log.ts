@@ -161,6 +161,11 @@ export function createCallLog(database: Database) {
       return new Map(rows.map(({ digest, content }) => [digest, (JSON.parse(content) as ActionFacts).context]));
     },
 
+    /** For a request that will never be opened, whose facts retention wouldn't find. */
+    async deleteFacts(requestId: string): Promise<void> {
+      await database.write((tx) => tx.deleteFrom('call_facts').where('requestId', '=', requestId).execute());
+    },
+
     /** Stores facts for `findFacts`. They get the oldest time, so that a late lookup can't replace what approvers see. */
     async offerFacts(requestId: string, context: JsonObject): Promise<void> {
       const content = JSON.stringify({ context, read: [] });
