@@ -42,7 +42,14 @@ export interface Packet {
     | undefined;
   /** What approvers wrote about the stage's plans and findings, oldest first. */
   comments?:
-    | { by: string; verdict: 'approve' | 'reject'; text: string; about: string; title?: string | undefined }[]
+    | {
+        by: string;
+        verdict: 'approve' | 'reject';
+        text: string;
+        about: string;
+        title?: string | undefined;
+        planNumber?: number | undefined;
+      }[]
     | undefined;
   /** New instructions for agents of this run that repeated an error, or that an operator redirected. */
   clarifiedPlans?: ClarifiedPlan[] | undefined;
