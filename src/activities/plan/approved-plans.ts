@@ -14,7 +14,9 @@ export async function readApprovedPlans(
   const plans: ApprovedPlan[] = [];
   for (const plan of earlierPlans) {
     const action = (await requests.get(plan.requestId))?.state.question?.approval.action;
-    plans.push({ ...plan, number: plans.length + 1, steps: readExactPlan(action)?.steps ?? [] });
+    const listed = readExactPlan(action)?.steps ?? [];
+    const steps = listed.map((step, index) => ({ ...step, action: plan.unredacted?.[index + 1] ?? step.action }));
+    plans.push({ ...plan, number: plans.length + 1, steps });
   }
   const steps = stepList.steps.map(({ step }) => step);
   const actionIds = stepList.steps.map(({ actionId }) => actionId);

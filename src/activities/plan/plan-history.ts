@@ -3,10 +3,8 @@ import { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { PlanHistory, RefusedProposal } from '../../policy/plan/history-prompt.ts';
-import { listProposedActions, listUncorrectedRefusals } from '../../policy/run/proposed-actions.ts';
 import type { Store } from '../../store/open.ts';
 import { asText } from '../../values/own-value.ts';
-import { KIND_CHECKS } from '../run/read-actions.ts';
 import { readApprovedPlans } from './approved-plans.ts';
 
 /** Reads what the agent's prompt says about its approved plans. `actions` are those of its stage. */
@@ -19,12 +17,7 @@ export async function readPlanHistory(
   if (plans.length === 0) return { plans, actions, refusals: [] };
   const { runId: run, stage } = agent.spec;
   const refusals = await store.ledger.listEntries({ run, type: 'proposal.refused', fields: { stage: stage.name } });
-  if (refusals.length === 0) return { plans, actions, refusals: [] };
-
-  const entries = await store.ledger.listEntries({ run });
-  const uncorrected = listUncorrectedRefusals(listProposedActions(entries, KIND_CHECKS), entries);
-  const positions = new Set(uncorrected.map((refusal) => refusal.positions.proposed));
-  return { plans, actions, refusals: refusals.filter(({ position }) => positions.has(position)).map(toRefusal) };
+  return { plans, actions, refusals: refusals.map(toRefusal) };
 }
 
 function toRefusal({ body }: LedgerEntry): RefusedProposal {

@@ -27,8 +27,22 @@ export function explainRefusedStep(reason: string): string {
   return `Not added to the plan: ${reason} If that is a mistake in the arguments, correct them and call again. Otherwise leave it out, and say so in your explanation.`;
 }
 
-export function explainFullList(reason: string): string {
-  return `Not added to the plan: ${reason} Leave this call and all later ones for your next plan, and say so in your explanation.`;
+/** `removed` has the titles of the later steps that have lost their place in the list. */
+export function explainFullList(limit: string, removed: readonly string[], hasNextPlan: boolean): string {
+  const also = removed.length === 0 ? '' : ` These later steps were removed too: ${quoteTitles(removed)}.`;
+  return `Not added to the plan: ${limit}${also} ${adviseLeavingOut('this call', hasNextPlan)}`;
+}
+
+export function explainRemovedSteps(limit: string, removed: readonly string[], hasNextPlan: boolean): string {
+  return `${limit} To keep the order, these later steps were removed: ${quoteTitles(removed)}. ${adviseLeavingOut('those calls', hasNextPlan)}`;
+}
+
+function adviseLeavingOut(calls: string, hasNextPlan: boolean): string {
+  return `Leave ${calls} and all later ones ${hasNextPlan ? 'for your next plan' : 'out'}, and say so in your explanation.`;
+}
+
+function quoteTitles(titles: readonly string[]): string {
+  return titles.map((title) => JSON.stringify(title)).join(', ');
 }
 
 export function explainDoneStep(isEdited: boolean): string {
@@ -37,11 +51,10 @@ export function explainDoneStep(isEdited: boolean): string {
 }
 
 export function confirmClearing(removed: readonly string[]): EventAnswer {
-  const titles = removed.map((title) => JSON.stringify(title)).join(', ');
   const message = joinSentences(
     removed.length === 0
       ? 'Cleared: the plan had no steps.'
-      : `Cleared: these steps were removed, and did not run: ${titles}.`,
+      : `Cleared: these steps were removed, and did not run: ${quoteTitles(removed)}.`,
     'Add every action that the plan should have, in order.',
   );
   return { outcome: 'recorded', removed: [...removed], message };
