@@ -24,6 +24,9 @@ const ENDINGS: Partial<Record<ProposedAction['status'] | NonNullable<ProposedAct
   sent_back: ['action_not_run', "was sent back for changes, so it didn't run"],
   withheld: ['action_withheld', "was withheld, so it didn't run"],
 };
+// The next plan's approvers saw the failure, so the job isn't listed as failed. That plan may have a correction with
+// another target, but Mandate can't tell that from an unrelated step.
+const REPLANNED: Ending = ['action_not_run', 'failed without an effect, and the job continued with another plan'];
 const UNFINISHED: Ending = ['action_unfinished', 'had no known outcome when the stage ended'];
 
 /** Warns of a finished stage's actions that didn't run, or ran again. `all` has the actions of the whole run. */
@@ -60,15 +63,16 @@ export function listActionWarnings(
     // A retry doesn't make this harmless, because both may have run.
     if (status !== 'refused' && status !== 'dropped' && !isFinalStatus(status)) return UNFINISHED;
     if (action.isUnticked === true && ['refused', 'dropped', 'rejected'].includes(status)) return undefined;
+    const ending = status === 'completed_with_error' && action.hasLaterPlan ? REPLANNED : ENDINGS[flaw ?? status];
     if (plannedRuns !== undefined && plannedRuns.length < timesPlanned) {
       const others = completed.filter((other) => !plannedRuns.includes(other));
-      return findCorrected([action], others).size > 0 ? undefined : ENDINGS[flaw ?? status];
+      return findCorrected([action], others).size > 0 ? undefined : ending;
     }
     const later = own.filter((other) => other.kind === action.kind && isProposedAfter(other, action));
     if (areDeliveries && later.length > 0) return undefined;
     // A refused proposal has no ID, so only the last of several identical tries is worth naming.
     if (status === 'refused' && later.some((other) => isIdentical(other, action))) return undefined;
-    return corrected.has(action) ? undefined : ENDINGS[flaw ?? status];
+    return corrected.has(action) ? undefined : ending;
   };
 
   return own.flatMap((action) => {

@@ -200,7 +200,7 @@ describe('a later plan', () => {
   it("doesn't copy the lists of earlier plans into the agent's record", async () => {
     const run = await startReplanning();
     await run.carryOut([FIRST]);
-    const { prompt } = await run.carryOut([SECOND]);
+    const { prompt } = await run.carryOut([invoice(2, { vendor: 'bolt' })]);
 
     expect(JSON.stringify(await run.readAgent())).not.toContain(FIRST.payload['invoice']);
     expect(prompt).toContain(FIRST.payload['invoice']);

@@ -34,6 +34,13 @@ describe('what a request says about earlier plans', () => {
     expect(before.omitted).toEqual([{ outcome: 'done', count: 200 - before.steps.length }]);
   });
 
+  it('leaves a step that a later plan took over to that plan', () => {
+    const stop = { step: 1, cause: 'redirected', reason: '' } as const;
+    const plans = [aPlan(1, 1, { lastDone: 0, stop }), aPlan(2, 1, { steps: [aStep('1-1')] })];
+
+    expect(describeEarlierPlans(plans, new Map(), []).steps).toMatchObject([{ plan: 2, outcome: 'done' }]);
+  });
+
   it('only finds one of two identical steps in a plan that lists it once', () => {
     const stop = { step: 1, cause: 'redirected', reason: '' } as const;
     const plan = aPlan(1, 2, { steps: [aStep('rent'), aStep('rent')], lastDone: 0, stop });

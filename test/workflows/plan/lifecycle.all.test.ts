@@ -76,7 +76,7 @@ describe.concurrent('an exact plan', () => {
       { outcome: 'completed', receipt: { ticket: 'HD-4711' } },
       { outcome: 'rejected', reason: expect.stringContaining('removed from the plan') },
     ]);
-    expect(concern).toMatch(/Possible duplicate of .*Slack/);
+    expect(concern).not.toContain('Slack');
     expect(concern).toMatch(/approved without .*Payroll/);
     expect(concern).not.toContain('restarted');
     expect(await run.effects()).toEqual(revoked('Slack'));
