@@ -1,7 +1,7 @@
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import type { RunWarning } from '../../contract/run/run.ts';
 import { isFinalStatus } from '../dispatch/draft-state.ts';
-import { findCorrected, isIdentical, isProposedAfter } from './corrections.ts';
+import { findCorrected, hasOtherKey, isIdentical, isProposedAfter } from './corrections.ts';
 import type { ProposedAction } from './proposed-actions.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 
@@ -24,8 +24,8 @@ const ENDINGS: Partial<Record<ProposedAction['status'] | NonNullable<ProposedAct
   sent_back: ['action_not_run', "was sent back for changes, so it didn't run"],
   withheld: ['action_withheld', "was withheld, so it didn't run"],
 };
-// The next plan's approvers saw the failure, so the job isn't listed as failed. That plan may have a correction with
-// another target, but Mandate can't tell that from an unrelated step.
+// A later plan's approvers saw the failure, so the job isn't listed as failed. The warning stays, because Mandate can't
+// tell a correction with another target from an unrelated step.
 const REPLANNED: Ending = ['action_not_run', 'failed without an effect, and the job continued with another plan'];
 const UNFINISHED: Ending = ['action_unfinished', 'had no known outcome when the stage ended'];
 
@@ -63,7 +63,7 @@ export function listActionWarnings(
     // A retry doesn't make this harmless, because both may have run.
     if (status !== 'refused' && status !== 'dropped' && !isFinalStatus(status)) return UNFINISHED;
     if (action.isUnticked === true && ['refused', 'dropped', 'rejected'].includes(status)) return undefined;
-    const ending = status === 'completed_with_error' && action.hasLaterPlan ? REPLANNED : ENDINGS[flaw ?? status];
+    const ending = own.some((other) => mayReplace(other, action)) ? REPLANNED : ENDINGS[flaw ?? status];
     if (plannedRuns !== undefined && plannedRuns.length < timesPlanned) {
       const others = completed.filter((other) => !plannedRuns.includes(other));
       return findCorrected([action], others).size > 0 ? undefined : ending;
@@ -84,6 +84,13 @@ export function listActionWarnings(
 /** Any other kind is a text that the agent made up, which must not outlive retention. */
 export function findDeclaredKind({ actions }: AgentStage, { kind }: ProposedAction): string | undefined {
   return actions.find((rule) => rule.kind === kind)?.kind;
+}
+
+/** Returns whether a later plan has completed a new step that may stand in for a failed one, such as another username. */
+function mayReplace(later: ProposedAction, failed: ProposedAction): boolean {
+  if (failed.status !== 'completed_with_error' || later.status !== 'completed') return false;
+  if (failed.planId === undefined || later.planId === undefined || !isProposedAfter(later, failed)) return false;
+  return later.kind === failed.kind && !hasOtherKey(later, failed) && !failed.siblings?.includes(later.digest);
 }
 
 function listIdenticalRuns(action: ProposedAction, actions: readonly ProposedAction[]): ProposedAction[] {

@@ -24,8 +24,6 @@ export interface ProposedAction extends Attempt {
   readonly timesPlanned?: number;
   /** Set if it's a step that approvers left out of a plan, or an earlier version of one. */
   readonly isUnticked?: boolean;
-  /** Set if it's a step, and its stage had another plan approved afterwards. */
-  readonly hasLaterPlan?: boolean | undefined;
   /** Set if its plan passed over it, because an identical action had run. */
   readonly isAlreadyDone?: boolean;
   /** The identical action that ran or may have run before its stage was restarted. */
@@ -79,7 +77,6 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
       keyDigest: editedKey ?? asText(body['keyDigest']),
       planId: step?.planId,
       siblings: step?.siblings,
-      hasLaterPlan: step?.hasLaterPlan,
       positions: { proposed: position, started: findEntry('effect.claimed')?.position ?? ended, ended },
       repeats: digests?.at(-1) === digests?.[0] ? asText(body['repeats']) : undefined,
       ...(action && describeParts(action)),
