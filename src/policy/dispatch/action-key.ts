@@ -2,12 +2,15 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { ActionError } from '../../contract/dispatch/error-cause.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import { isReturnedError } from '../../values/is-returned-error.ts';
 import { describeEarlierStatus } from '../agent/earlier-actions.ts';
 import type { ActionRequest, RequestState } from '../approval/request-state.ts';
 import { listRequestWarnings } from '../approval/warnings.ts';
 import { toActionError } from './action-error.ts';
 import { currentAction, type DraftState } from './draft-state.ts';
+
+const PLACEHOLDER_FIELDS = ['note', 'size', 'digest', 'activityId'];
 
 export function digestKey(kind: string, key: string): string {
   return digestOf(['key', kind, key]);
@@ -46,15 +49,19 @@ export function explainAlreadyDone(
   { requestId, draft }: ActionRequest,
 ): ActionError | undefined {
   const { status, receipt, adjustments } = draft;
-  if (status !== 'completed' || receipt === undefined || isReturnedError(receipt)) return undefined;
-  // A receipt that was too large for the database may be an error too, such as a gateway's page.
-  if (typeof receipt['size'] === 'number' && 'note' in receipt) return undefined;
+  if (status !== 'completed' || receipt === undefined) return undefined;
+  if (isReturnedError(receipt) || isPlaceholder(receipt)) return undefined;
   if (digestOf(currentAction(draft)) !== step.digest) return undefined;
   if (adjustments === undefined || step.adjustments === undefined) return undefined;
   if (digestAdjustments(adjustments) !== digestAdjustments(step.adjustments)) return undefined;
 
   const other = draft.request.run === step.run ? `(${requestId})` : 'in another run';
   return toActionError('already_done', `An identical action ${other} already ran, so this step wasn't needed.`);
+}
+
+/** Mandate stores a note if a receipt is too large or unreadable. The real one may be an error, such as a gateway's page. */
+function isPlaceholder(receipt: JsonObject): boolean {
+  return 'note' in receipt && Object.keys(receipt).every((name) => PLACEHOLDER_FIELDS.includes(name));
 }
 
 function digestAdjustments({ added, dropped, inputs = {} }: Adjustments): string {

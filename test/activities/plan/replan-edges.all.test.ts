@@ -40,11 +40,14 @@ describe('a full list', () => {
   });
 });
 
-it('a plan stops at a step whose key was used by an action that returned a long error', async () => {
+it.each([
+  ['a long error', { error: `502 Bad Gateway ${'<p>Try again later.</p> '.repeat(15_000)}` }],
+  ['a text', '502 Bad Gateway'],
+])('a plan stops at a step whose key was used by an action that returned %s', async (_, receipt) => {
   const { plan, pay, bank } = await openPaymentRuns();
   const shared = { invoice: 'R-17', amount: 20 };
   const run = await plan([invoice(20, shared), invoice(3)]);
-  bank.results.push(() => ({ happened: { error: `502 Bad Gateway ${'<p>Try again later.</p> '.repeat(15_000)}` } }));
+  bank.results.push(() => ({ happened: receipt as never }));
   await pay(shared);
   await run.vote('lea');
   await run.apply();
