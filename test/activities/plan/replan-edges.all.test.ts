@@ -66,7 +66,7 @@ describe('after a redirect has withdrawn a revision', () => {
     await run.endTurn();
     await run.redirect('Add the order number.');
     await run.submit().catch(() => undefined);
-    return { before, after: await run.nextTurn() };
+    return { run, kept, before, after: await run.nextTurn() };
   }
 
   it('the prompt still has the steps that the requested changes refer to', async () => {
@@ -74,7 +74,13 @@ describe('after a redirect has withdrawn a revision', () => {
 
     expect(before.prompt).toContain('UNWANTED');
     expect(after.prompt).toContain('pay less');
-    expect(after.prompt).toContain('KEPT');
+    expect(after.prompt).toMatch(/1\. .*KEPT.*\n2\. .*UNWANTED/);
+  });
+
+  it('the next revision is compared with the list that was sent back', async () => {
+    const { run, kept } = await withdrawRevision();
+
+    expect((await run.list([kept])).removed).toEqual(['Pay invoice UNWANTED']);
   });
 });
 
