@@ -1,7 +1,7 @@
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import type { RunWarning } from '../../contract/run/run.ts';
 import { isFinalStatus } from '../dispatch/draft-state.ts';
-import { findCorrected, hasOtherKey, isIdentical, isProposedAfter } from './corrections.ts';
+import { findCorrected, hasOtherKey, isIdentical, isProposedAfter, hasSame } from './corrections.ts';
 import type { ProposedAction } from './proposed-actions.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 
@@ -90,7 +90,8 @@ export function findDeclaredKind({ actions }: AgentStage, { kind }: ProposedActi
 function mayReplace(later: ProposedAction, failed: ProposedAction): boolean {
   if (failed.status !== 'completed_with_error' || later.status !== 'completed') return false;
   if (failed.planId === undefined || later.planId === undefined || !isProposedAfter(later, failed)) return false;
-  return later.kind === failed.kind && !hasOtherKey(later, failed) && !failed.siblings?.includes(later.digest);
+  if (later.kind !== failed.kind || hasOtherKey(later, failed) || failed.siblings?.includes(later.digest)) return false;
+  return hasSame('targetDigest', later, failed) || hasSame('payloadDigest', later, failed);
 }
 
 function listIdenticalRuns(action: ProposedAction, actions: readonly ProposedAction[]): ProposedAction[] {

@@ -51,7 +51,7 @@ export function findCorrected<Missed extends Attempt>(
 }
 
 export function isIdentical(one: Attempt, other: Attempt): boolean {
-  return one.kind === other.kind && isSame('digest', one, other);
+  return one.kind === other.kind && hasSame('digest', one, other);
 }
 
 export function isProposedAfter(attempt: Attempt, earlier: Attempt): boolean {
@@ -73,12 +73,12 @@ function isNewVersion(later: Attempt, missed: Attempt, all: Attempts): boolean {
   if (later.positions.proposed < proposed || missed.siblings?.includes(later.digest)) return false;
   // A request is often withdrawn only after its replacement has run.
   if (later.positions.started < (missed.isWithdrawn === true ? proposed : ended)) return false;
-  if (isSame('keyDigest', later, missed)) return true;
+  if (hasSame('keyDigest', later, missed)) return true;
   // An invalid action has no key, so only its values can tell that it's about the same invoice.
   if ((later.keyDigest ?? missed.keyDigest) !== undefined && !keepsValues(later, missed)) return false;
 
-  const hasSameTarget = isSame('targetDigest', later, missed);
-  const hasSamePayload = isSame('payloadDigest', later, missed);
+  const hasSameTarget = hasSame('targetDigest', later, missed);
+  const hasSamePayload = hasSame('payloadDigest', later, missed);
   if (hasSameTarget && (missed.targetDigest !== EMPTY || hasSamePayload)) return true;
   if (!isProposedAfter(later, missed)) return false;
   switch (missed.flaw) {
@@ -109,7 +109,7 @@ function keepsValues({ payload: later = {} }: Attempt, { payload: first = {} }: 
 
 /** If two IDs were withheld and the agent confirms or corrects one, the other is still missing. */
 function hasOwnCorrection(missed: Attempt, correction: Attempt, all: Attempts): boolean {
-  const isAlike = (other: Attempt): boolean => other.kind === missed.kind && isSame('payloadDigest', other, missed);
+  const isAlike = (other: Attempt): boolean => other.kind === missed.kind && hasSame('payloadDigest', other, missed);
   const withheld = all.missed.filter((other) => isAlike(other) && other.flaw === 'withheld');
   const later = all.candidates.filter((other) => isAlike(other) && isProposedAfter(other, missed));
   const since = withheld.filter((other) => !isProposedAfter(missed, other) && isProposedAfter(correction, other));
@@ -121,6 +121,10 @@ function countMissingFrom(others: readonly Attempt[], attempts: readonly Attempt
   return new Set(attempts.map(({ digest }) => digest).filter((digest) => !known.has(digest))).size;
 }
 
-function isSame(part: 'digest' | 'keyDigest' | 'targetDigest' | 'payloadDigest', a: Attempt, b: Attempt): boolean {
+export function hasSame(
+  part: 'digest' | 'keyDigest' | 'targetDigest' | 'payloadDigest',
+  a: Attempt,
+  b: Attempt,
+): boolean {
   return a[part] !== undefined && a[part] === b[part];
 }

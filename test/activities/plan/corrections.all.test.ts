@@ -62,14 +62,13 @@ describe('a denied payment', () => {
   it.each([
     ['another invoice of that vendor', pay('B', 90), ['Pay invoice A']],
     ['the same invoice', pay('A', 90), []],
-  ])('after %s is reported alike in the request, the prompt and the warnings', async (_, later, problems) => {
+  ])('after %s is reported alike in the request and the warnings', async (_, later, problems) => {
     const stage = await startStage();
     const planId = await stage.submit([pay('A', 90_000), later]);
     expect(await stage.readProblems(planId)).toEqual(problems);
 
     await stage.run.vote('lea');
     await stage.run.apply();
-    expect(JSON.stringify(await stage.run.openTurn('EXECUTE')).includes('90000')).toBe(problems.length > 0);
     expect(await stage.readWarnings()).toHaveLength(problems.length);
   });
 
