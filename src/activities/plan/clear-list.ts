@@ -18,6 +18,8 @@ export async function recordClearing(
       clearList(changing, { eventKey, sender: numbering, historyEventId });
   });
   if (!isTurnOpen(agent, turnNumber)) return { answer: TOO_LATE, agent };
-  const clearing = agent.workflowTurn?.clearings?.find((each) => each.eventKey === eventKey);
-  return { answer: clearing ? confirmClearing(redactSecretsIn(clearing.removed)) : NOTHING_TO_CLEAR, agent };
+  const { clearings, overflow } = agent.workflowTurn ?? {};
+  const clearing = clearings?.find((each) => each.eventKey === eventKey);
+  if (clearing === undefined) return { answer: NOTHING_TO_CLEAR, agent };
+  return { answer: confirmClearing(redactSecretsIn(clearing.removed), overflow?.limit === 'cleared'), agent };
 }

@@ -1,4 +1,5 @@
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
+import { digestOf } from '../../contract/canonical.ts';
 import { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
@@ -22,5 +23,5 @@ export async function readPlanHistory(
 
 function toRefusal({ body }: LedgerEntry): RefusedProposal {
   const action = JsonObject.safeParse(body['action']).data ?? { kind: asText(body['kind']) ?? '' };
-  return { action, reason: asText(body['reason']) ?? '' };
+  return { action, digest: asText(body['digest']) ?? digestOf(action), reason: asText(body['reason']) ?? '' };
 }

@@ -1,6 +1,7 @@
-import type { StepWarning } from '../../contract/agent/exact-plan.ts';
 import type { EventAnswer } from '../../contract/agent/workflow-protocol.ts';
 import { joinSentences } from '../call/model-messages.ts';
+import { LIMITS } from './recording.ts';
+import type { RecordedStep } from './state.ts';
 
 // What a model reads while it makes a list. These texts follow the rules in `model-messages.ts`.
 
@@ -13,13 +14,16 @@ export const CLEARED_SINCE: EventAnswer = {
   message: 'Not added to the plan: the plan was cleared after this call. If you still need it, call again.',
 };
 
+export const CLEAR_AGAIN = 'Call clear_plan again, by itself, and then add every action that the plan should have.';
+
 const NO_LIST = 'A plan can only be cleared while it is being made, in a stage with plan.replan.';
 export const NOTHING_TO_CLEAR: EventAnswer = { outcome: 'refused', reason: NO_LIST, message: `Not done: ${NO_LIST}` };
 
-export function confirmStep(warnings: readonly StepWarning[]): string {
+export function confirmStep({ step, displacement }: RecordedStep): string {
   return joinSentences(
     'Planned: this call is now in the plan. It has not run, and only runs if the plan is approved. Do not repeat it.',
-    ...warnings.map(({ text }) => `The approver will see this note: ${JSON.stringify(text)}`),
+    ...step.warnings.map(({ text }) => `The approver will see this note: ${JSON.stringify(text)}`),
+    displacement,
   );
 }
 
@@ -50,12 +54,12 @@ export function explainDoneStep(isEdited: boolean): string {
   return `Already done: this call ran in an earlier plan${version}, so it was not added and does not run again. Do not repeat it.`;
 }
 
-export function confirmClearing(removed: readonly string[]): EventAnswer {
+export function confirmClearing(removed: readonly string[], hasHole: boolean): EventAnswer {
   const message = joinSentences(
     removed.length === 0
       ? 'Cleared: the plan had no steps.'
       : `Cleared: these steps were removed, and did not run: ${quoteTitles(removed)}.`,
-    'Add every action that the plan should have, in order.',
+    hasHole ? `${LIMITS.cleared} ${CLEAR_AGAIN}` : 'Add every action that the plan should have, in order.',
   );
   return { outcome: 'recorded', removed: [...removed], message };
 }

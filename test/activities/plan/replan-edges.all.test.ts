@@ -14,9 +14,11 @@ describe('a full list', () => {
   it('keeps the first calls of a reply, however they arrive', async () => {
     const run = await startReplanning();
     for (const number of [2, 3, 4]) await run.add(invoice(number, { ...LARGE, invoice: `R-${number}` }), {}, number);
-    const late = await run.add(invoice(1, LARGE), {}, 1);
+    const first = invoice(1, LARGE);
+    const late = await run.add(first, {}, 1);
 
     expect(late).toMatchObject({ outcome: 'planned', message: expect.stringMatching(/were removed: .*R-4/) });
+    expect(await run.add(first, {}, 1)).toEqual(late);
     expect(await run.desk.store.ledger.listEntries({ run: run.runId, type: 'proposal.refused' })).toHaveLength(1);
     expect(await submitAmounts(run)).toEqual([1, 2, 3]);
   });
@@ -28,6 +30,24 @@ describe('a full list', () => {
     await run.add(invoice(5));
 
     expect(await submitAmounts(run)).toEqual([5]);
+  });
+
+  it("takes nothing more if a call has overtaken the clearing, and an empty list isn't a final answer then", async () => {
+    const run = await startReplanning();
+    await run.carryOut([invoice(9)]);
+    for (const number of [11, 12, 13, 14, 16]) await run.add(invoice(number, LARGE), {}, number);
+    const answers = [await run.send({ type: 'clear_plan' }, 15), await run.add(invoice(17), {}, 17)];
+
+    for (const { message } of answers) expect(message).toContain('Call clear_plan again');
+    expect((await run.endTurn()).asking).toMatchObject({ about: 'plan' });
+  });
+
+  it("isn't held against a call that the next plan has run", async () => {
+    const run = await startReplanning();
+    const calls = [1, 2, 3, 4].map((number) => invoice(number, LARGE));
+    const prompts = [(await run.carryOut(calls)).prompt, (await run.carryOut(calls.slice(3))).prompt];
+
+    expect(prompts.map((prompt) => prompt.includes('were refused'))).toEqual([true, false]);
   });
 
   it('takes no call that comes after one which was left for the next plan', async () => {
