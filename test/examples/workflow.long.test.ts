@@ -261,9 +261,11 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
   });
 
   it('explains a missing credential, and a change that breaks a waiting run', async () => {
+    // Between two plans, no workflow of the agent is open that a change could break.
+    edit('pipeline.yaml', 'replan: true', '');
     const first = start();
     first.type('approve');
-    await first.waitFor(REQUEST);
+    await first.waitFor(/Post a status for checkout: Back to normal.*mandate approve/s);
     await stop();
     edit('src/workflows.ts', 'const tools =', 'await readMetrics(); const tools =');
     edit('src/actions/post-status.ts', 'undo:', "credentials: ['BOARD_TOKEN'], undo:");
