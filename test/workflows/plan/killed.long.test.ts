@@ -20,6 +20,9 @@ it('a plan continues after its worker is killed, and runs each step once and in 
 
   await worker.kill();
   await world.mandate.work(['worker']);
+  // Each step gets its own deadline.
+  for (const [index, { title }] of list.steps.entries())
+    await until(title, async () => (await run.effects()).length > index);
   (await run.next()).finish();
 
   expect(await run.result()).toMatchObject({ status: 'completed' });

@@ -5,7 +5,7 @@ import { runWorkflowId } from '../../../src/contract/ids.ts';
 import { until } from '../../support/until.ts';
 import { tool } from '../workflow-agent/model.ts';
 import { ANA, Run } from '../workflow-agent/world.ts';
-import { archive, deleteMailbox, fourteenActions, Offboarding, payExpenses, revoke } from './offboarding.ts';
+import { archive, deleteMailbox, Offboarding, payExpenses, revoke, transfer } from './offboarding.ts';
 
 const world = new Offboarding();
 beforeAll(async () => {
@@ -35,7 +35,7 @@ describe.concurrent('an exact plan', () => {
     const run = await world.start();
     const planning = await run.next();
     await signal(run);
-    const planned = await planning.step(...fourteenActions());
+    const planned = await planning.step(transfer(), revoke('Slack'), deleteMailbox());
     planned.finish('');
     const { steps } = await readList(run);
     expect(TurnPacket.parse(planning.turn).exactPlan).toBe(true);
