@@ -2,30 +2,39 @@ import { ActivityNotFoundError, type ActivityExecutionDescription, type Client }
 import { ApplicationFailure, TimeoutFailure } from '@temporalio/common';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { effectActivityId } from '../contract/ids.ts';
-import type { Json, JsonObject } from '../contract/json.ts';
-import { validateIntegerSize } from '../contract/large-integer.ts';
+import type { JsonObject } from '../contract/json.ts';
+import { omitRoundedIntegers } from '../contract/large-integer.ts';
 import { errorMessage } from '../contract/text.ts';
 import { isRecord } from '../values/own-value.ts';
+import { readReturnedError } from '../values/returned-error.ts';
 import { toStoredValue } from '../kinds/adjustments/stored-value.ts';
 
 /** What Temporal knows about one of the user's activities. */
-export type AttemptState = { readonly id: string } & (
-  | { readonly is: 'open' }
-  | { readonly is: 'completed'; readonly result: JsonObject }
-  // It has completed, but its result can't be decoded.
-  | { readonly is: 'unreadable'; readonly message: string }
-  // No worker took it in time.
-  | { readonly is: 'missed' }
-  | {
-      readonly is: 'not_started' | 'failed';
-      readonly message: string;
-      readonly type: string;
-      readonly isFinal: boolean;
-    }
-);
+export type AttemptState = { readonly id: string } &
+  // `queuedMs` is set once a worker has taken it.
+  (
+    | { readonly is: 'open'; readonly queuedMs?: number }
+    | { readonly is: 'completed'; readonly result: JsonObject; readonly returnedError?: string | undefined }
+    // It has completed, but its result can't be decoded.
+    | { readonly is: 'unreadable'; readonly message: string }
+    // No worker took it in time.
+    | { readonly is: 'missed' }
+    | {
+        readonly is: 'not_started' | 'failed';
+        readonly message: string;
+        readonly type: string;
+        readonly isFinal: boolean;
+      }
+  );
 
 const CLOSED_BY_TEMPORAL: ReadonlySet<string | undefined> = new Set(['TIMED_OUT', 'TERMINATED', 'CANCELED']);
 const DESCRIBE_MS = 5_000;
+
+/**
+ * How much longer than its timeout an effect's activity stays open. Temporal can't stop the user's code, and would only
+ * discard its result. `readTimeoutMs` subtracts this from activities that are already open, so don't change it.
+ */
+export const LATE_RESULT_MS = 65 * 60_000;
 
 /** Returns undefined if Temporal has no such activity. */
 export async function readAttempt(client: Client, id: string): Promise<AttemptState | undefined> {
@@ -56,19 +65,6 @@ export async function findDecisiveAttempt(
   }
 }
 
-/** Returns why nobody can say that an action didn't happen. It needs no settings, which may have changed since. */
-export async function explainPossibleEffect(
-  client: Client,
-  draft: Pick<Draft, 'id' | 'digest'>,
-): Promise<string | undefined> {
-  const attempt = await findDecisiveAttempt(client, draft);
-  if (attempt?.is === 'open')
-    return `The action may still happen, because its Temporal activity ${attempt.id} hasn't ended. Try again once it has finished or timed out.`;
-  return attempt && hasCompleted(attempt)
-    ? `The action happened: its Temporal activity ${attempt.id} has completed.`
-    : undefined;
-}
-
 function hasCompleted({ is }: AttemptState): boolean {
   return is === 'completed' || is === 'unreadable';
 }
@@ -76,7 +72,7 @@ function hasCompleted({ is }: AttemptState): boolean {
 async function toAttemptState(described: ActivityExecutionDescription): Promise<AttemptState> {
   const { activityId: id, activityType, status, lastStartedTime, lastWorkerIdentity } = described;
   if (status === 'COMPLETED') return readResult(described);
-  if (status !== 'FAILED' && !CLOSED_BY_TEMPORAL.has(status)) return { id, is: 'open' };
+  if (status !== 'FAILED' && !CLOSED_BY_TEMPORAL.has(status)) return toOpenState(described);
 
   const failure = await described.getOutcomeFailure().catch(() => new Error(UNDECODABLE_ERROR));
   const wasTaken = status === 'FAILED' || (lastStartedTime ?? lastWorkerIdentity) !== undefined;
@@ -90,8 +86,26 @@ async function toAttemptState(described: ActivityExecutionDescription): Promise<
   }
 
   const { type, nonRetryable } = failure instanceof ApplicationFailure ? failure : {};
-  const error = { message: errorMessage(failure), type: type ?? '', isFinal: nonRetryable === true };
+  const isFinal = nonRetryable === true || hasEndedLate(described);
+  const error = { message: errorMessage(failure), type: type ?? '', isFinal };
   return { id, is: isRefusalByWorker(error, activityType) ? 'not_started' : 'failed', ...error };
+}
+
+function toOpenState({ activityId: id, scheduleTime, lastStartedTime }: ActivityExecutionDescription): AttemptState {
+  if (scheduleTime === undefined || lastStartedTime === undefined) return { id, is: 'open' };
+  return { id, is: 'open', queuedMs: lastStartedTime.getTime() - scheduleTime.getTime() };
+}
+
+/** A lookup may record a late failure as the outcome, so an executor that is still running mustn't retry it. */
+function hasEndedLate(described: ActivityExecutionDescription): boolean {
+  const { lastStartedTime, closeTime } = described;
+  if (lastStartedTime === undefined || closeTime === undefined) return false;
+  return closeTime.getTime() - lastStartedTime.getTime() > (readTimeoutMs(described) ?? Infinity);
+}
+
+/** Returns undefined for an activity that closes at its timeout: one for facts, or one that 0.7.0 has started. */
+function readTimeoutMs({ startToCloseTimeoutMs = 0 }: ActivityExecutionDescription): number | undefined {
+  return startToCloseTimeoutMs > LATE_RESULT_MS ? startToCloseTimeoutMs - LATE_RESULT_MS : undefined;
 }
 
 const UNDECODABLE_ERROR = "Mandate can't decode its error. Give your worker the same codec and keys as Mandate";
@@ -100,18 +114,13 @@ async function readResult(described: ActivityExecutionDescription): Promise<Atte
   const id = described.activityId;
   try {
     const value = omitRoundedIntegers(toStoredValue((await described.getResult()) ?? {}));
-    return { id, is: 'completed', result: isRecord(value) ? value : { result: value } };
+    const result = isRecord(value) ? value : { result: value };
+    // In 0.7.0, any result was a success, and a lookup after a restore has to find the same outcome.
+    const returnedError = readTimeoutMs(described) === undefined ? undefined : readReturnedError(result);
+    return { id, is: 'completed', result, returnedError };
   } catch (error) {
     return { id, is: 'unreadable', message: errorMessage(error) };
   }
-}
-
-/** Decoding has rounded a 64-bit ID, so it could name another payment. */
-function omitRoundedIntegers(result: Json): Json {
-  const isRounded = (value: unknown): boolean => typeof value === 'number' && validateIntegerSize(value) !== undefined;
-  return JSON.parse(
-    JSON.stringify(result, (_name, value: unknown) => (isRounded(value) ? '(an integer above 2^53)' : value)),
-  ) as Json;
 }
 
 /** Recognizes the errors that MandatePlugin and the TypeScript and Python SDKs report instead of calling an activity. */

@@ -11,6 +11,8 @@ interface SingleAttempt extends Pick<
   readonly activity: string;
   /** When Temporal must have received the activity. */
   readonly scheduleByMs: number;
+  /** How long to wait for it once a worker has taken it. Default: until it ends. */
+  readonly waitMs?: number;
 }
 
 const POLL_MS = 5_000;
@@ -23,27 +25,31 @@ const ONCE = {
 } satisfies Partial<ActivityOptions>;
 
 /**
- * Runs a standalone activity with one attempt, and returns its state when it ends or `signal` aborts. If the ID was used
- * before, this starts nothing and reports on that activity. It outlasts an outage of Temporal.
+ * Runs a standalone activity with one attempt, and returns its state when it ends, `waitMs` has passed or `signal`
+ * aborts. If the ID was used before, this starts nothing and reports on that activity. It outlasts an outage of
+ * Temporal.
  */
 export async function runActivityOnce(
   client: Client,
-  { activity, scheduleByMs, ...options }: SingleAttempt,
+  { activity, scheduleByMs, waitMs = Infinity, ...options }: SingleAttempt,
   signal: AbortSignal,
 ): Promise<AttemptState> {
   const { id } = options;
   const starting = client.withDeadline(scheduleByMs, () => client.activity.start(activity, { ...options, ...ONCE }));
   const startError = await starting.then(() => undefined, errorMessage);
+  const scheduledMs = Date.now();
 
   // A worker's connection ignores abort signals.
   const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
   while (!signal.aborted) {
     if (startError !== undefined && (await occupyId(client, id)))
       return { id, is: 'not_started', message: `Temporal didn't accept it (${startError})`, type: '', isFinal: false };
-    const result = client.withDeadline(Date.now() + POLL_MS, () => client.activity.getHandle(id).result());
+    const pollMs = Math.min(Math.max(scheduledMs + waitMs - Date.now(), RECONNECT_MS), POLL_MS);
+    const result = client.withDeadline(Date.now() + pollMs, () => client.activity.getHandle(id).result());
     await Promise.race([result.catch(() => undefined), aborted]);
     const attempt = await readAttempt(client, id).catch(() => undefined);
     if (attempt !== undefined && attempt.is !== 'open') return attempt;
+    if (attempt?.queuedMs !== undefined && Date.now() >= scheduledMs + attempt.queuedMs + waitMs) return attempt;
     await Promise.race([sleep(RECONNECT_MS), aborted]);
   }
   return { id, is: 'open' };

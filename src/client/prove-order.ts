@@ -24,8 +24,9 @@ export function proveSettlement(
   unsignedOutcome: Omit<Reconciliation, 'proof'>,
 ): Reconciliation {
   const settlement = omitNullFields(unsignedOutcome);
-  const { outcome, url, reason } = settlement;
-  return { ...settlement, proof: signProof(token, { draftId, outcome, ...omitUndefined({ url, reason }) }) };
+  const { outcome, url, reason, workerDied } = settlement;
+  const proven = { draftId, outcome, ...omitUndefined({ url, reason, workerDied }) };
+  return { ...settlement, proof: signProof(token, proven) };
 }
 
 type Unsigned<Name extends OrderName> = Omit<Order<Name>, 'proof' | 'by'>;

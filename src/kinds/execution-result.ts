@@ -3,10 +3,13 @@ import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { JsonObject } from '../contract/json.ts';
+import { omitRoundedIntegers } from '../contract/large-integer.ts';
 import { errorMessage, truncate } from '../contract/text.ts';
 import type { ArtifactStore } from '../store/artifact-store.ts';
 import { toWellFormedJson } from '../values/recordable-json.ts';
+import { readReturnedError } from '../values/returned-error.ts';
 import type { ExecutionFailure, ExecutionResult } from './define-kind.ts';
+import type { FoundOutcome } from './kind.ts';
 
 const MAX_REASON = 10_000;
 // Keeps the end of a hold a valid date.
@@ -22,8 +25,10 @@ export function normalizeResult(result: ExecutionResult, kind: string): Executio
   const returned: Partial<Record<'happened' | keyof ExecutionFailure, unknown>> = Object(result);
   // A receipt outweighs a failure, so that the action is never retried. `null` and `false` aren't receipts.
   if (returned.happened || typeof returned.failed !== 'string') {
-    if (returned.happened === undefined) {
-      throw new TypeError(`execute of ${kind} must return { happened: {…} } or { failed: "why" }`);
+    if (returned.happened === undefined || returned.happened === false) {
+      const error = readReturnedError(returned);
+      const instead = error === undefined ? '' : `, but returned an error: ${error}`;
+      throw new TypeError(`execute of ${kind} must return { happened: {…} } or { failed: "why" }${instead}`);
     }
     return { happened: toRecordableReceipt(returned.happened) };
   }
@@ -36,14 +41,21 @@ export function normalizeResult(result: ExecutionResult, kind: string): Executio
   };
 }
 
+/** Checks the result of `lookUp`. In `{ happened: await bank.find(id) }`, `null` means that the bank has no payment. */
+export function normalizeLookUp(found: FoundOutcome, kind: string): FoundOutcome {
+  const { happened, unknown, ...others }: Partial<Record<'happened' | 'unknown', unknown>> = Object(found);
+  if (happened) return { happened: toRecordableReceipt(happened) };
+  return { ...others, unknown: typeof unknown === 'string' ? unknown : `lookUp of ${kind} returned no receipt.` };
+}
+
 /** Returns a receipt as JSON, or a note if it is not a JSON object. */
-export function toRecordableReceipt(value: unknown): JsonObject {
+function toRecordableReceipt(value: unknown): JsonObject {
   const exact = JsonObject.safeParse(value);
-  if (exact.success) return exact.data;
+  if (exact.success) return omitRoundedIntegers(exact.data) as JsonObject;
   try {
     // Dates become text, and members without a value are dropped.
     const read = JsonObject.safeParse(toWellFormedJson(value));
-    if (read.success) return read.data;
+    if (read.success) return omitRoundedIntegers(read.data) as JsonObject;
   } catch {
     // Other values are handled below.
   }

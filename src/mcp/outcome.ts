@@ -1,4 +1,5 @@
 import type { Json } from '../contract/json.ts';
+import { reportsLostAnswer } from '../values/lost-answer.ts';
 import { isNestedTooDeeply } from '../values/recordable-json.ts';
 import type { RunOutcome } from './gate.ts';
 import { parseExactly } from './json.ts';
@@ -24,12 +25,6 @@ const REFUSING_TEXT =
   /^(?:Error: )?(?:MCP error -3260[12]: )?(?:unknown tool|tool \S+ not found|input validation error|invalid arguments for )/i;
 // Servers check a result after the tool has run, but report it with the code for invalid arguments.
 const INVALID_OUTPUT = /output validation|output schema|structured content|invalid (?:tools\/call )?result/i;
-// A tool that reports such an error has lost the answer of the system behind it.
-const LOST_ANSWER =
-  /timed? ?out|deadline exceeded|ECONNRESET|EPIPE|hang up|fetch failed|disconnected|network error|broken pipe|unexpected EOF|other side closed|connection (?:was )?(?:reset|closed|lost|aborted|terminated|error)|bad gateway|(?:HTTP|status|code)\W{0,3}50[024]\b/i;
-// In `column "timeout" does not exist`, the word is only a name. Databases also quote the line of the query.
-const MISSING_NAME =
-  /\b(?:column|relation|table|function) \S+ does(?: not|n't) exist|\b(?:no such|unknown|invalid) (?:column|table|field)(?: name)?:? \S+|^LINE \d+: .*/gim;
 // A browser that has waited in vain for an element has not touched it.
 const AWAITED_ELEMENT = /waiting for (?:element|locator|selector|getBy)/i;
 const TOUCHED_ELEMENT = /performing \w+ action|action done/i;
@@ -47,11 +42,7 @@ export function readOutcome({ text, rpc, status = 200 }: Packet, isReversible: b
     const isRefused = isRefusingStatus(status) || REFUSALS.includes(rpc.error?.code);
     if (REFUSING_TEXT.test(error) || (isRefused && !isInvalid)) return { outcome: 'failed', error };
     const isUntouched = AWAITED_ELEMENT.test(error) && !TOUCHED_ELEMENT.test(error);
-    if (
-      isInvalid ||
-      (status !== 200 && status !== 500) ||
-      (LOST_ANSWER.test(error.replaceAll(MISSING_NAME, '')) && !isUntouched)
-    )
+    if (isInvalid || (status !== 200 && status !== 500) || (reportsLostAnswer(error) && !isUntouched))
       return isReversible ? { outcome: 'failed', error } : { outcome: 'unknown', error, hasEnded: true };
   }
   // After another error, the tool has run, and only its server knows how far it got.

@@ -79,5 +79,5 @@ const DECIDE = {
     'decides the request and returns the answer: {by, verdict, reason?, digest?, decisionId?, group?, edits?, despite?, proof?}',
 };
 const RECONCILE = {
-  description: 'reconciles an unknown outcome: {by, outcome: happened | did_not_happen, url?, reason?}',
+  description: 'reconciles an unknown outcome: {by, outcome: happened | did_not_happen, url?, reason?, workerDied?}',
 };

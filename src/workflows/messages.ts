@@ -46,7 +46,7 @@ export const holdsDecisionsQuery = defineQuery<boolean>('holdsDecisions');
 /** Lists the next messages that a request will judge, so that the other requests of its run can wait for an objection. */
 export const heldMessagesQuery = defineQuery<readonly RequestMessage[]>('heldMessages');
 
-/** Settles the unknown outcome of an `action`: `{by, outcome: 'happened' | 'did_not_happen', url?, reason?}`. */
+/** Reconciles an `action`: `{by, outcome: 'happened' | 'did_not_happen', url?, reason?, workerDied?}`. */
 export const reconcileUpdate = defineUpdate<ReconcileAnswer, [unknown]>('reconcile');
 
 /** A message names its sender, or proves who they are. */

@@ -74,9 +74,7 @@ it.each(['ask', 'dispatch'] as const)(
 
     await expect(asked).rejects.toMatchObject({
       type: 'InvalidInput',
-      message: expect.stringMatching(
-        /^action\.payload\.body\.id: 1152921504606847000 is too large for a number; write it/,
-      ),
+      message: expect.stringMatching(/^action\.payload\.body\.id: the integer is too large for a number/),
     });
   },
 );

@@ -98,7 +98,7 @@ async function reconcileAction(
       `The outcome was not recorded, because request ${id} is not in the database. If a backup was restored, list the missing results with: mandate restored`,
     );
   const { version, state } = existing;
-  const { status, restoredFrom } = existing.state.draft;
+  const { status, restoredFrom, attemptError } = existing.state.draft;
   let nextStep = buildRequestUpdate(state, undefined, call.nowMs).createCallerAnswer(version);
   const given = omitNullFields(payload);
   const parsed = Reconciliation.safeParse(given);
@@ -106,8 +106,8 @@ async function reconcileAction(
     const message = explainExtraArguments(given) ?? summarizeIssues(parsed.error, given);
     return { ...nextStep, answer: { outcome: 'Invalid', status, message } };
   }
-  const { outcome, url, reason } = parsed.data;
-  const proven = { draftId: id, outcome, ...omitUndefined({ url, reason }) };
+  const { outcome, url, reason, workerDied } = parsed.data;
+  const proven = { draftId: id, outcome, ...omitUndefined({ url, reason, workerDied }) };
   const times = { createdAtMs: state.createdAtMs, arrivedAtMs: call.nowMs };
   const verified = await verifyOperator(parsed.data, proven, times, deps);
   const name = draftIdentity(existing.state.draft);
@@ -125,18 +125,20 @@ async function reconcileAction(
       await deps.store.ledger.append([createRefusedOrderFact({ ...order, by: verified.by, run: name.run })]);
       return { outcome: refused, status, message: verified.message };
     }
-    const objection = outcome === 'did_not_happen' ? await deps.explainPossibleEffect?.({ id, digest }) : undefined;
-    if (objection !== undefined) return { outcome: 'NotUnknown', status, message: objection };
     const { by } = verified;
+    const report = { id, digest, kind: name.kind, by, workerDied: workerDied === true };
+    const objection = outcome === 'did_not_happen' ? await deps.ruleOutEffect?.(report) : undefined;
+    if (objection !== undefined) return { outcome: 'NotUnknown', status, ...objection };
     if (status === 'approved' && outcome === 'did_not_happen') {
       nextStep = await confirmHeldDraft(existing, { by, reason }, call, deps);
       return { outcome: 'accepted', status };
     }
+    const finding = `${by} found that ${workerDied ? 'the worker had died and ' : ''}the action did not happen`;
     const acted: ExecutionResult =
       outcome === 'happened'
         ? { happened: { settledBy: by, ...omitUndefined({ url, reason }) } }
-        : { failed: `${by} found that the action did not happen${reason === undefined ? '' : `: ${reason}`}` };
-    const settled = await recordOutcome(name, acted, { kind: 'person', id: by }, call.call, deps);
+        : { failed: reason === undefined ? finding : `${finding}: ${reason}` };
+    const settled = await recordOutcome(name, acted, { kind: 'person', id: by, attemptError }, call.call, deps);
     nextStep = settled.nextStep;
     const now = (await deps.store.requests.get(id))?.state.draft?.status ?? status;
     if (settled.first) return { outcome: 'accepted', status: now };

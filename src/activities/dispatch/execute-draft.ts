@@ -51,7 +51,7 @@ async function executeInTime(claimed: ClaimedDraft, deps: ExecutorDeps, link: Ac
     return await runAttempts(claimed, deps, link);
   } catch (error) {
     // The cause is left out, because its text may contain secrets.
-    throw createUnknownOutcomeError(`Action ${draft.id}: ${toShortRedactedErrorSentence(error)}`, version);
+    throw createUnknownOutcomeError(toShortRedactedErrorSentence(error), version);
   }
 }
 

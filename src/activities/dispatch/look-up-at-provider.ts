@@ -4,7 +4,7 @@ import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { callWithRetries } from '../retry.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';
-import type { LookUpResult } from '../../kinds/define-kind.ts';
+import type { FoundOutcome } from '../../kinds/kind.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 
 /** Asks the witness of a kind whether an action happened. Never throws for a provider that fails. */
@@ -12,7 +12,7 @@ export async function lookUpAtProvider(
   { draft, signature }: SignedDraft,
   deps: ExecutorDeps,
   signal: AbortSignal,
-): Promise<LookUpResult> {
+): Promise<FoundOutcome> {
   const check = verifySignedDraft({ keys: (await deps.keys()).byId, draft, signature, now: draft.createdAt });
   if (check !== 'ok') {
     return {
@@ -30,7 +30,7 @@ export async function lookUpAtProvider(
       log: deps.store.calls,
       signal,
     });
-    return 'unknown' in seen.value ? { unknown: sanitizeError(seen.value.unknown) } : seen.value;
+    return 'unknown' in seen.value ? { ...seen.value, unknown: sanitizeError(seen.value.unknown) } : seen.value;
   } catch (error) {
     // Without an answer, the outcome stays unknown.
     return {

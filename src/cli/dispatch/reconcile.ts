@@ -3,6 +3,7 @@ import type { Mandate } from '../../client.ts';
 import { proveSettlement } from '../../client/prove-order.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { groupUnknowns } from '../../policy/call/unknown-groups.ts';
+import { WORKER_DIED_WARNING } from '../../policy/dispatch/unknown-outcome.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { fetchCallNames } from '../displayed-calls.ts';
 import { EXIT, usageError } from '../errors.ts';
@@ -16,6 +17,7 @@ interface ReconcileOptions {
   readonly alike?: string;
   readonly url?: string;
   readonly reason?: string;
+  readonly workerDied?: true;
   readonly as?: string;
   readonly json?: boolean;
 }
@@ -40,6 +42,10 @@ export function addReconcileCommand(program: Command): void {
     )
     .option('--url <url>', 'record a URL where the effect can be seen (default: none)')
     .option('--reason <text>', 'record in the ledger how you determined the outcome (default: none)')
+    .option(
+      '--worker-died',
+      "with did-not-happen, end the action's open Temporal activity; this doesn't stop code that is still running",
+    )
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document; with --alike, a list')
     .addHelpText(
@@ -54,10 +60,12 @@ async function reconcileAction(
   outcome: keyof typeof OUTCOMES,
   options: ReconcileOptions,
 ): Promise<void> {
-  const { url, reason, alike, json = false } = options;
+  const { url, reason, workerDied, alike, json = false } = options;
+  if (workerDied && outcome === 'happened')
+    throw usageError('--worker-died only applies to did-not-happen.', { field: 'worker-died', hint: 'Leave it out.' });
   const token = getTokenRejectingAsConflict(options.as);
   const first = await resolveId(given, 'request', 'change');
-  const found = { outcome: OUTCOMES[outcome], ...omitUndefined({ url, reason }) };
+  const found = { outcome: OUTCOMES[outcome], ...omitUndefined({ url, reason, workerDied }) };
   const { answers, names } = await withMandate(async (mandate) => {
     const all = [];
     for (const draftId of alike === undefined ? [first] : await requireAlike(first, alike, mandate)) {
@@ -80,6 +88,9 @@ async function reconcileAction(
       ? `Nothing was recorded${alike === undefined ? '' : ` for ${settled.draftId}`}. ${localizeTimes(settled.message)}`
       : `Recorded that ${nameAction(settled.draftId)} ${outcome.replaceAll('-', ' ')}.`,
   );
+  if (!workerDied && answers.some((each) => 'isActivityOpen' in each))
+    lines.push(`To confirm that, add --worker-died. ${WORKER_DIED_WARNING}`);
+  if (workerDied && answers.some((each) => each.outcome === 'accepted')) lines.push(WORKER_DIED_WARNING);
   printAnswer(json, alike === undefined ? answers[0] : answers, () => lines.map(escapeControls).join('\n'));
   process.exitCode = answers.every((each) => each.outcome === 'accepted') ? EXIT.ok : EXIT.denied;
 }

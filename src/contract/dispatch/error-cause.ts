@@ -31,6 +31,8 @@ const ActionErrorCode = z.enum([
   'workflow_terminated',
   'unstarted',
   'restored',
+  // The outcome is unknown, and the user's Temporal activity can still report it.
+  'activity_open',
   // Nothing depends on the text. Every error of a tool or a kind has this code.
   'other',
 ]);

@@ -334,7 +334,8 @@ function toJson(value: unknown): Json {
   const text = JSON.stringify(value, (_, each: unknown) => {
     if (typeof each === 'number' && !Number.isFinite(each)) throw new Error(`returns ${each}, which is not a number`);
     if (each instanceof Map) return Object.fromEntries(each) as unknown;
-    return typeof each === 'bigint' ? Number(each) : each;
+    if (typeof each !== 'bigint') return each;
+    return Number.isSafeInteger(Number(each)) ? Number(each) : String(each);
   });
   return JSON.parse(text) as Json;
 }

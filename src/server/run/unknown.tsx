@@ -21,6 +21,7 @@ import {
   RawError,
   UnknownActionTitle,
 } from './unknown-calls.tsx';
+import { WorkerDiedField } from './worker-died-field.tsx';
 
 /** The form fields of an unknown outcome. */
 export interface OutcomeFormInput {
@@ -39,6 +40,8 @@ interface UnknownProps {
   readonly actions: readonly RequestState[];
   readonly calls: ReadonlyMap<string, ShownCall>;
   readonly runs: ReadonlyMap<string, RunName>;
+  /** The actions whose answer was refused because their activity is open. */
+  readonly openIds: readonly string[];
   readonly notice?: Html | undefined;
   /** Refused input, shown again in its form. */
   readonly refused?: OutcomeFormInput | undefined;
@@ -46,7 +49,7 @@ interface UnknownProps {
 
 /** Lists unknown outcomes: first those that block an agent, then the others by tool and error. */
 export function UnknownOutcomesPage(props: UnknownProps): Html {
-  const { viewer, blocking, groups, actions, calls, runs, notice, refused } = props;
+  const { viewer, blocking, groups, actions, calls, runs, notice, refused, openIds } = props;
   return (
     <Frame
       title="Unknown outcomes"
@@ -76,9 +79,9 @@ export function UnknownOutcomesPage(props: UnknownProps): Html {
             return (
               <li>
                 {state !== undefined && members.length === 1 ? (
-                  <UnknownOutcomeForm {...{ state, calls, runs, viewer, typed }} advice={group.advice} />
+                  <UnknownOutcomeForm {...{ state, calls, runs, viewer, typed, openIds }} advice={group.advice} />
                 ) : (
-                  <UnknownGroupForm {...{ group, calls, viewer, typed }} actions={members} />
+                  <UnknownGroupForm {...{ group, calls, viewer, typed, openIds }} actions={members} />
                 )}
               </li>
             );
@@ -96,7 +99,9 @@ function UnknownOutcomeForm({
   viewer,
   typed,
   advice,
+  openIds,
 }: {
+  openIds: UnknownProps['openIds'];
   advice: string | undefined;
   state: RequestState;
   calls: UnknownProps['calls'];
@@ -153,6 +158,7 @@ function UnknownOutcomeForm({
             />
           </label>
           <InvalidFieldNote text={typed?.error} />
+          <WorkerDiedField actions={[state]} openIds={openIds} />
           <p class="buttons">
             <button class="button" name="outcome" value="did_not_happen">
               The action did not happen

@@ -61,6 +61,18 @@ describe('an unknown outcome', () => {
     expect(receiver.count(request.draftId)).toBe(1);
   });
 
+  it("keeps the attempt's error through later lookups, and if no executor answers one", async () => {
+    const { draftId } = await anUnknown();
+    const { error } = await desk.outcome(draftId);
+
+    await desk.tell(draftId, 'lost', 'No executor answered.');
+    await desk.lookUp(draftId);
+    await desk.lookUp(draftId);
+
+    expect(error).toContain('500');
+    expect(await desk.outcome(draftId)).toMatchObject({ error });
+  });
+
   it('is looked up on time while messages arrive', async () => {
     const request = await anUnknown();
     const first = await desk.pass(request.draftId);
@@ -82,10 +94,13 @@ describe('an unknown outcome', () => {
 
     expect(await say(DID_NOT)).toBe('NotAnOperator');
     expect(await say({ ...proven, reason: 'another one' })).toBe('Invalid');
+    expect(await say({ ...proven, workerDied: true })).toBe('Invalid');
     expect(await say(proveSettlement(token, 'another', { outcome: 'did_not_happen' }))).toBe('Invalid');
     expect(await desk.outcome(draftId)).toMatchObject({ status: 'needs_reconciliation' });
     expect(await say(proven)).toBe('accepted');
-    expect(await desk.outcome(draftId)).toMatchObject({ error: 'ada found that the action did not happen' });
+    expect(await desk.outcome(draftId)).toMatchObject({
+      error: expect.stringMatching(/^ada found that the action did not happen\./),
+    });
   });
 
   it('is not settled by a proven message from before it was unknown', async () => {
@@ -115,7 +130,15 @@ describe('an unknown outcome', () => {
 
   it.each([
     [HAPPENED, 'completed', { receipt: { settledBy: 'olga', url: HAPPENED.url } }],
-    [DID_NOT, 'completed_with_error', { error: 'omar found that the action did not happen: not in their log' }],
+    [
+      DID_NOT,
+      'completed_with_error',
+      {
+        error: expect.stringMatching(
+          /^omar found that the action did not happen: not in their log\. Original error: .*500/,
+        ),
+      },
+    ],
   ])('is settled by a person: $outcome', async (word, status, more) => {
     const request = await anUnknown();
     // A cancellation changes nothing, since the effect has started.

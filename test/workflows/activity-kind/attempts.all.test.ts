@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import { effectActivityId } from '../../../src/contract/ids.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
-import { explainPossibleEffect } from '../../../src/activity-kinds/attempt-state.ts';
+import { ruleOutEffect } from '../../../src/activity-kinds/rule-out-effect.ts';
 import { runActivityOnce } from '../../../src/activity-kinds/run-once.ts';
 import { hasActivityWorker } from '../../../src/lib/pollers.ts';
 import { holdDraft } from '../../../src/policy/dispatch/draft-state.ts';
@@ -43,6 +43,8 @@ beforeAll(async () => {
   const payload = { properties: { a: {}, b: {}, c: {}, d: {} } };
   const kinds = [
     { ...pay, name: 'pay' },
+    { ...pay, name: 'pay_or_fail', returnedError: 'failed' },
+    { ...pay, name: 'pay_anyway', returnedError: 'success' },
     { ...pay, name: 'pay_later', taskQueue: laterQueue },
     { ...pay, name: 'unserved', taskQueue: randomUUID() },
     { ...pay, name: 'misspelt', activity: 'Pya' },
@@ -57,6 +59,7 @@ afterAll(() => world.close());
 
 const identify = (id: string, payload: JsonObject, kind = 'pay') => ({
   id,
+  kind,
   digest: digestOf({ kind, target: {}, payload }),
 });
 
@@ -80,14 +83,49 @@ const BUSY = { type: 'Busy' };
 
 describe.concurrent('an activity kind', () => {
   it.for<[JsonObject, object]>([
-    [{ result: { error: 'declined' } }, { error: 'declined' }],
+    [{ result: { id: 7, error: 'no receipt' } }, { id: 7, error: 'no receipt' }],
     [{ result: false }, { result: false }],
     [{}, {}],
     [{ result: 'huge' }, { id: expect.stringContaining('2^53'), fee: 2 }],
-  ])('succeeds with any returned value: %j', async ([payload, receipt]) => {
+  ])('succeeds with any value but an error: %j', async ([payload, receipt]) => {
     const action = await dispatch('pay', payload);
 
     expect((await action.reach('completed')).receipt).toEqual(receipt);
+  });
+
+  it.for<[string, JsonObject, string]>([
+    ['pay', { error: 'declined' }, 'needs_reconciliation'],
+    ['pay_anyway', { error: 'declined' }, 'completed'],
+    ['pay_or_fail', { error: 'declined' }, 'completed_with_error'],
+    ['pay_or_fail', { error: { code: 'DEADLINE_EXCEEDED' } }, 'needs_reconciliation'],
+    ['pay_or_fail', { ok: false, error: 'upstream', status: 504 }, 'needs_reconciliation'],
+  ])('%s that returns %j is %s, without a retry', async ([kind, result, status]) => {
+    const action = await dispatch(kind, { result });
+
+    await action.reach(status);
+    expect(action.countStarts()).toBe(1);
+  });
+
+  it.for([
+    ['happened', { status: 'completed' }],
+    ['did_not_happen', { status: 'completed_with_error', error: expect.stringContaining('declined') }],
+  ] as const)('that has returned an error can be reconciled as %s', async ([outcome, expected]) => {
+    const action = await dispatch('pay', { result: { error: 'declined' } });
+    await action.reach('needs_reconciliation');
+
+    await world.client.reconcile(action.draft.id, { by: 'olga', outcome });
+
+    expect(await action.read()).toMatchObject(expected);
+  });
+
+  it('keeps the success of a returned error if 0.7.0 has started the activity', async () => {
+    const [draftId, payload] = [randomUUID(), { result: { error: 'declined' } }];
+    const id = effectActivityId(identify(draftId, payload), 1);
+    await client.activity.execute('Pay', { id, taskQueue, args: [payload], startToCloseTimeout: 3_600_000 });
+
+    const action = await dispatch('pay', payload, draftId);
+
+    expect((await action.reach('completed')).receipt).toEqual({ error: 'declined' });
   });
 
   it('passes separate arguments in their order, and encrypts them', async () => {
@@ -121,7 +159,8 @@ describe.concurrent('an activity kind', () => {
     const action = await dispatch('pay', { errors: [BUSY] });
     await action.reach('completed');
 
-    expect(await explainPossibleEffect(client, action.draft)).toContain('/2 has completed');
+    const objection = await ruleOutEffect(client, { ...action.draft, by: 'olga', workerDied: false });
+    expect(objection?.message).toContain('/2 has completed');
   });
 
   it("never reuses an attempt's ID, even one that has failed", async () => {

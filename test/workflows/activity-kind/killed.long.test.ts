@@ -10,20 +10,24 @@ import { Team } from './team.ts';
 const team = new Team();
 let quick: DispatchHandle;
 let slow: DispatchHandle;
+let late: DispatchHandle;
 
 beforeAll(async () => {
   await team.open(['steady', 'crashing', 'restarting', 'paused'].map((name) => ({ name })));
   const executor = await startChildWorker(team.mandate, { roles: ['executor'], env: team.env });
   try {
     await team.startWorker('steady');
-    [quick, slow] = await Promise.all([
+    [quick, slow, late] = await Promise.all([
       team.startBooking('steady', 'Ada', 600),
       team.startBooking('steady', 'Ben', 600),
+      team.startBooking('steady', 'Finn', 1),
     ]);
+    await becomes(late, 'needs_reconciliation');
   } finally {
     await executor.kill();
   }
   team.release('Ada');
+  team.release('Finn');
   await team.mandate.work(['executor']);
 });
 afterAll(async () => {
@@ -44,6 +48,11 @@ describe.concurrent('an activity kind', () => {
     expect(team.count('Ada')).toBe(1);
   });
 
+  it('completes with a result that came after its timeout, while no executor was running', async () => {
+    expect(await late.result()).toMatchObject({ status: 'completed', receipt: { booked: 'Finn' } });
+    expect(team.count('Finn')).toBe(1);
+  });
+
   it("that outlives the executor can't be recorded as not having happened", async () => {
     await becomes(slow, 'needs_reconciliation');
     const answer = await reconcile(slow, 'did_not_happen');
@@ -62,7 +71,8 @@ describe.concurrent('an activity kind', () => {
 
     await becomes(handle, 'needs_reconciliation');
 
-    expect(await reconcile(handle, 'did_not_happen')).toMatchObject({ outcome: 'accepted' });
+    expect(await reconcile(handle, 'did_not_happen')).toMatchObject({ isActivityOpen: true });
+    expect(await reconcile(handle, 'did_not_happen', { workerDied: true })).toMatchObject({ outcome: 'accepted' });
     expect(team.count('Cem')).toBe(1);
   });
 

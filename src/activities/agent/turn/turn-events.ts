@@ -4,6 +4,7 @@ import type { DecisionLine, OutputEvent, ProposalEvent } from '../../../contract
 import { digestOf } from '../../../contract/canonical.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import type { LedgerEntryType } from '../../../contract/ledger.ts';
+import { omitRoundedIntegers } from '../../../contract/large-integer.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addMessage } from '../../../policy/agent/decision-message.ts';
@@ -245,7 +246,10 @@ async function storeOutput(
     phase,
     class: outputClass(phase) ?? 'beta',
     name,
-    content: { ...(kept === undefined ? { content } : { path: path ?? '', ...kept }), ...type },
+    content: {
+      ...(kept === undefined ? { content: omitRoundedIntegers(content) } : { path: path ?? '', ...kept }),
+      ...type,
+    },
     time: new Date().toISOString(),
     ...omitUndefined({ artifactDigest: kept?.digest }),
   });

@@ -10,3 +10,11 @@ export function isReturnedError(result: Readonly<Record<string, unknown>>): bool
   if (isEmpty) return false;
   return result['ok'] === false || result['success'] === false || Object.keys(others).length === 0;
 }
+
+/** Returns the text of a result that only reports an error. */
+export function readReturnedError(result: Readonly<Record<string, unknown>>): string | undefined {
+  if (!isReturnedError(result)) return undefined;
+  const { error, ok: _ok, success: _success, ...details } = result;
+  // The other fields may be the only sign of a timeout, as in `{ ok: false, error: 'upstream', status: 504 }`.
+  return typeof error === 'string' && Object.keys(details).length === 0 ? error : JSON.stringify(result);
+}
