@@ -4,6 +4,7 @@ import { ensureEndPunctuation } from '../values/plain-text.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
 import { MissingWorker, type FoundOutcome } from '../kinds/kind.ts';
 import type { AttemptState } from './attempt-state.ts';
+import { isListedType } from './sdks.ts';
 
 type AttemptOutcome = ExecutionResult | { readonly unknown: string };
 
@@ -30,7 +31,7 @@ function readAttemptOutcome(kind: ActivityKind, attempt: AttemptState): AttemptO
   const description = describeActivity(kind, attempt);
   if (attempt.is === 'unreadable') return { happened: { activityId: attempt.id, note: description } };
   if (attempt.is === 'open') return { unknown: `${description} Mandate checks for its result every minute.` };
-  if (attempt.is !== 'failed' || !kind.nothingHappened.includes(attempt.type)) return { unknown: description };
+  if (attempt.is !== 'failed' || !isListedType(attempt.type, kind.nothingHappened)) return { unknown: description };
   // The user's own error, such as "Jonas has no leave left", explains itself.
   return { failed: attempt.message || description, temporary: !attempt.isFinal };
 }

@@ -6,8 +6,9 @@ import type { JsonObject } from '../contract/json.ts';
 import { omitRoundedIntegers } from '../contract/large-integer.ts';
 import { errorMessage } from '../contract/text.ts';
 import { isRecord } from '../values/own-value.ts';
-import { readReturnedError } from '../values/returned-error.ts';
 import { toStoredValue } from '../kinds/adjustments/stored-value.ts';
+import { createOutcomeReader } from './protobuf.ts';
+import { isRefusalByWorker, readActivityError } from './sdks.ts';
 
 /** What Temporal knows about one of the user's activities. */
 export type AttemptState = { readonly id: string } &
@@ -39,7 +40,7 @@ export const LATE_RESULT_MS = 65 * 60_000;
 /** Returns undefined if Temporal has no such activity. */
 export async function readAttempt(client: Client, id: string): Promise<AttemptState | undefined> {
   try {
-    const handle = client.activity.getHandle(id);
+    const handle = createOutcomeReader(client).getHandle(id);
     const described = await client.withDeadline(Date.now() + DESCRIBE_MS, () =>
       handle.describe({ includeOutcome: true }),
     );
@@ -87,8 +88,18 @@ async function toAttemptState(described: ActivityExecutionDescription): Promise<
 
   const { type, nonRetryable } = failure instanceof ApplicationFailure ? failure : {};
   const isFinal = nonRetryable === true || hasEndedLate(described);
-  const error = { message: errorMessage(failure), type: type ?? '', isFinal };
-  return { id, is: isRefusalByWorker(error, activityType) ? 'not_started' : 'failed', ...error };
+  const error = { message: errorMessage(failure), type: type ?? '' };
+  if (isRefusalByWorker({ ...error, stack: failure?.stack ?? '' }, activityType))
+    return { id, is: 'not_started', ...error, message: explainRefusal(failure), isFinal };
+  return { id, is: 'failed', ...error, isFinal };
+}
+
+/** Python only says "Failed decoding arguments", and names the field in the last cause. */
+function explainRefusal(failure: Error | undefined): string {
+  const message = errorMessage(failure);
+  if (!(failure?.cause instanceof Error)) return message;
+  const cause = explainRefusal(failure.cause);
+  return message.includes(cause) ? message : `${message}: ${cause}`;
 }
 
 function toOpenState({ activityId: id, scheduleTime, lastStartedTime }: ActivityExecutionDescription): AttemptState {
@@ -116,17 +127,9 @@ async function readResult(described: ActivityExecutionDescription): Promise<Atte
     const value = omitRoundedIntegers(toStoredValue((await described.getResult()) ?? {}));
     const result = isRecord(value) ? value : { result: value };
     // In 0.7.0, any result was a success, and a lookup after a restore has to find the same outcome.
-    const returnedError = readTimeoutMs(described) === undefined ? undefined : readReturnedError(result);
+    const returnedError = readTimeoutMs(described) === undefined ? undefined : readActivityError(result);
     return { id, is: 'completed', result, returnedError };
   } catch (error) {
     return { id, is: 'unreadable', message: errorMessage(error) };
   }
-}
-
-/** Recognizes the errors that MandatePlugin and the TypeScript and Python SDKs report instead of calling an activity. */
-function isRefusalByWorker({ type, message }: Record<'type' | 'message', string>, activity: string): boolean {
-  if (type === 'Mandate.notStarted') return true;
-  if (type === 'NotFoundError') return message.startsWith(`Activity function ${activity} `);
-  if (type === '' && message === 'Failed decoding arguments') return true;
-  return message.startsWith(`Failed to parse activity args for activity ${activity}:`);
 }

@@ -44,6 +44,8 @@ describe("an activity kind's settings", () => {
     [{ payload: AMOUNT, key: ['invoice'] }, 'names invoice'],
     [{ payload: AMOUNT, inputs: ['tenant'], args: ['amount'] }, "tenant wouldn't reach"],
     [{ payload: {}, args: ['amount'] }, 'payload must list'],
+    [{ args: ['amount'], messageType: 'bank.Payment' }, 'remove "args"'],
+    [{ messageType: '*bankpb.Payment' }, 'full name of a protobuf message'],
   ])('are refused with the cause: %j', async ([settings, cause]) => {
     await expect(load(settings)).rejects.toThrow(cause);
   });

@@ -17,6 +17,11 @@ import { until } from '../../support/until.ts';
 
 export const fixture = (name: string) => fileURLToPath(new URL(`fixtures/${name}`, import.meta.url));
 
+/** Starts a worker, given Temporal's address, the namespace, the task queue and the HR system's URL. */
+export type Command = readonly [program: string, ...args: string[]];
+
+export const TYPESCRIPT: Command = [process.execPath, fixture('worker.mjs')];
+
 /** A team with an HR system behind a socket, workers in their own processes, and Mandate without an executor. */
 export class Team {
   mandate!: Mandate;
@@ -35,7 +40,7 @@ export class Team {
   });
 
   /** Each kind has its own task queue, unless it names another kind's. */
-  async open(kinds: readonly { name: string; activity?: string; taskQueue?: string }[]): Promise<void> {
+  async open(kinds: readonly ({ name: string; taskQueue?: string } & JsonObject)[]): Promise<void> {
     await once(this.hr.listen(0, '127.0.0.1'), 'listening');
     const file = path.join(await mkdtemp(path.join(os.tmpdir(), 'activity-kind-')), 'mandate.json');
     const settings = {
@@ -55,11 +60,10 @@ export class Team {
   }
 
   /** Returns a function that kills the worker. */
-  async startWorker(kind: string, python?: string): Promise<() => Promise<unknown>> {
+  async startWorker(kind: string, [program, ...script]: Command = TYPESCRIPT): Promise<() => Promise<unknown>> {
     const { address, namespace, client } = this.mandate;
     const url = `http://127.0.0.1:${(this.hr.address() as AddressInfo).port}`;
-    const args = [fixture(python ? 'worker.py' : 'worker.mjs'), address, namespace, this.prefix + kind, url];
-    const worker = execa(python ?? process.execPath, args, { reject: false });
+    const worker = execa(program, [...script, address, namespace, this.prefix + kind, url], { reject: false });
     const kill = async () => worker.kill('SIGKILL') && worker;
     this.kills.push(kill);
     await until('the worker', () => hasActivityWorker(client, namespace, this.prefix + kind));
