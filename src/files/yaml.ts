@@ -14,6 +14,7 @@ import type { Fault } from '../contract/issues.ts';
 import { validateIntegerSize } from '../contract/large-integer.ts';
 import { BACKSLASH, describeMissingQuotes, describeYamlError, findCommonMistake, LOST_TEXT } from './yaml-errors.ts';
 import { addMissingQuotes } from './yaml-quotes.ts';
+import { listYamlWarnings, type FileFormat, type YamlWarning } from './yaml-warnings.ts';
 
 /** A parsed YAML text, with the positions of its parts. */
 export interface ParsedYaml {
@@ -24,6 +25,7 @@ export interface ParsedYaml {
   getNonTextSource(segments: Fault['segments']): string | undefined;
   /** Returns the error for a part that is valid YAML but lacks quotes, such as `{ because: too much, ask Lea }`. */
   explainMissingQuotes(segments: Fault['segments']): string | undefined;
+  listWarnings(format: FileFormat): YamlWarning[];
 }
 
 interface YamlOptions {
@@ -83,6 +85,7 @@ export function parseYaml(
       locate: (segments) => formatOffsetAsLineColumn(findNearestEntryOffset(document, segments)),
       getNonTextSource: (segments) => findSourceOfNonTextValue(document, segments),
       explainMissingQuotes: (segments) => explainQuotes(findNearestEntryOffset(document, segments)),
+      listWarnings: (format) => listYamlWarnings(document, lineCounter, format),
     };
   } catch (cause) {
     // A small text can expand to unlimited data through its aliases, so the parser rejects too many of them.
