@@ -76,3 +76,7 @@ const MOST_NAMES = 20;
 export function abbreviateNameList(names: readonly string[]): string {
   return nameSome(names, MOST_NAMES);
 }
+
+export function printWarnings(warnings: readonly string[]): void {
+  for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
+}

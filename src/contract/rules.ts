@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { KindFields } from './field-shape.ts';
 import { JsonObject } from './json.ts';
 import { RowDecision } from './request-table.ts';
 
@@ -39,6 +40,8 @@ export type RuleSource = z.infer<typeof RuleSource>;
 export const ConfiguredKinds = z.object({
   ruled: z.array(z.string()).readonly(),
   unlisted: z.array(z.string()).readonly(),
+  /** The fields of the kinds in `ruled`. Missing up to 0.7.0. */
+  fields: z.record(z.string(), KindFields).exactOptional(),
 });
 export type ConfiguredKinds = z.infer<typeof ConfiguredKinds>;
 

@@ -97,7 +97,11 @@ describe('the rules of a test Mandate', () => {
     await appendFile(path.join(folder, 'mandate.rules.yaml'), '\n# edited');
 
     await until('the second version', async () => (await store.rules.listSources())[0]?.revision === 2);
-    expect(await readKinds(store)).toEqual({ ruled: ['pay_invoice'], unlisted: ['refund'] });
+    expect(await readKinds(store)).toEqual({
+      ruled: ['pay_invoice'],
+      unlisted: ['refund'],
+      fields: { pay_invoice: expect.anything() },
+    });
   });
 
   it.each([

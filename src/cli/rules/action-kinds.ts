@@ -1,20 +1,50 @@
 import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
-import { readConfigFile } from '../../config/file.ts';
+import { readConfigFile, type ConfigFile } from '../../config/file.ts';
 import { sortKinds } from '../../config/kind-names.ts';
+import type { KindFields } from '../../contract/field-shape.ts';
 import { NO_KINDS, type ConfiguredKinds, type TrialReader } from '../../contract/rules.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
+import { loadRulesFile } from '../../rules/file.ts';
 import { checkKind } from '../../rules/lint/lint-kinds.ts';
 import type { RulesInForce } from './agent-rules.ts';
 
 /** Returns the kinds to check rules against. A project's configuration counts even if this shell doesn't name it. */
 export function findKindsToCheck({ kinds }: RulesInForce): ConfiguredKinds {
   if (kinds !== undefined) return kinds;
+  const file = readProjectConfig();
+  return (file && sortKinds({ kinds: file.kinds, ruled: file.rules })) ?? NO_KINDS;
+}
+
+/** Returns the rules that govern actions, from the same configuration as {@link findKindsToCheck}. */
+export function findActionRules({ kinds, actions }: RulesInForce): LoadedRules | undefined {
+  if (kinds !== undefined) return actions?.loaded;
+  const file = readProjectConfig();
+  return file && loadRulesFile(file.rules.file);
+}
+
+/** Returns the fields of the kinds that the rules govern. A kind that can't be loaded is left out. */
+export async function readKindFields(config: Config, inForce: RulesInForce): Promise<Record<string, KindFields>> {
+  const { ruled, fields } = findKindsToCheck(inForce);
+  if (fields !== undefined || ruled.length === 0) return fields ?? {};
+  // Slow to load.
+  const { loadConfiguredKind } = await import('../../config/kinds.ts');
+  const { describeKindFields } = await import('../../kinds/kind-fields.ts');
+  // Loading a module runs its code, so only a configuration that this shell names may do that.
+  const sources =
+    inForce.kinds === undefined
+      ? (readProjectConfig()?.kinds ?? []).filter((kind) => 'activity' in kind)
+      : config.kinds;
+  const results = await Promise.allSettled(sources.filter(({ name }) => ruled.includes(name)).map(loadConfiguredKind));
+  const loaded = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  return Object.fromEntries(loaded.map((kind) => [kind.name, describeKindFields(kind)]));
+}
+
+function readProjectConfig(): ConfigFile | undefined {
   try {
-    const file = readConfigFile(join(process.cwd(), 'mandate.yaml'));
-    return sortKinds({ kinds: file.kinds, ruled: file.rules }) ?? NO_KINDS;
+    return readConfigFile(join(process.cwd(), 'mandate.yaml'));
   } catch {
-    return NO_KINDS;
+    return undefined;
   }
 }
 

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import type { SeenNames } from '../../contract/rules.ts';
 import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
-import { lintRules } from '../../rules/lint/lint.ts';
+import { isEmptyRulesFile } from '../../rules/file.ts';
+import { formatRuleFinding, lintRulesFile } from '../../rules/lint/lint-file.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { readSeenNames } from '../../rules/view.ts';
@@ -11,11 +12,14 @@ import { getApiAccessRequiringToken } from '../access/api.ts';
 import { findLoginName } from '../access/current-user.ts';
 import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
 import { findTeamServer } from '../../hook/team/server.ts';
-import { findKindsToCheck } from './action-kinds.ts';
+import { findActionRules, findKindsToCheck, readKindFields } from './action-kinds.ts';
 import { readRulesIfPossible, type RulesInForce } from './agent-rules.ts';
 
-/** Returns a warning for each line of a file that is dead, overlaps, or probably has a typing error. */
-export type ListFindings = (file: string, loaded: LoadedRules) => string[];
+/**
+ * Returns a warning for each line of a file that is dead, overlaps, or probably has a typing error. Set `isForActions`
+ * for a file that is about to govern the actions of runs.
+ */
+export type ListFindings = (file: string, loaded: LoadedRules, isForActions?: boolean) => string[];
 
 const NO_NAMES: SeenNames = { tools: [], people: [], groups: [] };
 
@@ -37,18 +41,27 @@ export async function readKnownNames(config: Config): Promise<SeenNames> {
 }
 
 /** If the names cannot be read, rules are checked without them. */
-export async function prepareFindings(config: Config, inForce?: RulesInForce): Promise<ListFindings> {
+export async function prepareFindings(config: Config, given?: RulesInForce): Promise<ListFindings> {
+  const inForce = given ?? (await readRulesIfPossible(config));
   const { tools, facts = {}, ...names } = await readKnownNames(config);
   const known = {
     ...names,
-    kinds: findKindsToCheck(inForce ?? (await readRulesIfPossible(config))),
     facts: new Map(Object.entries(facts)),
     tools: new Map(tools.map((each) => [each.tool, new Set(each.arguments)])),
   };
-  return (file, { rules, faults }) =>
-    (faults === undefined ? lintRules(rules, known) : []).map(
-      ({ line, message }) => `${file}${line === undefined ? '' : `:${line}`}: ${message}`,
-    );
+  const { ruled, unlisted } = findKindsToCheck(inForce);
+  const fields = await readKindFields(config, inForce);
+  const actions = findActionRules(inForce);
+  return (file, loaded, isForActions = actions !== undefined && areSameRules(loaded, actions)) => {
+    // In another file, a kind's name stands for a tool, which may have other arguments.
+    const kinds = { ruled, unlisted, ...(isForActions && { fields }) };
+    return lintRulesFile(loaded, { ...known, kinds }).map((finding) => formatRuleFinding(file, finding));
+  };
+}
+
+/** All empty files are stored as one version. */
+function areSameRules(one: LoadedRules, other: LoadedRules): boolean {
+  return one.version === other.version || (isEmptyRulesFile(one) && isEmptyRulesFile(other));
 }
 
 /** Returns a warning if this project has a file that was meant as its rules file, but has another name. */

@@ -1,10 +1,11 @@
 import { basename } from 'node:path';
 import type { Config } from '../../config/config.ts';
-import { sortKinds } from '../../config/kind-names.ts';
+import { describeLoadedKinds } from '../../config/warnings.ts';
 import { ALL_AGENTS, NO_KINDS } from '../../contract/rules.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { findAppliedSource } from '../../policy/rule-source.ts';
 import { listAllStages } from '../../policy/run/stage-paths.ts';
+import { formatRuleFinding, lintActionRules } from '../../rules/lint/lint-file.ts';
 import { warnAboutKinds } from '../rules/action-kinds.ts';
 import { loadActionsFile, readRulesIfPossible } from '../rules/agent-rules.ts';
 
@@ -12,11 +13,16 @@ import { loadActionsFile, readRulesIfPossible } from '../rules/agent-rules.ts';
 export async function listRulesWarnings(pipeline: Pipeline, config: Config): Promise<string[]> {
   const actions = listAllStages(pipeline, 1).flatMap(({ stage }) => (stage.kind === 'agent' ? stage.actions : []));
   const used = [...new Set(actions.map(({ kind }) => kind))];
-  const kinds = sortKinds(config) ?? NO_KINDS;
+  const kinds = describeLoadedKinds(config) ?? NO_KINDS;
   const ruled = used.filter((kind) => kinds.ruled.includes(kind));
   const sources = ruled.length === 0 ? [] : (await readRulesIfPossible(config)).sources;
   const { file, faults, loaded } = findAppliedSource(sources, ALL_AGENTS) ?? loadActionsFile(config);
-  if (faults === null) return warnAboutKinds(basename(file ?? ''), loaded, used, kinds);
+  if (faults === null) {
+    const name = basename(file ?? '');
+    const ofRules =
+      ruled.length === 0 ? [] : lintActionRules(loaded, kinds).map((each) => formatRuleFinding(name, each));
+    return [...warnAboutKinds(name, loaded, used, kinds), ...ofRules];
+  }
   if (ruled.length === 0) return [];
   return [`${ruled.join(', ')} will be refused until the rules are fixed: ${faults.replaceAll('\n', '; ')}`];
 }

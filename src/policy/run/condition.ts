@@ -24,7 +24,7 @@ const FUNCTIONS = [
   'lowerAscii',
   'trim',
 ];
-const LOOPS = ['all', 'exists', 'exists_one', 'filter'];
+export const LOOPS = ['all', 'exists', 'exists_one', 'filter'];
 const LIMITS = { maxAstNodes: 300, maxDepth: 30 };
 
 // JSON has one number type, but CEL has two that it does not mix.
@@ -102,7 +102,7 @@ function findUnknownName(text: string, names: TemplateContext, hasTime: boolean)
 }
 
 // A rules file has thousands of conditions on the same names, and each call evaluates them again.
-const parseOnce = cacheByText((text) => language.parse(text).ast);
+export const parseOnce = cacheByText((text) => language.parse(text).ast);
 const analyzeOnce = cacheByText((text) => analyzeCondition(text, undefined, false));
 const analyzeOnceWithTime = cacheByText((text) => analyzeCondition(text, undefined, true));
 const toStrictOnce = cacheByText((text) => toStrictText(parseOnce(text)));
@@ -345,7 +345,7 @@ function countValues(value: Json): number {
   return Object.values(value).reduce((sum: number, member) => sum + countValues(member), 1);
 }
 
-function listChildNodes(args: unknown): ASTNode[] {
+export function listChildNodes(args: unknown): ASTNode[] {
   if (Array.isArray(args)) return args.flatMap(listChildNodes);
   return typeof args === 'object' && args !== null && 'op' in args ? [args as ASTNode] : [];
 }

@@ -1,4 +1,5 @@
 import type { KnownAccount } from '../../contract/rules.ts';
+import { splitJoinedNames } from '../../values/joined-names.ts';
 import { quoteForShell } from '../../values/plain-text.ts';
 import { findMeant } from '../../judge/meant-name.ts';
 import type { RuleLine } from '../../judge/rule-line.ts';
@@ -42,6 +43,8 @@ export function explainUnableApprover(id: string, accounts: readonly KnownAccoun
 }
 
 function checkGroup(group: string, { people, groups, accounts }: KnownPeople): string | undefined {
+  const joined = groups.includes(group) ? undefined : explainJoinedNames(`group:${group}`);
+  if (joined !== undefined) return joined;
   const meant = findMeant(group, groups);
   if (meant !== undefined) return `there is no group "${group}"; did you mean group:${meant}?`;
   const hasMember =
@@ -56,9 +59,16 @@ function checkGroup(group: string, { people, groups, accounts }: KnownPeople): s
 
 function checkPerson(id: string, { people, groups, accounts }: KnownPeople): string | undefined {
   const isKnown = people.includes(id) || accounts?.some((each) => each.id === id) === true;
+  const joined = isKnown ? undefined : explainJoinedNames(id);
+  if (joined !== undefined) return joined;
   const words = id.split(/ +/);
   const list = words.length > 1 && words.every((word) => people.includes(word)) ? `[${words.join(', ')}]` : undefined;
   const meant = groups.includes(id) ? `group:${id}` : (list ?? findMeant(id, people));
   if (!isKnown && meant !== undefined) return `there is no user "${id}"; did you mean ${meant}?`;
   return accounts && explainUnableApprover(id, accounts);
+}
+
+function explainJoinedNames(written: string): string | undefined {
+  const names = splitJoinedNames(written);
+  return names && `"${written}" is read as one name; for several, write [${names.join(', ')}]`;
 }

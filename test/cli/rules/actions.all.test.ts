@@ -129,6 +129,60 @@ describe('trying the rules for a kind', () => {
   });
 });
 
+describe('a mistake that leaves the files valid', () => {
+  const MISSPELT = `${ALLOW}deny: [{ tool: pay_invoice, when: 'has(input.amont) && input.amont > 20' }]`;
+  const WARNING = 'mandate.rules.yaml:3: pay_invoice has no field "input.amont"; did you mean input.amount?';
+  const COMMANDS = ['rules', 'doctor', 'check pipeline.yaml'];
+
+  it.each([
+    ['a misspelt field', MISSPELT, WARNING],
+    ['an emptied file', '# deny: []', 'the file is empty, but rules.kinds lists pay_invoice'],
+    ['a limit with a dot', 'deny: [{ tool: pay_invoice, when: input.amount > 1.000 }]', '1.000 is read as 1,'],
+  ])('gets one warning from each command: %s', async (_name, rules, warning) => {
+    const { run, declare } = await openProject(rules);
+    declare('pay_invoice', 'rules');
+
+    for (const command of COMMANDS) expect((await run(command)).all.split(warning)).toHaveLength(2);
+  });
+
+  it("isn't looked for among the kind's fields in the rules of one agent", async () => {
+    const { desk, run, write } = await openProject(ALLOW);
+    await issueAgentKey(desk.store, 'clerk');
+    write('next.yaml', MISSPELT);
+
+    expect((await run('apply next.yaml --dry-run')).all).toContain('has no field');
+    expect((await run('apply next.yaml --dry-run --agent clerk')).all).not.toContain('has no field');
+  });
+
+  it("is found for an activity kind in a project whose configuration the shell doesn't name", async () => {
+    const { run, write } = await openProject(MISSPELT);
+    const kind = '{ name: pay_invoice, activity: pay, taskQueue: bank, args: [amount] }';
+    write('mandate.yaml', `kinds: [${kind}]\nrules: { kinds: [pay_invoice] }`);
+
+    expect((await run('rules', '')).all).toContain(WARNING);
+  });
+
+  it('is reported in the configuration file', async () => {
+    const { run, write, declare } = await openProject(ALLOW);
+    write('mandate.yaml', `${KINDS}\nworkflows:\n  - name: hr\n    taskQueue: \${HR_QUEUE}`);
+    declare('refund', LEA);
+
+    for (const command of ['check pipeline.yaml', 'doctor'])
+      expect((await run(command)).all).toContain("mandate.yaml:4: the variable HR_QUEUE isn't replaced");
+  });
+
+  it('is reported in a pipeline, which stays valid', async () => {
+    const { run, declare } = await openProject(ALLOW);
+    const approval = { approvers: [{ id: 'lea, max' }], editable: ['bodi'] };
+    declare('webhook', approval);
+
+    expect(await run('check pipeline.yaml')).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringMatching(/pipeline.yaml:1: "lea, max" is read as one name.*did you mean body\?/s),
+    });
+  });
+});
+
 describe('past actions', () => {
   it("show what the rules would allow without the pipeline's approvers", async () => {
     const { desk, pay, approve, writeRules, run } = await openProject(ALLOW);

@@ -1,15 +1,16 @@
 import { expect, it } from 'vitest';
 import { issueAgentKey } from '../../support/agent-key.ts';
+import type { KindFields } from '../../../src/contract/field-shape.ts';
 import { createSource, readInto } from '../../../src/rules/source-file.ts';
 import { listShownRules } from '../../../src/server/rules/rule-sets.ts';
 import { tryCall } from '../../../src/server/rules/try-call.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { openPayables } from '../../support/payables.ts';
 
-async function openAfterPayments() {
+async function openAfterPayments(fields: Record<string, KindFields> = {}) {
   const { desk, pay, approve } = await openPayables();
   const { store, folder } = desk;
-  const configuredKinds = { ruled: ['pay_invoice'], unlisted: [] };
+  const configuredKinds = { ruled: ['pay_invoice'], unlisted: [], fields };
   await store.accessSettings.save({ trustNamespace: true, operators: undefined, configuredKinds });
   await pay({ amount: 100 }, { agent: 'other' });
   await pay({ amount: 200 });
@@ -31,6 +32,13 @@ it('shows the rules for actions with their counts, answers, spending and history
     /vendor is blocked.* 1 call Allow .*700.* 2 calls Ask .* 1 call 1 approved.*loaded from the file/,
   );
   for (const path of ['/rules', '/agents', '/ledger?run=rules']) expect(await read(path)).not.toContain('(actions)');
+});
+
+it("warns about a name that the worker's kind doesn't have", async () => {
+  const shapes = [{ fields: { vendor: [{}], amounts: [{}] } }];
+  const { read } = await openAfterPayments({ pay_invoice: { input: shapes, payload: shapes } });
+
+  expect(await read('/rules/actions')).toMatch(/Line \d+: pay_invoice has no field .* did you mean input.amounts\? /);
 });
 
 it("doesn't count actions for an agent with a key and the same ID", async () => {

@@ -1,0 +1,23 @@
+import { ANY_SHAPE, type FieldShape, type KindFields } from '../contract/field-shape.ts';
+import { readSchemaShapes } from './schema-shapes.ts';
+
+interface KindSchemas {
+  readonly definition: { readonly target: unknown; readonly payload: unknown };
+  readonly activity?: { readonly inputs: readonly string[] } | undefined;
+}
+
+export function describeKindFields({ definition, activity }: KindSchemas): KindFields {
+  // JSON Schemas can't transform, so an activity gets the fields that they accept.
+  const side = activity === undefined ? 'output' : 'input';
+  const targets = readSchemaShapes(definition.target, side);
+  const payloads = readSchemaShapes(definition.payload, side);
+  const fromRun = Object.fromEntries((activity?.inputs ?? []).map((name) => [name, ANY_SHAPE]));
+  const merge = (target: FieldShape, payload: FieldShape): FieldShape => ({
+    fields: { ...target.fields, ...payload.fields, ...fromRun },
+    ...((target.isOpen ?? payload.isOpen) && { isOpen: true }),
+  });
+  return {
+    input: targets.flatMap((target) => payloads.map((payload) => merge(target, payload))),
+    payload: readSchemaShapes(definition.payload, 'input'),
+  };
+}

@@ -1,0 +1,39 @@
+import type { ConfiguredKinds } from '../../contract/rules.ts';
+import { parseYaml } from '../../files/yaml.ts';
+import type { LoadedRules } from '../../judge/loaded-rules.ts';
+import { isEmptyRulesFile, RULES_FILE } from '../file.ts';
+import { checkKindFields } from './lint-fields.ts';
+import { lintApprovers, lintRules, type Finding, type KnownNames } from './lint.ts';
+
+/** Returns all warnings about a valid rules file. Set `known.kinds.fields` only if it governs the actions of runs. */
+export function lintRulesFile(loaded: LoadedRules, known: KnownNames): Finding[] {
+  if (loaded.faults !== undefined) return [];
+  return sortByLine([...lintText(loaded, known.kinds), ...lintRules(loaded.rules, known)]);
+}
+
+/** Returns the warnings about the rules for actions that don't depend on past calls or on the people in the database. */
+export function lintActionRules(loaded: LoadedRules, kinds: ConfiguredKinds): Finding[] {
+  if (loaded.faults !== undefined || kinds.ruled.length === 0) return [];
+  const { fields = {} } = kinds;
+  const unknown = loaded.rules.lines.flatMap((rule) =>
+    checkKindFields(rule, fields, new Map()).map((message) => ({ line: rule.line, message })),
+  );
+  const approvers = lintApprovers(loaded.rules, { people: [], groups: [] });
+  return sortByLine([...lintText(loaded, { ...kinds, fields }), ...unknown, ...approvers]);
+}
+
+export function formatRuleFinding(file: string, { line, message }: Finding): string {
+  return `${file}${line === undefined ? '' : `:${line}`}: ${message}`;
+}
+
+function lintText(loaded: LoadedRules, kinds: ConfiguredKinds | undefined): Finding[] {
+  if (loaded.text === undefined) return [];
+  if (!isEmptyRulesFile(loaded)) return parseYaml(RULES_FILE, loaded.text).listWarnings('rules');
+  if (kinds?.fields === undefined || kinds.ruled.length === 0) return [];
+  const message = `the file is empty, but rules.kinds lists ${kinds.ruled.join(', ')}; restore its rules, or remove rules.kinds from the configuration file`;
+  return [{ line: undefined, message }];
+}
+
+function sortByLine(findings: readonly Finding[]): Finding[] {
+  return findings.toSorted((one, other) => (one.line ?? 0) - (other.line ?? 0));
+}

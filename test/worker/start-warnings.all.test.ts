@@ -1,0 +1,65 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { readConfig } from '../../src/config/config.ts';
+import { loadConfiguredKind } from '../../src/config/kinds.ts';
+import { describeLoadedKinds } from '../../src/config/warnings.ts';
+import { replaceConfiguredKinds } from '../../src/kinds/table.ts';
+import { openStore } from '../../src/store/open.ts';
+import { listStartWarnings } from '../../src/worker/start-warnings.ts';
+import { openCli } from '../cli/support/mandate-cli.ts';
+
+const CONFIG = `kinds:
+  - name: leave
+    activity: book
+    taskQueue: \${HR_QUEUE}
+    args: [days]
+rules: { kinds: [leave] }`;
+
+const RULES = 'deny: [{ tool: leave, when: has(input.day) }]';
+
+it('lists the warnings of the configuration file, of its kinds and of their rules', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'mandate-warnings-'));
+  writeFileSync(join(folder, 'mandate.yaml'), CONFIG);
+  writeFileSync(join(folder, 'mandate.rules.yaml'), RULES);
+  const config = readConfig({ MANDATE_CONFIG: join(folder, 'mandate.yaml'), MANDATE_DATA: folder });
+  const store = await openStore({ file: join(folder, 'mandate.db') });
+  await store.migrate();
+  onTestFinished(async () => {
+    replaceConfiguredKinds([]);
+    await store.close();
+    rmSync(folder, { recursive: true });
+  });
+  const kinds = await Promise.all(config.kinds.map(loadConfiguredKind));
+  replaceConfiguredKinds(kinds.map((kind) => ({ ...kind, warnings: ['about the kind'] })));
+
+  const ofSettings = [expect.stringMatching(/^mandate.yaml:4: the variable HR_QUEUE/), 'about the kind'];
+  expect(await listStartWarnings(config, store, undefined)).toEqual(ofSettings);
+  expect(await listStartWarnings(config, store, describeLoadedKinds(config))).toEqual([
+    ...ofSettings,
+    expect.stringMatching(/^mandate.rules.yaml:1: .*did you mean input.days\?/),
+  ]);
+});
+
+it('prints them when a server starts, in the foreground or in the background', async () => {
+  const cli = await openCli();
+  const env = { MANDATE_CONFIG: join(cli.folder, 'mandate.yaml') };
+  writeFileSync(env.MANDATE_CONFIG, CONFIG);
+  writeFileSync(join(cli.folder, 'mandate.rules.yaml'), RULES);
+  const warnings = /Warning: mandate.yaml:4: the variable HR_QUEUE.*\nWarning: .*did you mean input.days\?/;
+  const dev = cli.start(['dev'], env);
+  onTestFinished(async () => {
+    dev.kill('SIGTERM');
+    await cli.run(['dev', '--stop']);
+    await cli.remove();
+  });
+
+  await dev.sees(/Ready\./);
+  dev.kill('SIGTERM');
+  expect((await dev.ended()).stderr).toMatch(warnings);
+
+  expect((await cli.start(['dev', '--detach'], env).ended()).stderr).toMatch(warnings);
+  // Without the configuration, the fields come from the running server.
+  expect((await cli.run(['rules'])).stdout.replaceAll(/\s+/g, ' ')).toContain('did you mean input.days?');
+});
