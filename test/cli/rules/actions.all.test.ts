@@ -171,6 +171,18 @@ describe('a mistake that leaves the files valid', () => {
       expect((await run(command)).all).toContain("mandate.yaml:4: the variable HR_QUEUE isn't replaced");
   });
 
+  it('is reported in a kind', async () => {
+    const { run, write, declare } = await openProject(ALLOW);
+    const payload = '{ properties: { memo: { type: string } } }';
+    write(
+      'mandate.yaml',
+      `kinds: [{ name: refund, activity: pay, taskQueue: bank, args: [memo], payload: ${payload} }]`,
+    );
+    declare('refund', LEA);
+
+    for (const command of ['check pipeline.yaml', 'doctor']) expect((await run(command)).all).toMatch(/memo.*default/);
+  });
+
   it('is reported in a pipeline, which stays valid', async () => {
     const { run, declare } = await openProject(ALLOW);
     const approval = { approvers: [{ id: 'lea, max' }], editable: ['bodi'] };
