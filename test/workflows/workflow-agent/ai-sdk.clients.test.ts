@@ -11,7 +11,7 @@ import { z } from 'zod';
 import { BuiltInKind } from '../../../src/contract/dispatch/kinds.ts';
 import { toInputSchema } from '../../../src/kinds/input-schema.ts';
 import { describeKindForModel } from '../../../src/kinds/table.ts';
-import { startModel } from '../../agents/support/model.ts';
+import { startModel, type Refusal } from '../../agents/support/model.ts';
 import type { Reply } from '../../agents/support/protocols.ts';
 import { installNpmPackages } from '../../support/npm-packages.ts';
 import { until } from '../../support/until.ts';
@@ -23,9 +23,9 @@ import type { ToolCall } from './fixtures/activities.ts';
 import { ANA, World } from './world.ts';
 
 interface ChatRequest {
-  readonly messages: { readonly content: string }[];
+  readonly messages: { readonly content: string; readonly tool_calls?: unknown }[];
   readonly tools: { readonly function: { readonly name: string; readonly parameters: object } }[];
-  readonly reply: (reply: Reply) => void;
+  readonly reply: (reply: Reply | Refusal) => void;
 }
 
 const TSC = fileURLToPath(new URL('../../../node_modules/typescript/bin/tsc', import.meta.url));
@@ -145,6 +145,35 @@ it('clears a plan, and makes a second one after the first has run', async () => 
 
   expect(await run.result()).toMatchObject({ status: 'completed', summary: 'Checkout is fast again.' });
   expect(await run.effects()).toEqual(['scale', 'post_status']);
+});
+
+function end({ reply }: ChatRequest, reason: string, message: object): void {
+  reply({ status: 200, body: { choices: [{ finish_reason: reason, message: { role: 'assistant', ...message } }] } });
+}
+
+it.each([
+  ['length', 'Next, I will', '(length)'],
+  ['content_filter', null, '(content-filter)'],
+  ['stop', '', 'empty'],
+])('asks nobody about half a plan if a reply ends with %s and the text %j', async (reason, content, error) => {
+  const run = await world.start({ approval: ANA, stage: { plan: { agent: true, exact: true, approval: ANA } } });
+  call(await next(), scale());
+  end(await next(), reason, { content });
+
+  expect(await run.result()).toMatchObject({ status: 'failed', error: expect.stringContaining(error) });
+  expect(await run.entries('approval.requested')).toEqual([]);
+});
+
+it("doesn't send cut-off arguments back to the server", async () => {
+  const run = await world.start();
+  const cutOff = { id: 'call', type: 'function', function: { name: 'scale', arguments: '{"target":' } };
+  end(await next(), 'tool_calls', { tool_calls: [cutOff] });
+  const { messages, reply } = await next();
+  reply({ text: 'I gave up.' });
+
+  expect(messages.at(-2)?.tool_calls).toMatchObject([{ function: { arguments: '{}' } }]);
+  await run.result();
+  expect(await run.effects()).toEqual([]);
 });
 
 it('blocks an invented ID, even after a refusal and an error have quoted it', async () => {
