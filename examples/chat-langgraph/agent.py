@@ -63,7 +63,11 @@ def describe_waiting(chat_id: str) -> str:
 
 def call_model(state: MessagesState, config: RunnableConfig) -> dict[str, list[AnyMessage]]:
     waiting = describe_waiting(config.get("configurable", {})["thread_id"])
-    return {"messages": [model.invoke([SystemMessage(f"{INSTRUCTION}\n{waiting}"), *state["messages"]])]}
+    reply = model.invoke([SystemMessage(f"{INSTRUCTION}\n{waiting}"), *state["messages"]])
+    if reply.invalid_tool_calls:
+        # If the thread kept arguments that were cut off, the provider would reject every later turn.
+        reply = AIMessage("Sorry, I couldn't finish that. Please ask again.")
+    return {"messages": [reply]}
 
 
 def call_tools(state: MessagesState) -> dict[str, list[ToolMessage]]:

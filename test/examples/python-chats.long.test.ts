@@ -202,6 +202,19 @@ describe.each([
     expect(model.texts.at(-1)).toMatch(/The bank timed out.*may have taken effect.*do not repeat/s);
   });
 
+  it.runIf(example === 'chat-langgraph')("doesn't send cut-off arguments back to the provider", async () => {
+    const call = { id: 'cut-off', type: 'function', function: { name: 'refund', arguments: '{"order":' } };
+    const choice = { index: 0, finish_reason: 'length', message: { role: 'assistant', tool_calls: [call] } };
+    const cutOff = { status: 200, body: { choices: [choice] } };
+    model.intercept = (text) => Promise.resolve(text === 'Refund it all' ? cutOff : undefined);
+
+    await say('Refund it all');
+    await say('Hello?');
+
+    expect(model.texts.at(-1)).toBe('Hello?');
+    expect(model.body).not.toContain('cut-off');
+  });
+
   it.runIf(example === 'chat-langgraph')('locks a UUID thread, and raises if its graph drops the notice', async () => {
     const env = { PYTHONPATH: [PYTHON_SOURCE, findExampleFile(example, '')].join(delimiter), OPENAI_API_KEY: 'unused' };
     const options = { cwd: folder, env, extendEnv: false, reject: false };
