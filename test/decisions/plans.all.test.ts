@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,6 +29,7 @@ const BOTH = { approvers: [{ id: 'ana' }, { id: 'fay' }], rule: { quorum: 2 } };
 const target = { employee: 'Jonas' };
 const TRANSFER = { kind: 'transfer_files', target, payload: { to: 'Mira' } };
 const DELETE = { kind: 'delete_mailbox', target, payload: {} };
+const pay = (amount = 500) => ({ kind: 'pay_expenses', target, payload: { claim: randomUUID(), amount } });
 const revoke = (system: string, payload = {}) => ({ kind: 'revoke_access', target: { ...target, system }, payload });
 const revokeEach = (systems: string) => systems.split('').map((system) => revoke(system));
 
@@ -74,15 +76,18 @@ async function nextRequest(run: string): Promise<InboxItem> {
   return library.request((await until('a request', async () => (await library.inbox({ run }))[0])).requestId);
 }
 
-async function plan(actions: readonly Action[], approval = ANA) {
+function aPlanningRun(approval: typeof ANA & { rule?: object }) {
   const stage = anAgentStage([], {
     agent: { id: 'offboarder', workflow: 'planner', objective: 'Offboard Jonas.' },
     plan: { agent: true, exact: true, approval },
     actions: KINDS.map((kind) => ({ kind, approval: RULED.includes(kind) ? 'rules' : 'none' })),
   });
-  const request = aRunRequest([stage], { inputs: { actions: { type: 'string' } } });
+  return aRunRequest([stage], { inputs: { actions: { type: 'string' } } });
+}
+
+async function plan(actions: readonly Action[], approval = ANA) {
   const { runId: run } = await library.start({
-    ...request,
+    ...aPlanningRun(approval),
     requester: 'tom',
     inputs: { actions: JSON.stringify(actions) },
   });
@@ -138,7 +143,7 @@ describe('an exact plan', () => {
       env: { MANDATE_DATA: office.cliEnv.MANDATE_DATA },
     });
     expect(local.stdout).toMatch(/Cannot be undone.*Amount: 1,200.00 EUR.*Account: DE02/s);
-    expect([...listTexts(), (await read('terminal', item)).text].join()).not.toContain('DE02 1203');
+    expect(listTexts().join()).not.toContain('DE02 1203');
 
     await runAs('fay', 'approve', item.requestId, '--skip', '2');
     const edited = await read('email', item);
@@ -258,6 +263,106 @@ describe('skipping steps in the terminal', () => {
     });
     for (const line of ['approve skip', 'approve skip 4', 'approve skip 1 and 2', 'skip 1'])
       expect(await readAnswer(line, view)).toMatchObject({ ok: false });
+  });
+});
+
+describe('facts in a terminal that connects through Temporal', () => {
+  const ACCOUNT = 'DE02 1203';
+  const FAY = { approvers: [{ id: 'fay' }] };
+  const MISSING = "can't show the facts for";
+
+  async function runWithoutDatabase(...args: string[]) {
+    const MANDATE_TOKEN = await tokenFor(office.store, 'fay');
+    return office.cli.run(args, { env: { ...office.cliEnv, MANDATE_DATA: join(folder, 'laptop'), MANDATE_TOKEN } });
+  }
+
+  /** Returns the request of a step that needs its own approval. */
+  async function askAboutAction(): Promise<InboxItem> {
+    const { run, item } = await plan([pay(1200)]);
+    await runAs('ana', 'approve', item.requestId);
+    const find = async () => (await library.inbox({ run })).find(({ kind }) => kind === 'pay_expenses');
+    return library.request((await until("the action's request", find)).requestId);
+  }
+
+  async function followRun(input: string, env: Record<string, string>, ...args: string[]) {
+    const file = join(folder, 'pipeline.json');
+    await writeFile(file, JSON.stringify(aPlanningRun({ ...ANA, rule: { requesterMayDecide: true } }).pipeline));
+    const MANDATE_TOKEN = await tokenFor(office.store, 'ana');
+    const actions = `actions=${JSON.stringify([TRANSFER, pay()])}`;
+    const options = { input, env: { ...office.cliEnv, MANDATE_TOKEN, ...env } };
+    const { stderr } = await office.cli.run(['run', file, '--input', actions, ...args], options);
+    const [, requestId = ''] = /run: mandate approve (\S+)/.exec(stderr) ?? [];
+    return { stderr, votes: (await library.request(requestId)).votes };
+  }
+
+  it('come from the database, and stay out of what Temporal answers', async () => {
+    const { item } = await plan([TRANSFER, pay()]);
+    const action = await askAboutAction();
+
+    for (const { requestId } of [item, action]) {
+      for (const command of ['inbox', 'show']) {
+        const { stdout } = await runAs('ana', command, requestId);
+        expect(stdout).toContain(ACCOUNT);
+        expect(stdout).not.toContain(MISSING);
+      }
+      const answers = [await library.request(requestId), await library.displayCalls({ request: requestId })];
+      expect(JSON.stringify(answers)).not.toContain(ACCOUNT);
+    }
+    expect(await runAs('ana', 'approve', item.requestId)).toMatchObject({ exitCode: 0 });
+  });
+
+  it.each([
+    ['step 2', async () => (await plan([TRANSFER, pay()], FAY)).item],
+    ['this request', askAboutAction],
+  ])('need a confirmation for %s without the database', async (subject, open) => {
+    const { requestId } = await open();
+
+    expect((await runWithoutDatabase('inbox', requestId)).stdout).toContain(`${MISSING} ${subject}.`);
+    expect(await runWithoutDatabase('approve', requestId)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('--unseen'),
+    });
+    expect(await library.request(requestId)).toMatchObject({ votes: [] });
+    expect(await runWithoutDatabase('approve', requestId, '--unseen')).toMatchObject({ exitCode: 0 });
+  });
+
+  it.each(['approve --json', 'approve --skip 2', 'reject --reason no'])('need no confirmation for %s', async (line) => {
+    const { item } = await plan([TRANSFER, pay()], FAY);
+
+    expect(await runWithoutDatabase(...line.split(' '), item.requestId)).toMatchObject({ exitCode: 0 });
+  });
+
+  it("are shown at a run's prompt", async () => {
+    const { stderr, votes } = await followRun('approve\n', {});
+
+    expect(stderr).toContain(ACCOUNT);
+    expect(votes).toMatchObject([{ verdict: 'approve' }]);
+  });
+
+  it("need a confirmation at a run's prompt without the database, except with --json", async () => {
+    const env = { MANDATE_DATA: join(folder, 'laptop') };
+
+    const typed = await followRun('approve\napprove skip 1\napprove unseen skip 1 because I read them\n', env);
+    expect(typed.stderr.match(/Nothing was approved/g)).toHaveLength(2);
+    expect(typed.votes).toMatchObject([{ verdict: 'approve', reason: 'I read them' }]);
+
+    const sent = await followRun('approve\nreject because it was refused\n', env, '--json');
+    expect(sent.votes).toMatchObject([{ verdict: 'approve' }]);
+  });
+
+  it("need the same confirmation as a diff that isn't on this machine", async () => {
+    const artifacts = [{ name: 'change.diff', digest: `sha256:${'5'.repeat(64)}` }];
+    const action = { kind: 'note', target: {}, payload: { artifacts } };
+    const { workflowId } = await ask(office.world.mandate.client, { ...FAY, action });
+    const { requestId } = await until('the request', async () =>
+      (await library.inbox({})).find((row) => workflowId.endsWith(row.requestId)),
+    );
+
+    expect(await runWithoutDatabase('approve', requestId)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('The diff'),
+    });
+    expect(await runWithoutDatabase('approve', requestId, '--unseen')).toMatchObject({ exitCode: 0 });
   });
 });
 

@@ -12,7 +12,7 @@ import { getDueTime } from '../../policy/approval/due-time.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
-import { fetchRequestDisplay, withCallNames, withRunNames } from '../displayed-calls.ts';
+import { withCallNames, withRunNames } from '../displayed-calls.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr } from '../output.ts';
 import { withReader } from '../access/reader.ts';
@@ -23,6 +23,7 @@ import { findStartingServerPid } from '../../hook/start-in-background.ts';
 import { currentUser } from '../access/current-user.ts';
 import { formatInbox } from './inbox-table.ts';
 import { findConfiguredToken } from './owned-token.ts';
+import { displayWithFacts } from './request-facts.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
 import { explainSkipping } from './skip.ts';
@@ -107,10 +108,11 @@ export async function readRequestText(reader: Reader, item: InboxItem): Promise<
   // A pipe gets the whole diff.
   const maxRows = process.stdout.isTTY ? MAX_DIFF_ROWS : Infinity;
   const more = `Read all of it with: mandate inbox ${escapeControls(requestId)} | less`;
-  const view = await viewRequest(item, readConfig(process.env));
-  const display = await fetchRequestDisplay(reader, item, sessionId);
+  const config = readConfig(process.env);
+  const view = { ...(await viewRequest(item, config)), ...(await displayWithFacts(reader, item, config, sessionId)) };
+  const { display } = view;
   const parts = [
-    requestViewText({ ...view, display }, { colors, maxRows, more, width: readWidth() }),
+    requestViewText(view, { colors, maxRows, more, width: readWidth() }),
     Boolean(display?.plan?.steps.length) && isOpen(item) && fitText('', explainSkipping(item)),
     process.stdout.isTTY && (await describeAgentWait(reader, item)),
     session && requestSessionText(display?.sessionCalls ?? session.calls, requestId),

@@ -5,7 +5,6 @@ import { followedRuns } from '../../dev/followed-runs.ts';
 import { isTemporalUnavailable } from '../../lib/grpc-status.ts';
 import { findLoginName } from '../access/current-user.ts';
 import { createDecider } from '../approval/decider.ts';
-import { viewRequest } from '../approval/request-view.ts';
 import { findRequestLink } from '../run/follow.ts';
 import { summaryText } from '../run/report-text.ts';
 import { Screen } from '../run/screen.ts';
@@ -35,7 +34,7 @@ export class ProjectTerminal {
       isBrief: false,
       startCommand: 'mandate dev --project',
       cli: PROJECT_CLI,
-      viewRequest: (item) => viewRequest(item, config),
+      config,
       linkTo: (requestId) => findRequestLink(requestId, config),
       screen: this.screen,
       lines: this.lines,

@@ -6,7 +6,6 @@ import { followedRuns } from '../../dev/followed-runs.ts';
 import { toEscapedJson, escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { isTemporalUnavailable } from '../../lib/grpc-status.ts';
 import type { Decider } from '../approval/decider.ts';
-import { viewRequest } from '../approval/request-view.ts';
 import { CommandError } from '../errors.ts';
 import { connect, type ConnectedClient } from '../access/connect.ts';
 import { Screen } from './screen.ts';
@@ -63,7 +62,8 @@ export class FollowedRun {
       decider: this.decider,
       isBrief,
       startCommand: mode.startsOnDemand ? usualStart : mode.startCommand,
-      viewRequest: (item) => viewRequest(item, this.config),
+      config: this.config,
+      isJson: this.json,
       linkTo: (requestId) => findRequestLink(requestId, this.config),
       screen: this.screen,
       lines: this.lines,

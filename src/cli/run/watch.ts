@@ -1,5 +1,6 @@
 import type { DecisionOutcome, DecisionRequest, InboxItem, Mandate, RunEvent } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
+import type { Config } from '../../config/config.ts';
 import { findClosestName } from '../../values/closest-name.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
 import { formatUpToFiveNames } from '../../policy/approval/quorum.ts';
@@ -8,9 +9,9 @@ import { toEscapedJson, escapeControls, quoteForShell, quoteInvalidValue } from 
 import { isTemporalUnavailable } from '../../lib/grpc-status.ts';
 import type { Decider } from '../approval/decider.ts';
 import { unacceptedDecisionText } from '../approval/decision-text.ts';
-import type { RequestDetails } from '../approval/request-view.ts';
+import { displayWithFacts } from '../approval/request-facts.ts';
+import { viewRequest, type RequestDetails } from '../approval/request-view.ts';
 import { reviewHeadline } from '../approval/review-text.ts';
-import { fetchRequestDisplay } from '../displayed-calls.ts';
 import { abbreviateNameList } from '../output.ts';
 import { editInEditor } from './editor.ts';
 import { eventText } from './event-text.ts';
@@ -29,7 +30,9 @@ export interface WatchOptions {
   readonly startCommand: string;
   /** How to call `mandate` for this server from another terminal. */
   readonly cli?: string;
-  readonly viewRequest: (item: InboxItem) => Promise<RequestDetails>;
+  readonly config: Config;
+  /** Whether a program sends the decisions. It isn't asked to confirm facts that can't be shown. */
+  readonly isJson?: boolean;
   /** Returns the address of a request on the page, if there is a page. */
   readonly linkTo: (requestId: string) => Promise<string | undefined>;
   readonly screen: Screen;
@@ -162,12 +165,12 @@ export class Watcher {
 
   /** Prints the evidence of a request that this user is not asked about, and who can decide it. */
   private async announceToOthers(mandate: Mandate, requestId: string): Promise<void> {
-    const { decider, screen, viewRequest, linkTo } = this.options;
+    const { decider, screen, config, linkTo } = this.options;
     if (decider?.hasToken === true) return;
     const item = await ignoreMissingRequest(mandate.request(requestId));
     if (item === undefined || !isOpen(item) || this.shouldOfferDecision(item)) return;
     if (item.review !== undefined) {
-      const headline = reviewHeadline(await viewRequest(item), await linkTo(requestId));
+      const headline = reviewHeadline(await viewRequest(item, config), await linkTo(requestId));
       if (headline !== '') screen.printLine(headline);
     }
     if (decider === undefined) return;
@@ -183,10 +186,10 @@ export class Watcher {
 
   /** Shows a request if this user can decide it. */
   private async offerRequest(mandate: Mandate, requestId: string): Promise<RequestDetails | undefined> {
-    const { screen, isBrief, cli, viewRequest, linkTo } = this.options;
+    const { screen, isBrief, cli, config, linkTo } = this.options;
     const item = await ignoreMissingRequest(mandate.request(requestId));
     if (item === undefined || !this.shouldOfferDecision(item)) return undefined;
-    const view = { ...(await viewRequest(item)), display: await fetchRequestDisplay(mandate, item) };
+    const view = { ...(await viewRequest(item, config)), ...(await displayWithFacts(mandate, item, config)) };
     const link = view.hasDiff ? await linkTo(requestId) : undefined;
     this.shown.set(requestId, view);
     screen.printLine(promptText(view, { isBrief, link, cli, place: findRequestOrigin(this.run, requestId) }));
@@ -295,7 +298,7 @@ export class Watcher {
   /** Returns whether the request needs no further decision of this user. */
   private async sendEnteredDecisions(mandate: Mandate, view: RequestDetails): Promise<boolean> {
     const { item } = view;
-    const { lines, screen, handleOtherAnswer } = this.options;
+    const { lines, screen, isJson, handleOtherAnswer } = this.options;
     const mayBeForRequest = (line: string): boolean => {
       const name = parseAddressee(line);
       return name === undefined || name === item.requestId || name === item.stage;
@@ -314,6 +317,7 @@ export class Watcher {
         line,
         view,
         lines.isTypedAtTerminal ? (text) => this.editAtTerminal(text) : undefined,
+        isJson,
       );
       if (!read.ok) {
         if (isReason || line.trim() !== '') screen.printLine(read.message);

@@ -44,6 +44,8 @@ export const CallDisplay = z.object({
   runNames: Names.exactOptional(),
   request: DisplayedCall.exactOptional(),
   plan: DisplayedPlan.exactOptional(),
+  /** Set if the plan was read through Temporal, so that its steps lack any facts that they have. */
+  omitsFacts: z.literal(true).exactOptional(),
   run: DisplayedRun.exactOptional(),
   correction: DisplayedCorrection.exactOptional(),
   sessionCalls: z.array(DisplayedSessionCall).readonly().exactOptional(),
