@@ -9,7 +9,6 @@ import { createMandate, type InboxItem, type Mandate } from '../../src/client.ts
 import type { Action } from '../../src/contract/action.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
 import { replaceConfiguredKinds } from '../../src/kinds/table.ts';
-import { ask } from '../support/ask.ts';
 import { aNotice, note } from '../support/notifications.ts';
 import { anAgentStage, aRunRequest } from '../support/pipelines.ts';
 import { Puppet } from '../support/puppet.ts';
@@ -348,21 +347,6 @@ describe('facts in a terminal that connects through Temporal', () => {
 
     const sent = await followRun('approve\nreject because it was refused\n', env, '--json');
     expect(sent.votes).toMatchObject([{ verdict: 'approve' }]);
-  });
-
-  it("need the same confirmation as a diff that isn't on this machine", async () => {
-    const artifacts = [{ name: 'change.diff', digest: `sha256:${'5'.repeat(64)}` }];
-    const action = { kind: 'note', target: {}, payload: { artifacts } };
-    const { workflowId } = await ask(office.world.mandate.client, { ...FAY, action });
-    const { requestId } = await until('the request', async () =>
-      (await library.inbox({})).find((row) => workflowId.endsWith(row.requestId)),
-    );
-
-    expect(await runWithoutDatabase('approve', requestId)).toMatchObject({
-      exitCode: 2,
-      stderr: expect.stringContaining('The diff'),
-    });
-    expect(await runWithoutDatabase('approve', requestId, '--unseen')).toMatchObject({ exitCode: 0 });
   });
 });
 

@@ -5,7 +5,6 @@ import { isOpen } from '../../policy/approval/request-state.ts';
 import { withReader } from '../access/reader.ts';
 import { usageError } from '../errors.ts';
 import { displayWithFacts, explainMissingFacts } from './request-facts.ts';
-import { viewRequest } from './request-view.ts';
 
 interface Approval {
   readonly requestId: string;
@@ -14,17 +13,15 @@ interface Approval {
   readonly edits: JsonObject | undefined;
 }
 
-/** Refuses an approval if `mandate inbox ID` can't show the request's diff or facts in this terminal. */
+/** Refuses an approval if `mandate inbox ID` can't show the request's facts in this terminal. */
 export async function refuseUnseen(mandate: Mandate, { requestId, item: known, edits }: Approval): Promise<void> {
-  const config = readConfig(process.env);
   // A decision can be recorded while no worker answers, and an unknown ID gets its error from the decision.
   const item =
     known ?? (await withReader((reader) => reader.request(requestId), { prefersStore: true }).catch(() => undefined));
   if (item === undefined || !isOpen(item)) return;
 
-  let { problem } = await viewRequest(item, config);
-  const mayLackFacts = explainMissingFacts({ item }, edits) !== undefined;
-  if (mayLackFacts) problem ??= explainMissingFacts(await displayWithFacts(mandate, item, config), edits);
+  if (explainMissingFacts({ item }, edits) === undefined) return;
+  const problem = explainMissingFacts(await displayWithFacts(mandate, item, readConfig(process.env)), edits);
   if (problem === undefined) return;
   throw usageError(`Nothing was approved. ${problem}`, { field: 'unseen', hint: 'To approve anyway, add --unseen.' });
 }
