@@ -250,6 +250,12 @@ describe('errors of the tool', () => {
     expect(spy).toHaveBeenCalledOnce();
   });
 
+  it.each([[false], [[]]])('keeps the outcome unknown if lookUp returns %j', async (found) => {
+    const { call } = aTool('ping', { lookUp: () => found }, hangUp);
+
+    expect(await errorOf(call({}))).toMatchObject({ status: 'unknown' });
+  });
+
   it('settles an unknown outcome with what lookUp finds', async () => {
     const lookUp = vi
       .fn<(input: Input, actionId: string) => unknown>()

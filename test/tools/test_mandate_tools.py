@@ -238,10 +238,11 @@ class Govern(Case):
         self.assertEqual((error.status, "the key depends" in error.message, self.runs), ("failed", True, []))
 
     def test_an_error_is_unknown_until_a_look_up_finds_the_effect(self):
-        found = [None, "found"]
+        found = [None, False, [], "found"]
         ping = governed(look_up=lambda _, action_id: found.pop(0))(self.hang_up)
         error = self.error_of(ping)
         self.assertEqual((error.status, [error.action_id]), ("unknown", self.runs))
+        self.assertEqual([self.error_of(ping).status, self.error_of(ping).status], ["unknown", "unknown"])
         self.assertEqual([ping(), ping(), len(self.runs)], ["found", "found", 1])
 
     def test_nothing_happened_permits_another_call(self):

@@ -257,7 +257,7 @@ class _Execution:
         return CallResult(follow(work, self.action_id, on_end))
 
     def settle(self, found: Any) -> None:
-        if found is not None:
+        if is_found(found):
             self._finish(found)
 
     def _finish(self, result: Any) -> None:
@@ -285,3 +285,8 @@ class _Execution:
 
     def _report(self, **report: Any) -> None:
         report_outcome(self.attempt, self.action_id, **report)
+
+
+def is_found(found: Any) -> bool:
+    """A search may also say "nothing" with `False` or an empty list."""
+    return len(found) > 0 if isinstance(found, list) else found is not None and found is not False

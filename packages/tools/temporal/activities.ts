@@ -6,6 +6,7 @@ import { askOnce, withdrawQuietly } from '../ask.ts';
 import { AccessError, CallError, classifyFailure } from '../errors.ts';
 import { addNote } from '../hosts/results.ts';
 import { explain, OutageError } from '../outage.ts';
+import { isFound } from '../outcome.ts';
 import { runCall, type ModelCall } from '../own-host.ts';
 import { abortAfter, evaluate } from '../values.ts';
 import { setActivityActionId } from './action-id.ts';
@@ -151,7 +152,7 @@ async function pollRequest(activityCall: PluginCall, requests: OpenRequests): Pr
   if (status === 'waiting' || status === 'ready') requests.add(activityCall, id);
   if (status === 'unknown') {
     const found = await (async () => options.lookUp?.(applyEdits(call.input, edits), id))().catch(() => undefined);
-    if (found !== undefined && found !== null) return;
+    if (isFound(found)) return;
   }
   const lacksFacts = status === 'failed' && cause !== undefined && classifyFailure(options, cause) !== 'final';
   if (HELD.includes(status) || lacksFacts) keepWaiting(message);

@@ -23,7 +23,7 @@ from .._ask import ask_once, withdraw_abandoned
 from .._call import Attempt
 from .._connection import Connection, Fields
 from .._errors import AccessError, CallError
-from .._execute import run_once_async
+from .._execute import is_found, run_once_async
 from .._hosts.results import add_note
 from .._threads import in_thread
 from .._watch import watch_call_async
@@ -246,7 +246,7 @@ async def _finds_effect(call: ActivityCall, arguments: Arguments, answer: Unknow
     with contextlib.suppress(Exception):
         if call.options.look_up:
             found = call.options.look_up(call.call.edit(arguments, answer.get("edits", {})), answer["id"])
-            return (await found if inspect.isawaitable(found) else found) is not None
+            return is_found(await found if inspect.isawaitable(found) else found)
     return False
 
 
