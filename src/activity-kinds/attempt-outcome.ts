@@ -31,7 +31,8 @@ function readAttemptOutcome(kind: ActivityKind, attempt: AttemptState): AttemptO
   const description = describeActivity(kind, attempt);
   if (attempt.is === 'unreadable') return { happened: { activityId: attempt.id, note: description } };
   if (attempt.is === 'open') return { unknown: `${description} Mandate checks for its result every minute.` };
-  if (attempt.is !== 'failed' || !isListedType(attempt.type, kind.nothingHappened)) return { unknown: description };
+  if (attempt.is !== 'failed' || !isListedType(attempt.type ?? '', kind.nothingHappened))
+    return { unknown: description };
   // The user's own error, such as "Jonas has no leave left", explains itself.
   return { failed: attempt.message || description, temporary: !attempt.isFinal };
 }
@@ -54,5 +55,6 @@ export function describeActivity(
   if (attempt.is === 'unreadable')
     return `The activity ${activity} completed, but Mandate can't read its result: ${cause}`;
   if (attempt.is === 'not_started') return `The activity ${activity} didn't start: ${cause}`;
-  return `The activity ${activity} ${attempt.type === '' ? 'has no result' : `threw ${attempt.type}`}: ${cause}`;
+  if (attempt.type === undefined) return `The activity ${activity} has no result: ${cause}`;
+  return `The activity ${activity} threw ${attempt.type || 'an error'}: ${cause}`;
 }

@@ -3,7 +3,6 @@ import { ApplicationFailure, TimeoutFailure } from '@temporalio/common';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { effectActivityId } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
-import { omitRoundedIntegers } from '../contract/large-integer.ts';
 import { errorMessage } from '../contract/text.ts';
 import { isRecord } from '../values/own-value.ts';
 import { toStoredValue } from '../kinds/adjustments/stored-value.ts';
@@ -23,7 +22,8 @@ export type AttemptState = { readonly id: string } &
     | {
         readonly is: 'not_started' | 'failed';
         readonly message: string;
-        readonly type: string;
+        /** Missing if Temporal has closed it without an answer from its worker. */
+        readonly type?: string;
         readonly isFinal: boolean;
       }
   );
@@ -83,7 +83,7 @@ async function toAttemptState(described: ActivityExecutionDescription): Promise<
   if (status !== 'FAILED') {
     const message =
       status === 'TIMED_OUT' ? "its worker didn't answer in time" : 'it was cancelled or terminated in Temporal';
-    return { id, is: wasTaken ? 'failed' : 'not_started', message, type: '', isFinal: true };
+    return { id, is: wasTaken ? 'failed' : 'not_started', message, isFinal: true };
   }
 
   const { type, nonRetryable } = failure instanceof ApplicationFailure ? failure : {};
@@ -124,7 +124,7 @@ const UNDECODABLE_ERROR = "Mandate can't decode its error. Give your worker the 
 async function readResult(described: ActivityExecutionDescription): Promise<AttemptState> {
   const id = described.activityId;
   try {
-    const value = omitRoundedIntegers(toStoredValue((await described.getResult()) ?? {}));
+    const value = toStoredValue((await described.getResult()) ?? {});
     const result = isRecord(value) ? value : { result: value };
     // In 0.7.0, any result was a success, and a lookup after a restore has to find the same outcome.
     const returnedError = readTimeoutMs(described) === undefined ? undefined : readActivityError(result);

@@ -43,7 +43,7 @@ export async function runActivityOnce(
   const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
   while (!signal.aborted) {
     if (startError !== undefined && (await occupyId(client, id)))
-      return { id, is: 'not_started', message: `Temporal didn't accept it (${startError})`, type: '', isFinal: false };
+      return { id, is: 'not_started', message: `Temporal didn't accept it (${startError})`, isFinal: false };
     const pollMs = Math.min(Math.max(scheduledMs + waitMs - Date.now(), RECONNECT_MS), POLL_MS);
     const result = client.withDeadline(Date.now() + pollMs, () => client.activity.getHandle(id).result());
     await Promise.race([result.catch(() => undefined), aborted]);

@@ -1,7 +1,7 @@
 // What differs between Temporal's SDKs, taken from their source. `test/workflows/activity-kind/situations.ts` checks
 // each row against a real worker.
-import type { JsonObject } from '../contract/json.ts';
-import { readReturnedError } from '../values/returned-error.ts';
+import type { Json, JsonObject } from '../contract/json.ts';
+import { describeReturnedError, readReturnedError } from '../values/returned-error.ts';
 
 /** An activity's failure, without its cause. */
 export interface WorkerError {
@@ -62,6 +62,8 @@ const SDKS: Record<string, Record<'lacksActivity' | 'refusesArguments', Refusal>
   },
 };
 
+const GO_ZERO_TIME = '0001-01-01T00:00:00Z';
+
 /** Returns whether the worker has certainly refused the activity without calling it. */
 export function isRefusalByWorker(error: WorkerError, activity: string): boolean {
   // MandatePlugin reports this if its own rules don't let the activity start.
@@ -78,9 +80,16 @@ export function isListedType(type: string, listed: readonly string[]): boolean {
 
 /** Reads `{ "Receipt": "", "Error": "declined" }` from a Go struct like `{ error: 'declined' }`. */
 export function readActivityError(result: JsonObject): string | undefined {
-  const fields = Object.entries(result).map(([name, value]) => [lowerFirstLetter(name), value] as const);
-  const withValues = fields.filter(([, value]) => Boolean(value));
-  return readReturnedError(Object.fromEntries(fields)) ?? readReturnedError(Object.fromEntries(withValues));
+  const entries = Object.entries(result).map(([name, value]) => [lowerFirstLetter(name), value] as const);
+  const fields = Object.fromEntries(entries);
+  if (fields['success'] === false || fields['ok'] === false) return describeReturnedError(fields);
+  const withValues = Object.fromEntries(entries.filter(([, value]) => !isZeroValue(value)));
+  return readReturnedError(fields) ?? readReturnedError(withValues);
+}
+
+function isZeroValue(value: Json): boolean {
+  if (typeof value === 'object' && value !== null) return Object.values(value).every(isZeroValue);
+  return !value || value === GO_ZERO_TIME;
 }
 
 function lowerFirstLetter(name: string): string {

@@ -41,10 +41,11 @@ export function normalizeResult(result: ExecutionResult, kind: string): Executio
   };
 }
 
-/** Checks the result of `lookUp`. In `{ happened: await bank.find(id) }`, `null` means that the bank has no payment. */
+/** Checks the result of `lookUp`. In `{ happened: await bank.find(id) }`, `null` or `[]` means that there's no payment. */
 export function normalizeLookUp(found: FoundOutcome, kind: string): FoundOutcome {
   const { happened, unknown, ...others }: Partial<Record<'happened' | 'unknown', unknown>> = Object(found);
-  if (happened) return { happened: toRecordableReceipt(happened) };
+  const isFound = Array.isArray(happened) ? happened.length > 0 : Boolean(happened);
+  if (isFound) return { happened: toRecordableReceipt(happened) };
   return { ...others, unknown: typeof unknown === 'string' ? unknown : `lookUp of ${kind} returned no receipt.` };
 }
 

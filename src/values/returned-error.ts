@@ -1,4 +1,5 @@
 import { isRecord } from './own-value.ts';
+import { redactSecretsIn } from './secrets.ts';
 
 // Keep this in step with packages/tools/returned-error.ts. Neither file may import the other.
 
@@ -13,8 +14,13 @@ export function isReturnedError(result: Readonly<Record<string, unknown>>): bool
 
 /** Returns the text of a result that only reports an error. */
 export function readReturnedError(result: Readonly<Record<string, unknown>>): string | undefined {
-  if (!isReturnedError(result)) return undefined;
+  return isReturnedError(result) ? describeReturnedError(result) : undefined;
+}
+
+export function describeReturnedError(result: Readonly<Record<string, unknown>>): string {
   const { error, ok: _ok, success: _success, ...details } = result;
-  // The other fields may be the only sign of a timeout, as in `{ ok: false, error: 'upstream', status: 504 }`.
-  return typeof error === 'string' && Object.keys(details).length === 0 ? error : JSON.stringify(result);
+  if (typeof error === 'string' && error !== '' && Object.keys(details).length === 0) return error;
+  // The other fields may be the only sign of a timeout, as in `{ ok: false, error: 'upstream', status: 504 }`. The error
+  // comes first, because a long text is truncated.
+  return JSON.stringify(redactSecretsIn({ error, ...result }));
 }

@@ -47,6 +47,11 @@ it.for([
   [{ Receipt: '', Cents: 0, Error: 'declined' }, 'declined'],
   [{ receipt: null, error: 'declined' }, 'declined'],
   [{ Success: false, Error: 'declined', Status: 504 }, expect.stringContaining('504')],
+  [{ items: [], payer: { name: '' }, paidAt: '0001-01-01T00:00:00Z', error: 'declined' }, 'declined'],
+  [{ success: false, authCode: '1234' }, '{"success":false,"authCode":"1234"}'],
+  [{ note: 'long', ok: false, error: 'denied' }, expect.stringMatching(/^{"error":"denied"/)],
+  [{ ok: false, credentials: { pass: 'hunter2x9' } }, expect.not.stringContaining('hunter2x9')],
+  [{ items: [7], error: 'one was skipped' }, undefined],
   [{ Receipt: 'R-1', Error: 'no mail was sent' }, undefined],
   [{ Receipt: '', Error: '' }, undefined],
 ] as const)('the result %j has the error %s', ([result, error]) => {

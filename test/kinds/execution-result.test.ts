@@ -23,7 +23,7 @@ it.each([
   expect(() => normalize(returned)).toThrow(message);
 });
 
-it.each([{ happened: null }, { happened: false }, { happened: undefined }, undefined])(
+it.each([{ happened: null }, { happened: false }, { happened: [] }, { happened: undefined }, undefined])(
   "doesn't take the lookup %j for a success",
   (found) => {
     expect(normalizeLookUp(found as never, 'refund')).toStrictEqual({ unknown: expect.any(String) });

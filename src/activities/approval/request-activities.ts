@@ -1,3 +1,5 @@
+import type { NoEffectReport, PossibleEffect } from '../../activity-kinds/rule-out-effect.ts';
+import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import type { RequestProgress, JudgedMessages, JudgeInput } from '../../contract/approval/request-progress.ts';
 import { Reconciliation, type ReconcileAnswer } from '../../contract/dispatch/dispatch.ts';
 import { requestIdOf } from '../../contract/ids.ts';
@@ -7,6 +9,7 @@ import { createFailure } from '../../failures.ts';
 import { currentDigest, draftIdentity, isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import { createRefusedOrderFact } from '../run/refused-order.ts';
 import { verifyOperator } from '../run/verify-order.ts';
+import { findRunningAttempt } from '../dispatch/overdue-attempt.ts';
 import { recordOutcome } from '../dispatch/settle-outcome.ts';
 import type { ExecutionResult } from '../../kinds/define-kind.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
@@ -127,7 +130,7 @@ async function reconcileAction(
     }
     const { by } = verified;
     const report = { id, digest, kind: name.kind, by, workerDied: workerDied === true };
-    const objection = outcome === 'did_not_happen' ? await deps.ruleOutEffect?.(report) : undefined;
+    const objection = outcome === 'did_not_happen' ? await findPossibleEffect(name, report, deps) : undefined;
     if (objection !== undefined) return { outcome: 'NotUnknown', status, ...objection };
     if (status === 'approved' && outcome === 'did_not_happen') {
       nextStep = await confirmHeldDraft(existing, { by, reason }, call, deps);
@@ -146,4 +149,13 @@ async function reconcileAction(
     return { outcome: 'AlreadySettled', status: now, message };
   });
   return { ...nextStep, answer };
+}
+
+async function findPossibleEffect(
+  action: DraftIdentity,
+  report: NoEffectReport,
+  { store, ruleOutEffect }: RequestDeps,
+): Promise<PossibleEffect | undefined> {
+  const running = report.workerDied ? undefined : await findRunningAttempt(action, store);
+  return running ?? ruleOutEffect?.(report);
 }

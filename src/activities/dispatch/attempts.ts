@@ -9,6 +9,7 @@ import { BEGIN_WITHIN_MS, type ActivityLink } from './activity-link.ts';
 import { createAttemptEntry, type AttemptEntry } from './attempt-log.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
+import { logIfOverdue } from './overdue-attempt.ts';
 import {
   describeFailedCheck,
   findInterruption,
@@ -76,13 +77,15 @@ async function runAttempt(
 ): Promise<ExecutionResult & { readonly lacksWorker?: boolean }> {
   const signal = abortAfter(Math.max(dueMs - Date.now(), 0));
   const attempt = { number, beginByMs: Math.min(beginByMs, dueMs, Date.parse(draft.expiresAt)), timeoutSeconds };
-  const result = await action.execute({ ...deps, draft, signal, attempt }).catch(async (error: unknown) => {
+  const running = action.execute({ ...deps, draft, signal, attempt });
+  const isLogged = (await logIfOverdue(running, entry, dueMs)) || number > 1;
+  const result = await running.catch(async (error: unknown) => {
     if (error instanceof MissingWorker) return { failed: error.message, temporary: true, lacksWorker: true };
-    if (number > 1) await entry.saveEnd('unknown', errorMessage(error));
+    if (isLogged) await entry.saveEnd('unknown', errorMessage(error));
     throw error;
   });
   // Most actions have one attempt. The ledger already records it, so it isn't worth another write.
-  if (number === 1 && !isTemporary(result)) return result;
+  if (!isLogged && !isTemporary(result)) return result;
   await ('failed' in result ? entry.saveEnd('failed', result.failed) : entry.saveEnd('ok'));
   return result;
 }

@@ -27,3 +27,12 @@ it.each([
 
   expect(isAllowed({ requestId: draftId, workflowId: '', createdAtMs: 0, draft: restored.draft })).toBe(expected);
 });
+
+it("restores the digest of an edited action that has started, by which Temporal's activity is found", () => {
+  const restored = new DraftLifecycle(createDraft(request, 0), createEmptyChanges());
+  const digests = [...restored.draft.digests, 'sha256:edited'];
+
+  restored.restoreStart(toDispatchOutcome({ ...restored.draft, status: 'executing', digests }, true), 'Restored.', 0);
+
+  expect(restored.draft).toMatchObject({ status: 'needs_reconciliation', digests });
+});

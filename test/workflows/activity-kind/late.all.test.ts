@@ -1,7 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { Context } from '@temporalio/activity';
+import { Client, type ActivityClientInterceptor } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ruleOutEffect } from '../../../src/activity-kinds/rule-out-effect.ts';
+import { currentDigest } from '../../../src/policy/dispatch/draft-state.ts';
 import { openCli } from '../../cli/support/mandate-cli.ts';
 import { aDispatch, dispatchApproved } from '../../support/dispatches.ts';
 import { PageWorld } from '../../support/page-world.ts';
@@ -92,15 +95,22 @@ describe.concurrent('an activity that outlasts its timeout', () => {
     expect((await activity.describe()).startToCloseTimeoutMs).toBeGreaterThanOrEqual((1_800 + 3_600) * 1_000);
   });
 
-  it("can't be reconciled as did-not-happen once it has completed, even if its worker has died", async () => {
+  it("can't be recorded as did-not-happen if it completes just before it's ended", async () => {
     const { id, end, read, activity } = await startOverdue();
-    end({ paid: true });
-    await activity.result();
+    const { connection, options } = world.mandate.client;
+    const finishFirst: ActivityClientInterceptor = {
+      async terminate(input, next) {
+        end({ paid: true });
+        await activity.result();
+        return next(input);
+      },
+    };
+    const client = new Client({ connection, namespace: options.namespace, interceptors: { activity: [finishFirst] } });
+    const digest = currentDigest(await read());
 
-    const answer = await world.client.reconcile(id, { by: 'olga', outcome: 'did_not_happen', workerDied: true });
+    const objection = await ruleOutEffect(client, { id, digest, kind: 'pay', by: 'olga', workerDied: true });
 
-    expect(answer.outcome).not.toBe('accepted');
-    expect((await read()).status).not.toBe('completed_with_error');
+    expect(objection).toEqual({ message: expect.stringContaining('The action happened') });
   });
 
   it('is only ended by the command with --worker-died', async ({ onTestFinished }) => {

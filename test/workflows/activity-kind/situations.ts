@@ -51,7 +51,7 @@ const SITUATIONS: Record<string, Situation> = {
   },
   "is unknown after an error that resembles the worker's refusal": {
     kind: { activity: 'BookAndMisread' },
-    outcome: unknown(/threw|has no result/),
+    outcome: unknown(/ threw /),
     bookings: 1,
   },
   'fails if a required argument is missing': {
