@@ -1,9 +1,9 @@
 import { errorMessage } from '../contract/text.ts';
 import { readReturnedError } from '../values/returned-error.ts';
 import { redactKnownSecrets } from '../values/secrets.ts';
-import type { ExecutionContext, ReadyAction } from './table.ts';
+import type { ExecutionContext, KindCalls } from './kind.ts';
 
-type ModuleCalls = Pick<ReadyAction, 'execute' | 'lookUp' | 'check' | 'context'>;
+type ModuleCalls = Omit<KindCalls, 'inspect'>;
 
 /**
  * Checks what a user's module reports. `{ happened: await bank.pay() }` may pass on an error, and an error may quote one of

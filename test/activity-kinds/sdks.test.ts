@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { isListedType, isRefusalByWorker, readActivityError } from '../../src/activity-kinds/sdks.ts';
+import type { JsonObject } from '../../src/contract/json.ts';
 
 const GO_DECODING =
   'unable to decode the activity function input payload with error: payload item 0 for function name:';
@@ -43,7 +44,7 @@ it.for([
   expect(isListedType(type, [name])).toBe(isListed);
 });
 
-it.for([
+it.for<[JsonObject, unknown]>([
   [{ Receipt: '', Cents: 0, Error: 'declined' }, 'declined'],
   [{ receipt: null, error: 'declined' }, 'declined'],
   [{ Success: false, Error: 'declined', Status: 504 }, expect.stringContaining('504')],
@@ -54,6 +55,6 @@ it.for([
   [{ items: [7], error: 'one was skipped' }, undefined],
   [{ Receipt: 'R-1', Error: 'no mail was sent' }, undefined],
   [{ Receipt: '', Error: '' }, undefined],
-] as const)('the result %j has the error %s', ([result, error]) => {
+])('the result %j has the error %s', ([result, error]) => {
   expect(readActivityError(result)).toEqual(error);
 });

@@ -13,6 +13,7 @@ import { aNotice, note } from '../support/notifications.ts';
 import { anAgentStage, aRunRequest } from '../support/pipelines.ts';
 import { Puppet } from '../support/puppet.ts';
 import { tokenFor } from '../support/tokens.ts';
+import { ask } from '../support/ask.ts';
 import { until } from '../support/until.ts';
 import { startOffice, type Office } from './office.ts';
 import { WAYS, type Way } from './ways.ts';
