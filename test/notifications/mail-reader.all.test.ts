@@ -1,7 +1,7 @@
 import { NativeConnection } from '@temporalio/worker';
 import { expect, it, onTestFinished } from 'vitest';
 import { readConfig } from '../../src/config/config.ts';
-import { createMailWorkers } from '../../src/worker/create-workers.ts';
+import { createMailWorkers } from '../../src/worker/roles/mail.ts';
 import { createConfiguredChannels } from '../../src/worker/channels.ts';
 import { isMailReaderRunning } from '../../src/worker/mail-presence.ts';
 import { anInboxItem } from '../support/inbox-items.ts';
