@@ -56,13 +56,13 @@ export async function runAttempts(claimed: ClaimedDraft, deps: ExecutorDeps, lin
   let failures = 0;
   for (let number = 1; ; number += 1) {
     const startedMs = Date.now();
-    const { lacksWorker = false, ...result } = await runAttempt(claimed, number, attempt, deps);
+    const { missingWorker = false, ...result } = await runAttempt(claimed, number, attempt, deps);
     if (!isTemporary(result)) return { result };
 
     const failed = { number, failure: result, startedMs, endedMs: Date.now() };
-    if (!lacksWorker) failures += 1;
+    if (!missingWorker) failures += 1;
     if (failures >= retry.attempts) return number === 1 ? { result } : giveUp(failed);
-    const delayMs = lacksWorker ? NEXT_OFFER_MS : retryDelayMs(retry, failures);
+    const delayMs = missingWorker ? NEXT_OFFER_MS : retryDelayMs(retry, failures);
     const next = await prepareRetry(failed, delayMs, claimed, deps, link).catch(describeFailedCheck);
     if (typeof next === 'string') return giveUp(failed, next);
     attempt = next;
@@ -74,13 +74,13 @@ async function runAttempt(
   number: number,
   { entry, beginByMs }: NextAttempt,
   deps: ExecutorDeps,
-): Promise<ExecutionResult & { readonly lacksWorker?: boolean }> {
+): Promise<ExecutionResult & { readonly missingWorker?: boolean }> {
   const signal = abortAfter(Math.max(dueMs - Date.now(), 0));
   const attempt = { number, beginByMs: Math.min(beginByMs, dueMs, Date.parse(draft.expiresAt)), timeoutSeconds };
   const running = action.execute({ ...deps, draft, signal, attempt });
   const isLogged = (await logIfOverdue(running, entry, dueMs)) || number > 1;
   const result = await running.catch(async (error: unknown) => {
-    if (error instanceof MissingWorker) return { failed: error.message, temporary: true, lacksWorker: true };
+    if (error instanceof MissingWorker) return { failed: error.message, temporary: true, missingWorker: true };
     if (isLogged) await entry.saveEnd('unknown', errorMessage(error));
     throw error;
   });

@@ -35,7 +35,7 @@ export function applyRefusal(
       return draft.endWithoutExecution('rejected', { error, errorCause });
     case 'postponed':
       return draft.awaitCheck({ result: 'frozen', awaits: 'rules', error }, nowMs);
-    case 'no_worker':
+    case 'missing_worker':
       return draft.awaitWorker(error, nowMs);
     case 'not_covered':
       return draft.reopenUncoveredDraft(error);
