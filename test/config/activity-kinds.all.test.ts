@@ -14,6 +14,7 @@ import { createTrialReader } from '../../src/kinds/trial-input.ts';
 import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';
 import { DraftLifecycle } from '../../src/policy/dispatch/draft-lifecycle.ts';
 import { createDraft } from '../../src/policy/dispatch/draft-state.ts';
+import { awaitWorker } from '../../src/policy/dispatch/draft-delays.ts';
 import { aDispatch } from '../support/dispatches.ts';
 
 afterEach(() => replaceConfiguredKinds([]));
@@ -129,7 +130,7 @@ describe('an action of an activity kind', () => {
     const lifecycle = new DraftLifecycle(createDraft(DispatchInput.parse(aDispatch('')), 0), changes);
     const waitUntil = (endMs: number) => {
       for (let nowMs = lifecycle.draft.deferred?.untilMs ?? 0; nowMs < endMs; nowMs = lifecycle.draft.deferred!.untilMs)
-        lifecycle.awaitWorker('No worker is polling.', nowMs);
+        awaitWorker(lifecycle, 'No worker is polling.', nowMs);
       return changes.notices.map((notice) => notice.class);
     };
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { buildDraftUpdate } from '../../src/activities/approval/request-change.ts';
+import { deferExecution } from '../../src/policy/dispatch/draft-delays.ts';
 import { readConfig } from '../../src/config/config.ts';
 import { BadConfiguration } from '../../src/config/configuration-errors.ts';
 import { createReadiness } from '../../src/server/health.ts';
@@ -25,7 +26,7 @@ describeOnEachDatabase('the status', (fresh) => {
         buildDraftUpdate(
           current!.state,
           nowMs,
-          (draft) => result && draft.deferExecution({ result, error: '' }, nowMs),
+          (draft) => result && deferExecution(draft, { result, error: '' }, nowMs),
         ),
       );
     }

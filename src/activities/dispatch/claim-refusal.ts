@@ -7,6 +7,7 @@ import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { explainAlreadyDone, toKeyError } from '../../policy/dispatch/action-key.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
+import { awaitCheck, awaitConfirmation, awaitWorker, deferExecution } from '../../policy/dispatch/draft-delays.ts';
 import type { ClaimResult } from '../../store/dispatch/claims.ts';
 import type { Stop } from '../../store/run/stops.ts';
 import { explainRevocation, refuseReplaced, type DraftRefusal } from './judge-draft.ts';
@@ -34,9 +35,9 @@ export function applyRefusal(
     case 'rejected':
       return draft.endWithoutExecution('rejected', { error, errorCause });
     case 'postponed':
-      return draft.awaitCheck({ result: 'frozen', awaits: 'rules', error }, nowMs);
+      return awaitCheck(draft, { result: 'frozen', awaits: 'rules', error }, nowMs);
     case 'missing_worker':
-      return draft.awaitWorker(error, nowMs);
+      return awaitWorker(draft, error, nowMs);
     case 'not_covered':
       return draft.reopenUncoveredDraft(error);
   }
@@ -67,7 +68,7 @@ export function applyClaimRefusal(changing: DraftLifecycle, result: RefusedClaim
     case 'stopped':
       return result.stop.kind === 'revoked'
         ? changing.endWithoutExecution('cancelled', toActionError('other', explainRevocation(draft)))
-        : changing.deferExecution({ result: 'frozen', error: explainStoppedEffects(result.stop, draft) }, nowMs);
+        : deferExecution(changing, { result: 'frozen', error: explainStoppedEffects(result.stop, draft) }, nowMs);
     case 'duplicate': {
       // An edited step is no longer what its plan lists.
       const isListed = changing.draft.step !== undefined && changing.draft.edited === undefined;
@@ -76,9 +77,9 @@ export function applyClaimRefusal(changing: DraftLifecycle, result: RefusedClaim
       return changing.endWithoutExecution('rejected', toKeyError(result.other, draft.run));
     }
     case 'unconfirmed':
-      return changing.awaitConfirmation(result.restoredFrom, nowMs);
+      return awaitConfirmation(changing, result.restoredFrom, nowMs);
     case 'limited':
-      return changing.deferExecution(createDeferral(result.answer, draft.kind), nowMs);
+      return deferExecution(changing, createDeferral(result.answer, draft.kind), nowMs);
     case 'attestation_used': {
       const error = `Another action with the same content has already used the attestation for action ${draft.id}. Ask a founder for a new attestation ("mandate attest"), then propose the action again.`;
       return changing.endWithoutExecution('terminal_unrecoverable', toActionError('other', error), {

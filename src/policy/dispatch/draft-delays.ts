@@ -1,0 +1,78 @@
+// A delay changes no status and uses nothing up. It only says when the workflow tries the action again.
+import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
+import type { Deferral } from '../../contract/dispatch/dispatch.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import type { DraftLifecycle } from './draft-lifecycle.ts';
+
+// Delays while no executor starts the draft, or while an operator has paused effects. They grow to limit the load, but
+// stay short enough to notice a resume.
+const FIRST_WAIT_MS = 1_000;
+const MAX_WAIT_MS = 60_000;
+// About three minutes, which is long enough to deploy a worker.
+const WAITS_BEFORE_ALERT = 9;
+
+/** Schedules another attempt. The draft keeps its status. */
+export function deferExecution(
+  changing: DraftLifecycle,
+  { result, awaits, error: reason, retryInSeconds }: Deferral,
+  nowMs: number,
+  cause: ErrorCause = { code: 'other' },
+): void {
+  const dated = retryInSeconds !== undefined;
+  const waits = dated ? 0 : changing.draft.waits + 1;
+  const waitMs = dated ? retryInSeconds * 1_000 : Math.min(FIRST_WAIT_MS * 2 ** (waits - 1), MAX_WAIT_MS);
+  const untilMs = Math.min(nowMs + waitMs, changing.draft.expiresAtMs);
+  // Repeated refusals because of the same pause are recorded once.
+  const again = changing.draft.deferred?.result === result && changing.draft.deferred.awaits === awaits && !dated;
+  changing.draft = { ...changing.draft, waits, deferred: { result, untilMs, reason, ...omitUndefined({ awaits }) } };
+  if (!again)
+    changing.addFact(
+      'draft.deferred',
+      omitUndefined({ result, awaits, reason, until: new Date(untilMs).toISOString() }),
+      cause,
+    );
+}
+
+/** Defers the draft of an activity kind, and alerts operators once if its worker stays away. */
+export function awaitWorker(changing: DraftLifecycle, error: string, nowMs: number): void {
+  // A pending action only needs the worker for its facts.
+  const awaits = changing.draft.status === 'pending' ? 'rules' : 'worker';
+  if (changing.draft.deferred?.awaits !== awaits) changing.draft = { ...changing.draft, waits: 0 };
+  deferExecution(changing, { result: 'frozen', awaits, error }, nowMs);
+  if (changing.draft.waits !== WAITS_BEFORE_ALERT) return;
+  const { id, kind } = changing.name;
+  const named = ['', ` can't start. ${error}`] as const;
+  changing.addNotification('worker_missing', id, named.join(`${kind} ${id}`), { kind, error }, { named });
+}
+
+/** Defers a draft that can't be checked right now. A step holds up its whole plan, so operators are alerted once. */
+export function awaitCheck(changing: DraftLifecycle, deferral: Deferral, nowMs: number): void {
+  const { step, deferred } = changing.draft;
+  if (step === undefined) return deferExecution(changing, deferral, nowMs);
+  const wasUnchecked = deferred?.awaits === 'rules' || deferred?.result === 'nothing_started';
+  if (!wasUnchecked) changing.draft = { ...changing.draft, waits: 0 };
+  deferExecution(changing, deferral, nowMs);
+  if (changing.draft.waits !== WAITS_BEFORE_ALERT) return;
+
+  const { id, kind } = changing.name;
+  const { error } = deferral;
+  const message = `An approved plan is waiting at step ${step.number} (${kind} ${id}), which can't be checked. ${error}`;
+  changing.addNotification('plan_waiting', id, message, { kind, error, planId: step.planId, step: step.number });
+}
+
+/** Defers a draft that may have happened after a restored backup, and asks operators once. */
+export function awaitConfirmation(changing: DraftLifecycle, restoredFrom: string, nowMs: number): void {
+  const { id, kind } = changing.name;
+  const error = `The backup of ${restoredFrom} was restored, and this action may have happened after it. Check that, then add "happened", or "did-not-happen" to execute it, to: mandate reconcile ${id}`;
+  if (changing.draft.deferred?.reason !== error)
+    changing.addNotification(
+      'effect_unknown',
+      id,
+      `${kind} ${id} is on hold. ${error}`,
+      { kind, error },
+      { named: ['', ` is on hold. ${error}`] },
+    );
+  const errorCause = { code: 'restored' } as const;
+  deferExecution(changing, { result: 'frozen', error }, nowMs, errorCause);
+  changing.draft = { ...changing.draft, restoredFrom, error, errorCause };
+}
