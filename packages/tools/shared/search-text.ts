@@ -1,5 +1,3 @@
-// Keep this in step with packages/tools/turn/search-text.ts. Neither file may import the other.
-
 // JSON inside JSON doubles each backslash.
 const CONTROL_ESCAPE = /\\{1,8}[bfnrtv]/g;
 const MARKDOWN_ESCAPE = /\\{1,8}(?=[._@+-])/g;
