@@ -1,4 +1,4 @@
-import type { PartResult } from './parts.ts';
+import type { PartResult } from './part-result.ts';
 import { median } from './statistics.ts';
 
 /** One figure in this checkout and in another. A value is missing if that checkout does not measure it. */

@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { combineRuns, compareResults, type Comparison } from './compare.ts';
-import { measurePart, ON_POSTGRESQL, PARTS, progress, type PartResult } from './parts.ts';
+import type { PartResult } from './part-result.ts';
+import { measurePart, ON_POSTGRESQL, PARTS, progress } from './parts.ts';
 import { formatComparison, formatReport, toJson } from './print.ts';
 import { FULL, QUICK } from './sizes.ts';
 

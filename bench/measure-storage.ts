@@ -9,7 +9,7 @@ import { saveSnapshot } from '../src/store/operations/snapshot.ts';
 import { prune } from '../src/worker/retention/prune.ts';
 import { openBenchEnvironment, type BenchEnvironment } from './bench-environment.ts';
 import { issueKeys, startCallServer } from './call-server.ts';
-import type { Measured } from './parts.ts';
+import type { Measured } from './part-result.ts';
 import { createDatabase, explainMissingServer } from './postgresql.ts';
 import type { Scaled } from './scale.ts';
 

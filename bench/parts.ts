@@ -1,18 +1,8 @@
 import type { BenchEnvironment } from './bench-environment.ts';
-import type { Figure } from './figure.ts';
-import { describeMachine, type Machine } from './machine.ts';
-import type { Scale, Scaled } from './scale.ts';
+import { describeMachine } from './machine.ts';
+import type { Measured, PartResult } from './part-result.ts';
 import type { Size } from './sizes.ts';
 
-export interface PartResult {
-  readonly machine: Machine;
-  readonly figures: readonly Figure[];
-  readonly scaled: readonly Scaled[];
-  /** Set if there are scaled figures. */
-  readonly scale?: Scale;
-}
-
-export type Measured = Figure[] | Required<Pick<PartResult, 'scaled' | 'scale'>>;
 type Measure = (environment: BenchEnvironment, size: Size, postgresql: string | undefined) => Promise<Measured>;
 
 const LOCAL_POSTGRESQL = 'postgresql://postgres@127.0.0.1:5432/postgres';

@@ -1,6 +1,6 @@
 import type { Comparison } from './compare.ts';
 import { meetsGoal, ratioOf, type Figure } from './figure.ts';
-import type { PartResult } from './parts.ts';
+import type { PartResult } from './part-result.ts';
 import { formatScaled, growthOf } from './scale.ts';
 import type { Machine } from './machine.ts';
 import { tableOf } from './table.ts';

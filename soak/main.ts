@@ -13,7 +13,7 @@ import { createInvoices } from './invoices/invoices.ts';
 import { createOperator } from './operator.ts';
 import { readOptions, RESTORES, USAGE, type SoakOptions } from './options.ts';
 import { runOutages } from './outages/outages.ts';
-import type { Restore } from './payment-consistency.ts';
+import type { Restore } from './restore-notes.ts';
 import { clearInbox } from './people.ts';
 import { startPopulation } from './population.ts';
 import { formatReport } from './print.ts';

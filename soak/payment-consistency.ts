@@ -1,5 +1,6 @@
 import type { Fault } from './consistency.ts';
 import { ALLOWED_AMOUNT, BUDGET, DENIED_ABOVE, type Job } from './jobs.ts';
+import type { Restore } from './restore-notes.ts';
 
 /** A payment in the receiver's record. Only one that it has taken is an effect. */
 export interface Payment {
@@ -19,33 +20,6 @@ export interface Decision {
   readonly sentAtMs: number;
   /** Missing if Mandate has not confirmed it. */
   readonly acceptedAtMs?: number;
-}
-
-/** An agent that was restricted after a backup, and has tried to pay after its restore. */
-export interface RestrictedAgent {
-  readonly agent: string;
-  /** When the operator gave the order, which Mandate confirmed while Temporal ran. */
-  readonly restrictedAtMs: number;
-  readonly hasPaid: boolean;
-}
-
-export interface Restore {
-  readonly temporal: 'current' | 'old' | 'lost';
-  /** The backup shows a moment between these two. */
-  readonly backupAtMs: number;
-  readonly backedUpAtMs: number;
-  readonly lostAtMs: number;
-  readonly restoredAtMs: number;
-  /** When the operator began to close the gap. */
-  readonly closedAtMs: number;
-  readonly gap: { readonly from: string; readonly until: string } | undefined;
-  /** The requests that ended after the backup, and whose results Temporal still has. */
-  readonly remembered: readonly string[];
-  readonly restricted: readonly RestrictedAgent[];
-  /** From when restrictions may be missing, as Mandate has said before anything ran. */
-  readonly unknownSince: string | undefined;
-  /** Of the database that was lost. */
-  readonly isLedgerSound: boolean;
 }
 
 /** What `govern` has answered. */

@@ -8,7 +8,7 @@ import type { Approver } from './approver.ts';
 import type { Environment } from './environment.ts';
 import type { Invoices } from './invoices/invoices.ts';
 import { ALLOWED_AMOUNT, DENIED_ABOVE, planBatch, type Job } from './jobs.ts';
-import type { Restore } from './payment-consistency.ts';
+import type { Restore } from './restore-notes.ts';
 import type { Random } from './random.ts';
 import { prepareRestrictions } from './restrictions.ts';
 import type { Runs } from './runs/runs.ts';

@@ -6,7 +6,7 @@ import { CallError, govern } from '../packages/tools/index.ts';
 import { issueAgentKey } from '../test/support/agent-key.ts';
 import type { Environment } from './environment.ts';
 import { ALLOWED_AMOUNT } from './jobs.ts';
-import type { RestrictedAgent } from './payment-consistency.ts';
+import type { RestrictedAgent } from './restore-notes.ts';
 
 /** Agents that an operator restricts between a backup and its restore, each in another way. */
 export interface Restrictions {

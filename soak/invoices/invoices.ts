@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createMandate } from '../../src/client.ts';
 import type { Environment } from '../environment.ts';
-import type { Restore } from '../payment-consistency.ts';
+import type { Restore } from '../restore-notes.ts';
 import type { Random } from '../random.ts';
 import { readRunEnd } from '../runs/read-end.ts';
 import { decideInvoices, listInvoicePayments, settleInvoices } from './approver.ts';

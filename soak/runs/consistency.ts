@@ -1,5 +1,6 @@
 import type { Fault } from '../consistency.ts';
-import type { Decision, Restore } from '../payment-consistency.ts';
+import type { Decision } from '../payment-consistency.ts';
+import type { Restore } from '../restore-notes.ts';
 import {
   ASKS_SEPARATELY,
   isPlannedRun,

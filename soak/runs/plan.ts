@@ -1,5 +1,5 @@
 import type { RunRequest } from '../../src/client.ts';
-import type { Restore } from '../payment-consistency.ts';
+import type { Restore } from '../restore-notes.ts';
 
 export const WORKFLOW = { name: 'oncall', taskQueue: 'ops' } as const;
 

@@ -7,7 +7,7 @@ import { createMandate } from '../../src/client.ts';
 import { bundleProgram } from '../../test/support/bundle-program.ts';
 import { Model } from '../../test/workflows/workflow-agent/model.ts';
 import type { Environment } from '../environment.ts';
-import type { Restore } from '../payment-consistency.ts';
+import type { Restore } from '../restore-notes.ts';
 import { createPool, type Pool } from '../pool.ts';
 import type { Random } from '../random.ts';
 import type { Tally } from '../tally.ts';

@@ -2,13 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { checkConsistency } from '../../soak/consistency.ts';
 import type { DraftFacts, End } from '../../soak/facts.ts';
 import { ALLOWED_AMOUNT, BUDGET, DENIED_ABOVE } from '../../soak/jobs.ts';
-import {
-  checkPayments,
-  type Decision,
-  type Payment,
-  type PaymentFacts,
-  type Restore,
-} from '../../soak/payment-consistency.ts';
+import { checkPayments, type Decision, type Payment, type PaymentFacts } from '../../soak/payment-consistency.ts';
+import type { Restore } from '../../soak/restore-notes.ts';
 
 type Settlement = NonNullable<NonNullable<DraftFacts['claim']>['settlement']>;
 
