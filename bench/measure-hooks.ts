@@ -6,8 +6,13 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { findRunningHookServer, HOOK_FOLDER, postToServer, type HookServer } from '../src/hook/hook-server.ts';
-import { USER_HOOK } from '../src/coding-judge/hook/folder.ts';
+import {
+  findRunningHookServer,
+  HOOK_FOLDER,
+  postToServer,
+  type HookServer,
+} from '../src/integrations/hook/hook-server.ts';
+import { USER_HOOK } from '../src/files/hook/folder.ts';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import { EMPTY_NODE, timeEmptyNode } from './empty-node.ts';

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { HOOK_FOLDER } from '../src/hook/hook-server.ts';
-import { installHookFiles } from '../src/hook/launcher/install.ts';
+import { HOOK_FOLDER } from '../src/integrations/hook/hook-server.ts';
+import { installHookFiles } from '../src/integrations/hook/launcher/install.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import type { Figure } from './figure.ts';
 

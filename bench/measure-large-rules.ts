@@ -1,5 +1,5 @@
 import type { LoadedRules } from '../src/judge/loaded-rules.ts';
-import { judgeCall } from '../src/coding-judge/rule-set.ts';
+import { judgeCall } from '../src/integrations/coding-judge/rule-set.ts';
 import { judgeTool } from '../src/judge/tool-rules.ts';
 import { loadRulesText } from '../src/rules/file.ts';
 import type { Figure } from './figure.ts';

@@ -12,7 +12,7 @@ import {
   installOAuthExample,
   installPlaywrightServer,
   installRealServers,
-} from './mcp/support/real-servers.ts';
+} from './integrations/mcp/support/real-servers.ts';
 import { COMMONJS_TOOLS } from './package/commonjs.ts';
 import { installNpmPackages } from './support/npm-packages.ts';
 import { installNtfy } from './support/ntfy-notice.ts';

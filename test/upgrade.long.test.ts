@@ -4,7 +4,7 @@ import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
 import { createMandate } from '../src/client.ts';
-import { compareVersions } from '../src/hook/launcher/record.ts';
+import { compareVersions } from '../src/integrations/hook/launcher/record.ts';
 import { replaceConfiguredKinds } from '../src/kinds/table.ts';
 import { castVote } from './support/cast-vote.ts';
 import { requestOf, startDispatch } from './support/dispatches.ts';

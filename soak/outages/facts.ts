@@ -1,4 +1,4 @@
-import { toSessionKey } from '../../src/calls/waiting.ts';
+import { toSessionKey } from '../../src/integrations/calls/waiting.ts';
 import { codingAgentSessionLedgerRun } from '../../src/contract/ids.ts';
 import { identifyCall } from '../../src/policy/call/call-request.ts';
 import { getCallStatus, type CallStatus } from '../../src/policy/call/call-status.ts';

@@ -3,7 +3,7 @@ import { readdir, readlink } from 'node:fs/promises';
 import { connect, createServer, type Socket } from 'node:net';
 import path from 'node:path';
 import { readOptionalText } from '../files/read-file.ts';
-import { HOOK_FOLDER } from '../coding-judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../files/hook/folder.ts';
 import { LOCAL_NAMES, parseHost } from '../policy/sandbox-access.ts';
 
 /** Where Mandate, its Temporal server and its database listen. */

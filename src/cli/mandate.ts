@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { CODE_FOLDER } from '../code-folder.ts';
 import { ownValue } from '../values/own-value.ts';
-import { renewLauncher } from '../hook/launcher/renew.ts';
+import { renewLauncher } from '../integrations/hook/launcher/renew.ts';
 
 // Written by the build, because loading the commands is slow.
 const HELP = new URL('cli/help.json', CODE_FOLDER);

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOptionalText } from '../files/read-file.ts';
 import { replaceFile } from '../files/replace-file.ts';
-import { PERSONAL_HOOK, PROJECT_HOOK_PATTERN, PROJECT_MARK, TEAM_HOOK } from '../coding-judge/hook/folder.ts';
-import { HOOKED_PROJECTS_FILE, listHookedProjects } from '../coding-judge/hook/initialized.ts';
+import { PERSONAL_HOOK, PROJECT_HOOK_PATTERN, PROJECT_MARK, TEAM_HOOK } from '../files/hook/folder.ts';
+import { HOOKED_PROJECTS_FILE, listHookedProjects } from '../integrations/coding-judge/hook/initialized.ts';
 import { findRepository, listParents, readRepository } from '../judge/project.ts';
 
 /*

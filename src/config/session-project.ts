@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
-import type { HookCall } from '../coding-judge/hook/message.ts';
+import type { HookCall } from '../integrations/coding-judge/hook/message.ts';
 import { findProjectFolder, findRepository, findRulesFile } from '../judge/project.ts';
 
 /** What a hook knows about its session, beside the message of its client. */

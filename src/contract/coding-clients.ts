@@ -1,4 +1,4 @@
-// Hooks load this table for each call, so it imports nothing. The code of each client is in src/adapters.
+// Hooks load this table for each call, so it imports nothing. The code of each client is in src/integrations/adapters.
 
 /** A folder or file of a client. */
 export interface Place {

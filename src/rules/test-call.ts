@@ -1,13 +1,13 @@
 import { posix } from 'node:path';
 import type { Context } from '../judge/context.ts';
-import { createExampleContext } from '../coding-judge/corpus.ts';
-import { explainCall, explainTool, type LineNote } from '../coding-judge/explain.ts';
+import { createExampleContext } from '../integrations/coding-judge/corpus.ts';
+import { explainCall, explainTool, type LineNote } from '../integrations/coding-judge/explain.ts';
 import { listFetchable } from '../judge/facts/source.ts';
-import { decideCall } from '../coding-judge/hook/decide.ts';
+import { decideCall } from '../integrations/coding-judge/hook/decide.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
 import type { RuleSet } from '../judge/loaded-rules.ts';
-import { judgeInTime, weighParts } from '../coding-judge/rule-set.ts';
-import { judgeServerCall } from '../coding-judge/server-call.ts';
+import { judgeInTime, weighParts } from '../integrations/coding-judge/rule-set.ts';
+import { judgeServerCall } from '../integrations/coding-judge/server-call.ts';
 import { judgeTool, listToolLines, weighTool, type ToolJudgement } from '../judge/tool-rules.ts';
 import { isClientTool, type ClientToolCall } from '../judge/tool-names.ts';
 import type { RuleTest } from './tests.ts';

@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
 import type { Context } from 'hono';
 import { streamText } from 'hono/streaming';
-import { toSessionId } from '../agent-runtime/calls/describe-call.ts';
+import { toSessionId } from '../integrations/tasks/calls/describe-call.ts';
 import type { WaitingNotice } from '../contract/agent/agent-call.ts';
 import type { HookAnswer, HookMessage } from '../contract/agent/team-hook.ts';
 import { createAllowedCallCounter } from './agent-calls/allowed-calls.ts';

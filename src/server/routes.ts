@@ -1,12 +1,12 @@
 import type { Hono } from 'hono';
 import type { ArtifactStore } from '../store/artifact-store.ts';
-import type { Calls } from '../calls/gate.ts';
+import type { Calls } from '../integrations/calls/gate.ts';
 import type { Mandate } from '../client.ts';
 import type { StandingRequestStatus } from '../contract/standing-approval.ts';
 import type { PageSettings } from '../config/page.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
 import type { Env } from '../files/client-places.ts';
-import type { HookCall } from '../coding-judge/hook/message.ts';
+import type { HookCall } from '../integrations/coding-judge/hook/message.ts';
 import type { LoadedRules } from '../judge/loaded-rules.ts';
 import type { MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
 import type { DefaultApprovers } from '../policy/approval/default-approvers.ts';

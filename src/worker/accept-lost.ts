@@ -2,7 +2,7 @@ import { WorkflowNotFoundError } from '@temporalio/client';
 import { checkGap } from '../activities/recovery/check-gap.ts';
 import { tryRecordingWorkflowEnd } from '../activities/recovery/record-end.ts';
 import type { RecoveryDeps } from '../activities/recovery/recovery-deps.ts';
-import { restoreCall } from '../calls/restore.ts';
+import { restoreCall } from '../integrations/calls/restore.ts';
 import type { Store } from '../store/open.ts';
 import type { LostWorkflow } from '../store/recovery.ts';
 

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { RightsDeps } from '../activities/approval/current-rights.ts';
 import { findNewViolation } from '../activities/approval/tightened-rules.ts';
-import { signalWorkflow } from '../calls/workflow.ts';
+import { signalWorkflow } from '../integrations/calls/workflow.ts';
 import { readPages } from '../store/operations/pages.ts';
 
 // Limits the states that are held in memory.

@@ -6,7 +6,7 @@ import {
   STARTED_WITHIN_MS,
   type CommitActivities,
   type CommitDeps,
-} from '../activities/commit/commit-activities.ts';
+} from '../integrations/tasks/github/commit-activities.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import type { CommitStatus } from '../contract/run/commit.ts';
 import { runInBackground, type BackgroundTask } from './role-worker.ts';

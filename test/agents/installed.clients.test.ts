@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { git } from '../coding-judge/project.ts';
+import { git } from '../integrations/coding-judge/project.ts';
 import { HOOKED_AGENTS, installCodingAgent } from './support/coding-agents.ts';
 import { END_OF_TURN, openWorkplace } from './support/workplace.ts';
 

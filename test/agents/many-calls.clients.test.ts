@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { ShownStatus } from '../../src/cli/status-text.ts';
-import { HookHome } from '../hook/hook-home.ts';
+import { HookHome } from '../integrations/hook/hook-home.ts';
 import { until } from '../support/until.ts';
 
 it('starts and installs nothing for 1,000 calls, and records them all', { timeout: 900_000 }, async () => {

@@ -2,7 +2,7 @@ import { symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { proposeCommands } from '../../src/agent-runtime/coding/propose.ts';
+import { proposeCommands } from '../../src/integrations/tasks/runtime/propose.ts';
 import { findSandboxFault } from '../../src/agent-runtime/sandbox.ts';
 import { hasProgram, writeFiles } from '../support/git-world.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';

@@ -2,7 +2,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findSandboxFault } from '../../src/agent-runtime/sandbox.ts';
-import { loadHookRules } from '../../src/rules/hook-rules.ts';
+import { loadHookRules } from '../../src/integrations/project-rules/hook-rules.ts';
 import { writeFiles } from '../support/git-world.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { isGone } from '../support/processes.ts';

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
-import { writeFiles } from '../coding-judge/project.ts';
+import { writeFiles } from '../integrations/coding-judge/project.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';
 import { openWorkplace, type Workplace } from './support/workplace.ts';
 

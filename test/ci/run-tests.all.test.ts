@@ -2,7 +2,7 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { createFolder } from '../coding-judge/project.ts';
+import { createFolder } from '../integrations/coding-judge/project.ts';
 import { bundleProgram } from '../support/bundle-program.ts';
 
 const FAILS_ONCE = `it('fails once', () => {

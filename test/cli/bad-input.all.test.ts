@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { HOOK_FOLDER, STARTING_FILE } from '../../src/hook/hook-server.ts';
+import { HOOK_FOLDER, STARTING_FILE } from '../../src/integrations/hook/hook-server.ts';
 import { startClosingServer, type ClosingServer } from '../support/closing-server.ts';
 import { openCli, type Cli } from './support/mandate-cli.ts';
 

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { openStore } from '../../src/store/open.ts';
 import { writeMigratedSqlite } from '../support/migrated-sqlite.ts';
 import { openOn } from '../support/requests.ts';
-import { HookHome } from '../hook/hook-home.ts';
+import { HookHome } from '../integrations/hook/hook-home.ts';
 
 it('reports a missing hook only in a project that uses hooks', async () => {
   const home = new HookHome('.claude', '.copilot');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readConfig } from '../../src/config/config.ts';
 import { readUserFile, RefusedFile, toStreamablePath } from '../../src/files/read-file.ts';
-import { createFolder } from '../coding-judge/project.ts';
+import { createFolder } from '../integrations/coding-judge/project.ts';
 
 it('refuses devices, pipes, folders and huge files', () => {
   const folder = createFolder({ huge: '', small: 'text' });

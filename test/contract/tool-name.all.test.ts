@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';
 import { toToolSubject } from '../../src/contract/dispatch/subject.ts';
-import { judgeCall } from '../../src/coding-judge/rule-set.ts';
+import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { MinimumApprovalRules, minimumRuleForCall } from '../../src/policy/approval/approval-rules.ts';
 import { cooldownSeconds, selectHookLimits } from '../../src/policy/dispatch/limits.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { findBase, listWarnings } from '../../src/git/base.ts';
+import { findBase, listWarnings } from '../../src/integrations/tasks/git/base.ts';
 import { digestOfBytes } from '../../src/git/diff.ts';
 import { findForge, findFormUrl } from '../../src/git/forge.ts';
 import { hasCommit, pushCommit, requirePushable } from '../../src/git/push.ts';

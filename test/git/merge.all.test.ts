@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { expect, it } from 'vitest';
-import { checkOut } from '../../src/git/clone.ts';
+import { checkOut } from '../../src/integrations/tasks/git/clone.ts';
 import { digestOfBytes } from '../../src/git/diff.ts';
 import { pushCommit } from '../../src/git/push.ts';
-import { listRewritten, treeDigest } from '../../src/git/tree.ts';
+import { listRewritten, treeDigest } from '../../src/integrations/tasks/git/tree.ts';
 import { createGitWorld, writeFiles, type Files, type GitWorld } from '../support/git-world.ts';
 
 const branch = 'fix/cart';

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { describeUses } from '../../src/judge/budget.ts';
 import type { RuleSet } from '../../src/judge/loaded-rules.ts';
-import { judgeCall } from '../../src/coding-judge/rule-set.ts';
+import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { listApproverSets } from '../../src/judge/terms.ts';
 import { judgeTool, type ToolJudgement } from '../../src/judge/tool-rules.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { judgeCall } from '../../src/coding-judge/rule-set.ts';
+import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { judgeTool, listFacts } from '../../src/judge/tool-rules.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { explainCall, explainTool, formatLineNotes } from '../../src/coding-judge/explain.ts';
+import { explainCall, explainTool, formatLineNotes } from '../../src/integrations/coding-judge/explain.ts';
 import type { RuleSet } from '../../src/judge/loaded-rules.ts';
-import { judgeCall } from '../../src/coding-judge/rule-set.ts';
+import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { listApproverSets } from '../../src/judge/terms.ts';
 import { judgeTool, type ToolJudgement } from '../../src/judge/tool-rules.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { STRICTNESS } from '../../src/judge/cover.ts';
 import type { RuleSet } from '../../src/judge/loaded-rules.ts';
-import { judgeCall } from '../../src/coding-judge/rule-set.ts';
+import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import type { ClientToolCall } from '../../src/judge/tool-names.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { explainDeadLine } from '../../src/judge/dead-line.ts';
 import { matchesWholeCommand } from '../../src/judge/pattern.ts';
-import { judgeCall } from '../../src/coding-judge/rule-set.ts';
+import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { createPlaceholder } from '../../src/judge/shell/marks.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 

@@ -2,7 +2,7 @@ import { copyFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { mergePythonPackage } from '../../scripts/python-module.mjs';
-import { createFolder, createRepository, git } from '../coding-judge/project.ts';
+import { createFolder, createRepository, git } from '../integrations/coding-judge/project.ts';
 import { PYTHON_SOURCE } from '../support/python.ts';
 
 it('keeps the line ends of scripts in a clone on Windows', () => {

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { built } from '../cli/support/built.ts';
-import { createFolder } from '../coding-judge/project.ts';
+import { createFolder } from '../integrations/coding-judge/project.ts';
 import { PYTHON_FRAMEWORKS } from '../support/python.ts';
 import { followPage } from './tutorial.ts';
 

@@ -1,16 +1,16 @@
 import { mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { loadRulesThroughCache } from '../../src/hook/cached-rules.ts';
+import { loadRulesThroughCache } from '../../src/integrations/hook/cached-rules.ts';
 import { listGone } from '../../src/cli/agent/check/gone.ts';
 import { saveWrappedFile } from '../../src/config/mcp/wrapped.ts';
-import { omitPersonalFiles } from '../../src/git/personal-files.ts';
-import { getKeptPath } from '../../src/coding-judge/hook/kept-rules.ts';
-import { createLocalContext } from '../../src/coding-judge/local-context.ts';
-import { judgeCall } from '../../src/coding-judge/rule-set.ts';
+import { omitPersonalFiles } from '../../src/integrations/tasks/git/personal-files.ts';
+import { getKeptPath } from '../../src/integrations/coding-judge/hook/kept-rules.ts';
+import { createLocalContext } from '../../src/integrations/coding-judge/local-context.ts';
+import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
-import { loadHookRules } from '../../src/rules/hook-rules.ts';
-import { createFolder, createRepository, git, writeFiles } from '../coding-judge/project.ts';
+import { loadHookRules } from '../../src/integrations/project-rules/hook-rules.ts';
+import { createFolder, createRepository, git, writeFiles } from '../integrations/coding-judge/project.ts';
 
 const FILE = 'mandate.rules.yaml';
 const LINES = `mode: shadow

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { prune } from '../../src/worker/retention/prune.ts';
 import { readPastCalls, readSeenNames } from '../../src/rules/view.ts';
 import type { Store } from '../../src/store/open.ts';
-import { createFolder } from '../coding-judge/project.ts';
+import { createFolder } from '../integrations/coding-judge/project.ts';
 import { describeOnEachDatabase, openFresh } from '../support/databases.ts';
 
 const DAY_MS = 86_400_000;

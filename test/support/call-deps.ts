@@ -1,5 +1,5 @@
-import type { CallDeps } from '../../src/calls/deps.ts';
-import { createCalls, type Calls } from '../../src/calls/gate.ts';
+import type { CallDeps } from '../../src/integrations/calls/deps.ts';
+import { createCalls, type Calls } from '../../src/integrations/calls/gate.ts';
 import { createAgentRules } from '../../src/rules/agent-rules.ts';
 import type { Mandate } from './open-mandate.ts';
 

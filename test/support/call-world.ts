@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Calls } from '../../src/calls/gate.ts';
+import type { Calls } from '../../src/integrations/calls/gate.ts';
 import { createMandate, type Mandate as Client } from '../../src/client.ts';
 import { CallAnswer, OutcomeAnswer, type CallOutcome, type ToolCallInput } from '../../src/contract/call/call.ts';
 import type { ServerOptions } from '../../src/server/routes.ts';

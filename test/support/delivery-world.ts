@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { WorkflowHandle } from '@temporalio/client';
 import { onTestFinished, vi } from 'vitest';
 import { waitForDraftOutcome } from '../../src/activities/agent/turn/outcome.ts';
-import { deliver } from '../../src/agent-runtime/coding/deliver.ts';
+import { deliver } from '../../src/integrations/tasks/runtime/deliver.ts';
 import { deriveDraftId, submitProposal } from '../../src/activities/agent/turn/proposals.ts';
 import { createArtifactStore } from '../../src/store/artifact-store.ts';
 import { createHandlers } from '../../src/agent-runtime/enforcement/handlers.ts';

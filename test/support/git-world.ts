@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { onTestFinished } from 'vitest';
-import { findBase } from '../../src/git/base.ts';
-import { createClone } from '../../src/git/clone.ts';
-import { commitTree } from '../../src/git/commit.ts';
+import { findBase } from '../../src/integrations/tasks/git/base.ts';
+import { createClone } from '../../src/integrations/tasks/git/clone.ts';
+import { commitTree } from '../../src/integrations/tasks/git/commit.ts';
 import { createOnce } from './folder-template.ts';
 
 export type Files = Readonly<Record<string, string | Uint8Array>>;

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { createServerToolEntrance } from '../../src/calls/entrances/mcp.ts';
+import { createServerToolEntrance } from '../../src/integrations/calls/entrances/mcp.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
-import type { RelayStep, RunOutcome } from '../../src/mcp/gate.ts';
+import type { RelayStep, RunOutcome } from '../../src/integrations/mcp/gate.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
 import { createAllowedCallCounter } from '../../src/server/agent-calls/allowed-calls.ts';
 import { giveBackClaim, governCall, recordRun } from '../../src/server/mcp/governed.ts';

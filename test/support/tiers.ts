@@ -23,7 +23,7 @@ const CLIENTS = 'test/**/*.clients.test.ts';
 // These repeat many cases with workers on both databases, and other files of CI cover their subjects on SQLite. So CI runs
 // them on PostgreSQL, and `npm run test:release` on SQLite.
 const SQLITE_AT_RELEASE = [
-  'test/mcp/restarts.long.test.ts',
+  'test/integrations/mcp/restarts.long.test.ts',
   'test/operations/erasure-search.all.test.ts',
   'test/operations/erasure.all.test.ts',
   'test/operations/restrictions.all.test.ts',

@@ -9,8 +9,8 @@ import {
 } from '../../config/config.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { findDevServer, hasTemporalDatabase } from '../../dev/environment.ts';
-import { DATABASE_COPY_FILE } from '../../coding-judge/hook/database-copy.ts';
-import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
+import { DATABASE_COPY_FILE } from '../../files/hook/database-copy.ts';
+import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import type { Store } from '../../store/open.ts';
 import { hasLocalCalls, importLocalCalls } from '../agent/import-calls.ts';
 import { requireDirectDatabaseAccess } from './api.ts';
@@ -31,7 +31,7 @@ export async function withStore<T>(work: (store: Store) => Promise<T>, config = 
   const missing = findMissingStorePath(config);
   if (missing !== undefined) {
     referToTeam(config);
-    const { findStartingServerPid } = await import('../../hook/start-in-background.ts');
+    const { findStartingServerPid } = await import('../../integrations/hook/start-in-background.ts');
     if (findStartingServerPid(join(config.dataFolder, HOOK_FOLDER)) !== undefined)
       throw new CommandError('NothingHere', 'Mandate is still starting. Try again in a few seconds.');
     const command = getStoreCreationCommand(config, process.env);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
-import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
-import { findTeamServer } from '../../hook/team/server.ts';
+import { HOOK_FOLDER } from '../../files/hook/folder.ts';
+import { findTeamServer } from '../../integrations/hook/team/server.ts';
 import { CommandError, usageError } from '../errors.ts';
 
 /** Returns the address of the team's page, if the hooks of this machine use it and commands have no other server. */

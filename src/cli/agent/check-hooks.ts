@@ -1,14 +1,14 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { ADAPTERS } from '../../adapters/adapters.ts';
+import { ADAPTERS } from '../../integrations/adapters/adapters.ts';
 import { findRulesFile } from '../../rules/file.ts';
-import { loadHookRules } from '../../rules/hook-rules.ts';
+import { loadHookRules } from '../../integrations/project-rules/hook-rules.ts';
 import { getHomeFolder } from '../../files/home.ts';
-import { CHECK_ANSWER, CHECK_COMMAND } from '../../coding-judge/hook/check.ts';
-import { nameFallback, type HookRules } from '../../coding-judge/hook/faults.ts';
-import type { AgentClient } from '../../coding-judge/hook/message.ts';
-import { findProjectFolder } from '../../coding-judge/local-context.ts';
-import { describeRulesOff } from '../../coding-judge/rule-set.ts';
+import { CHECK_ANSWER, CHECK_COMMAND } from '../../integrations/coding-judge/hook/check.ts';
+import { nameFallback, type HookRules } from '../../integrations/coding-judge/hook/faults.ts';
+import type { AgentClient } from '../../integrations/coding-judge/hook/message.ts';
+import { findProjectFolder } from '../../integrations/coding-judge/local-context.ts';
+import { describeRulesOff } from '../../integrations/coding-judge/rule-set.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import {
   failureWithFix,
@@ -22,7 +22,7 @@ import { listGone } from './check/gone.ts';
 import { listCoverageGaps } from './check/coverage.ts';
 import { listClientHooks, type ClientHook } from './check/hook-state.ts';
 import { makeRealCall, readClientVersion } from './check/real-call.ts';
-import { HOOK_FOLDER } from '../../hook/hook-server.ts';
+import { HOOK_FOLDER } from '../../integrations/hook/hook-server.ts';
 import { diagnoseLauncher } from './check/diagnose-launcher.ts';
 import {
   findClientProgram,
@@ -32,7 +32,7 @@ import {
   type SetupFolders,
 } from './setup/client-settings.ts';
 import { diagnoseTeam } from './setup/team.ts';
-import { listUnknownTools } from '../../hook/unknown-tools.ts';
+import { listUnknownTools } from '../../integrations/hook/unknown-tools.ts';
 
 const HOOK_TIMEOUT_MS = 30_000;
 const REPAIR = 'run: mandate init';

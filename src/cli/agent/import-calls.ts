@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import type { AllowedCalls, CodingAgentSessions } from '../../store/agent/agent-sessions.ts';
-import { BACKLOG_FILE, type LocalCall } from '../../hook/local-calls.ts';
-import { hasOpenQuestions, settleQuestions } from '../../hook/terminal/open-questions.ts';
+import { BACKLOG_FILE, type LocalCall } from '../../integrations/hook/local-calls.ts';
+import { hasOpenQuestions, settleQuestions } from '../../integrations/hook/terminal/open-questions.ts';
 
 const TAKEN_FILE = 'calls.taken.jsonl';
 const IMPORT_EVERY_MS = 1_000;

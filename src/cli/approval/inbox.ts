@@ -18,8 +18,8 @@ import { colors, printAnswer, parseLimitOption, printToStderr } from '../output.
 import { withReader } from '../access/reader.ts';
 import { findTeamPage } from '../access/team-laptop.ts';
 import { requestSessionText } from '../run/sessions.ts';
-import { HOOK_FOLDER } from '../../hook/hook-server.ts';
-import { findStartingServerPid } from '../../hook/start-in-background.ts';
+import { HOOK_FOLDER } from '../../integrations/hook/hook-server.ts';
+import { findStartingServerPid } from '../../integrations/hook/start-in-background.ts';
 import { currentUser } from '../access/current-user.ts';
 import { formatInbox } from './inbox-table.ts';
 import { findConfiguredToken } from './owned-token.ts';

@@ -8,7 +8,7 @@ import { Action } from '../../contract/action.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { classifyCommand } from '../../coding-judge/classify-command.ts';
+import { classifyCommand } from '../../integrations/coding-judge/classify-command.ts';
 import { classifyFileWrite } from '../../policy/classify/file-write.ts';
 import type { Classification } from '../../policy/classify/restriction.ts';
 import { escapeControls } from '../../values/plain-text.ts';

@@ -5,11 +5,11 @@ import {
   selectVariables,
   SHELL_VARIABLES,
   TASK_CLIENTS,
-} from '../../agent-runtime/coding/clients.ts';
-import { findRoot, readCopies } from '../../agent-runtime/coding/copies.ts';
+} from '../../integrations/tasks/runtime/clients.ts';
+import { findRoot, readCopies } from '../../integrations/tasks/runtime/copies.ts';
 import { findPortFault, listDatabaseHosts } from '../../agent-runtime/sandbox-ports.ts';
 import { cacheVariables } from '../../agent-runtime/sandbox-lists.ts';
-import { saveShell } from '../../agent-runtime/shell.ts';
+import { saveShell } from '../../integrations/tasks/runtime/shell.ts';
 import { listToolVariables } from '../../agent-runtime/tool-settings.ts';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import { isOwnSetting } from '../../contract/agent/agent.ts';

@@ -1,4 +1,4 @@
-import { listClientVariables, TASK_CLIENTS, selectVariables } from '../../agent-runtime/coding/clients.ts';
+import { listClientVariables, TASK_CLIENTS, selectVariables } from '../../integrations/tasks/runtime/clients.ts';
 import { parseRemoteAddress } from '../../git/address.ts';
 import type { Config } from '../../config/config.ts';
 import { findDevServer, type DevServer } from '../../dev/environment.ts';

@@ -1,12 +1,12 @@
 import { GithubLogin } from '../../contract/github-login.ts';
 import type { GitHubFiles, PullRequestFeedback } from '../../contract/run/pipeline.ts';
-import type { FoundBase } from '../../git/base.ts';
+import type { FoundBase } from '../../integrations/tasks/git/base.ts';
 import { findForge } from '../../git/forge.ts';
 import { isGitHubHost, openGitHub } from '../../kinds/github/access.ts';
 import { Repo, type GitHubSettings } from '../../kinds/github/settings.ts';
 import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
-import { GitHubReader, PullRequestError } from '../../pull-request/reader.ts';
-import type { TrustedTexts } from '../../pull-request/trusted-texts.ts';
+import { GitHubReader, PullRequestError } from '../../integrations/tasks/github/reader.ts';
+import type { TrustedTexts } from '../../integrations/tasks/github/trusted-texts.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { requireValid, type DoOptions } from './options.ts';

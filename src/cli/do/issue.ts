@@ -1,8 +1,8 @@
 import { Branch } from '../../contract/agent/delivery.ts';
-import { findBase } from '../../git/base.ts';
+import { findBase } from '../../integrations/tasks/git/base.ts';
 import type { GitHubSettings } from '../../kinds/github/settings.ts';
 import { escapeControls } from '../../values/plain-text.ts';
-import { readIssue } from '../../pull-request/issue.ts';
+import { readIssue } from '../../integrations/tasks/github/issue.ts';
 import { printToStderr } from '../output.ts';
 import {
   parseReference,

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline';
-import { checkClient } from '../../agent-runtime/coding/check-client.ts';
+import { checkClient } from '../../integrations/tasks/runtime/check-client.ts';
 import { findSandboxFault } from '../../agent-runtime/sandbox.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';

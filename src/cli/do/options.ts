@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { z } from 'zod';
-import { TASK_CLIENTS } from '../../agent-runtime/coding/clients.ts';
+import { TASK_CLIENTS } from '../../integrations/tasks/runtime/clients.ts';
 import { findProgram } from '../../lib/find-program.ts';
 import { expandHome } from '../../files/home.ts';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../values/duration.ts';

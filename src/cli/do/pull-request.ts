@@ -1,9 +1,15 @@
 import { openGitHub } from '../../kinds/github/access.ts';
 import type { GitHubSettings } from '../../kinds/github/settings.ts';
-import { readFeedback } from '../../pull-request/feedback.ts';
-import { listBranchPulls, nameState, readOpenPull, readPresentName, type Pull } from '../../pull-request/pull.ts';
-import { GitHubReader, PullRequestError } from '../../pull-request/reader.ts';
-import { findBase, type FoundBase } from '../../git/base.ts';
+import { readFeedback } from '../../integrations/tasks/github/feedback.ts';
+import {
+  listBranchPulls,
+  nameState,
+  readOpenPull,
+  readPresentName,
+  type Pull,
+} from '../../integrations/tasks/github/pull.ts';
+import { GitHubReader, PullRequestError } from '../../integrations/tasks/github/reader.ts';
+import { findBase, type FoundBase } from '../../integrations/tasks/git/base.ts';
 import { findForge } from '../../git/forge.ts';
 import { git } from '../../git/git.ts';
 import { canMerge, isAncestor, OLD_GIT_CANNOT_MERGE } from '../../git/merge.ts';

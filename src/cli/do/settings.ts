@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { proposeCommands } from '../../agent-runtime/coding/propose.ts';
+import { proposeCommands } from '../../integrations/tasks/runtime/propose.ts';
 import { CodingAdapter } from '../../contract/run/pipeline.ts';
 import { expandHome } from '../../files/home.ts';
 import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';

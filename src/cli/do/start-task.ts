@@ -1,6 +1,6 @@
 import { stringify } from 'yaml';
-import { requireAuthor } from '../../git/author.ts';
-import { findBase, listWarnings, nameStart, type FoundBase } from '../../git/base.ts';
+import { requireAuthor } from '../../integrations/tasks/git/author.ts';
+import { findBase, listWarnings, nameStart, type FoundBase } from '../../integrations/tasks/git/base.ts';
 import { rememberAnswers, type GitOptions } from '../../git/git.ts';
 import { requirePushable } from '../../git/push.ts';
 import { newRunId } from '../../lib/new-id.ts';

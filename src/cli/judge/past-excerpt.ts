@@ -1,7 +1,7 @@
 import type { Context } from '../../judge/context.ts';
 import { citeLine } from '../../judge/rule-line.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
-import { weighParts } from '../../coding-judge/rule-set.ts';
+import { weighParts } from '../../integrations/coding-judge/rule-set.ts';
 import type { ClientToolCall } from '../../judge/tool-names.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 

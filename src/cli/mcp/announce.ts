@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import { GATEWAYS_FOLDER, RENEW_MS, type RunningGateway } from '../../config/mcp/gateways.ts';
 import { identifyClient } from '../../contract/mcp.ts';
 import { findProjectFolder } from '../../judge/project.ts';
-import type { RelayOptions } from '../../mcp/relay.ts';
-import { HOOK_FOLDER } from '../../hook/hook-server.ts';
+import type { RelayOptions } from '../../integrations/mcp/relay.ts';
+import { HOOK_FOLDER } from '../../integrations/hook/hook-server.ts';
 
 /** Returns a function that writes the file by which hooks know that this pipe asks people about these tools. */
 export function createAnnouncer(

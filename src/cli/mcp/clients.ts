@@ -1,6 +1,6 @@
-import { ADAPTERS } from '../../adapters/adapters.ts';
-import { editorMcp } from '../../adapters/shared/editor-mcp.ts';
-import type { McpEntry, McpAdapter, Wrapper } from '../../adapters/shared/mcp.ts';
+import { ADAPTERS } from '../../integrations/adapters/adapters.ts';
+import { editorMcp } from '../../integrations/adapters/shared/editor-mcp.ts';
+import type { McpEntry, McpAdapter, Wrapper } from '../../integrations/adapters/shared/mcp.ts';
 import { listReferences } from '../../config/mcp/wrapped.ts';
 import { CODING_CLIENTS, listClientsWith, type McpFacts } from '../../contract/coding-clients.ts';
 import type { Launch } from '../../contract/mcp.ts';

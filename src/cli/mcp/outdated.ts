@@ -1,6 +1,6 @@
 import { relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { McpEntry } from '../../adapters/shared/mcp.ts';
+import type { McpEntry } from '../../integrations/adapters/shared/mcp.ts';
 import type { WrappedFile, WrappedServer } from '../../config/mcp/wrapped.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { CLIENT_FORMATS } from './clients.ts';

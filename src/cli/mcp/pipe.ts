@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { McpServer } from '../../contract/mcp.ts';
-import { admitPacket, onEachLine, type Packet } from '../../mcp/message.ts';
-import { Relay } from '../../mcp/relay.ts';
+import { admitPacket, onEachLine, type Packet } from '../../integrations/mcp/message.ts';
+import { Relay } from '../../integrations/mcp/relay.ts';
 import { createAnnouncer } from './announce.ts';
 import type { ReachOptions } from './reach.ts';
 import { renewInOwnProcess } from './renew.ts';

@@ -1,12 +1,12 @@
-import { EDITOR_VALUE } from '../../adapters/shared/editor-mcp.ts';
+import { EDITOR_VALUE } from '../../integrations/adapters/shared/editor-mcp.ts';
 import { omitOwnSecrets } from '../../config/mcp/environment.ts';
 import { getLoginFile } from '../../config/mcp/logins.ts';
 import { listReferences, resolveServer, type WrappedServer } from '../../config/mcp/wrapped.ts';
 import type { McpServer } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { isReadingTool } from '../../mcp/judgement.ts';
-import { Unanswered } from '../../mcp/link.ts';
-import { probeServer } from '../../mcp/probe.ts';
+import { isReadingTool } from '../../integrations/mcp/judgement.ts';
+import { Unanswered } from '../../integrations/mcp/link.ts';
+import { probeServer } from '../../integrations/mcp/probe.ts';
 import { abbreviateNameList } from '../output.ts';
 import { signInToServer } from './login.ts';
 import { print, printFailure } from './report.ts';

@@ -4,16 +4,16 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readAddress } from '../../config/mcp/files.ts';
-import { HOOK_FOLDER, STOPPED_FILE } from '../../hook/hook-server.ts';
-import { PROGRAM } from '../../hook/launcher/this-mandate.ts';
-import { endOnDemand } from '../../hook/on-demand.ts';
+import { HOOK_FOLDER, STOPPED_FILE } from '../../integrations/hook/hook-server.ts';
+import { PROGRAM } from '../../integrations/hook/launcher/this-mandate.ts';
+import { endOnDemand } from '../../integrations/hook/on-demand.ts';
 import {
   claimServerStart,
   findStartingServerPid,
   getBackgroundLogPath,
   spawnServer,
   START_FILE,
-} from '../../hook/start-in-background.ts';
+} from '../../integrations/hook/start-in-background.ts';
 
 const POLL_MS = 100;
 // Shorter than the minute that many clients wait.

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import type { McpEntry } from '../../adapters/shared/mcp.ts';
+import type { McpEntry } from '../../integrations/adapters/shared/mcp.ts';
 import { saveWrappedFile, type WrappedFile } from '../../config/mcp/wrapped.ts';
 import { readOptionalText } from '../../files/read-file.ts';
-import { getLauncherWords, installLauncher } from '../../hook/launcher/install.ts';
+import { getLauncherWords, installLauncher } from '../../integrations/hook/launcher/install.ts';
 import { confirmChanges } from '../confirm.ts';
 import { CLIENT_FORMATS } from './clients.ts';
 import { attempt, print } from './report.ts';

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { json, text } from 'node:stream/consumers';
-import { renewStoredLogin, type RenewLogin, type Renewal } from '../../mcp/oauth/renewal.ts';
-import { PROGRAM } from '../../hook/launcher/this-mandate.ts';
+import { renewStoredLogin, type RenewLogin, type Renewal } from '../../integrations/mcp/oauth/renewal.ts';
+import { PROGRAM } from '../../integrations/hook/launcher/this-mandate.ts';
 
 // A client kills its pipe within moments of its own end. If the server has just replaced the refresh token, the login
 // would be lost with that process. So a process of its own renews a login.

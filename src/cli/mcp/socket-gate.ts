@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { findProjectFolder, findRulesFile } from '../../judge/project.ts';
-import { McpBacklog, REPORT_PATIENCE_MS } from '../../mcp/backlog.ts';
+import { McpBacklog, REPORT_PATIENCE_MS } from '../../integrations/mcp/backlog.ts';
 import type {
   AskedCall,
   FetchRequest,
@@ -11,8 +11,8 @@ import type {
   RelayStep,
   PermitReport,
   UnsentCall,
-} from '../../mcp/gate.ts';
-import { onEachLine, RPC_CODES, type Rpc } from '../../mcp/message.ts';
+} from '../../integrations/mcp/gate.ts';
+import { onEachLine, RPC_CODES, type Rpc } from '../../integrations/mcp/message.ts';
 import { reachMandate, type ReachOptions } from './reach.ts';
 
 // A request that ends Mandate would otherwise do so for ever.

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { getStateFile } from '../../adapters/claude/user-settings.ts';
-import type { McpEntry } from '../../adapters/shared/mcp.ts';
+import { getStateFile } from '../../integrations/adapters/claude/user-settings.ts';
+import type { McpEntry } from '../../integrations/adapters/shared/mcp.ts';
 import { listWrappedFiles } from '../../config/mcp/wrapped.ts';
 import { getClientFolder } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';

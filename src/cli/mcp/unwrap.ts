@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
-import type { McpEntry } from '../../adapters/shared/mcp.ts';
+import type { McpEntry } from '../../integrations/adapters/shared/mcp.ts';
 import { removeLogins } from '../../config/mcp/logins.ts';
 import { identifyServer, listWrappedFiles, removeWrappedFile, type WrappedFile } from '../../config/mcp/wrapped.ts';
 import { readRegularFile } from '../../files/read-file.ts';

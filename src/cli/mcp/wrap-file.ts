@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import type { McpEntry, Wrapper } from '../../adapters/shared/mcp.ts';
+import type { McpEntry, Wrapper } from '../../integrations/adapters/shared/mcp.ts';
 import {
   identifyFolder,
   saveWrappedFile,
@@ -11,7 +11,7 @@ import {
 import { SERVER_NAME } from '../../contract/mcp.ts';
 import { expandHome } from '../../files/home.ts';
 import { readRegularFile } from '../../files/read-file.ts';
-import { getLauncherWords } from '../../hook/launcher/install.ts';
+import { getLauncherWords } from '../../integrations/hook/launcher/install.ts';
 import { isUngoverned, wrapEntry, type ClientFormat } from './clients.ts';
 import {
   findLocalSettings,

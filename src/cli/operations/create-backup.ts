@@ -12,7 +12,7 @@ import { getErrorCode } from '../../store/database/unavailable.ts';
 import { createLedger } from '../../store/ledger.ts';
 import { openDatabase } from '../../store/open.ts';
 import { listMigrations, saveSnapshot, withSnapshot } from '../../store/operations/snapshot.ts';
-import { HOOK_FOLDER, SERVER_FILE, STARTING_FILE } from '../../hook/hook-server.ts';
+import { HOOK_FOLDER, SERVER_FILE, STARTING_FILE } from '../../integrations/hook/hook-server.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { copySqlite } from './copy-sqlite.ts';
 import { copyDurably, describeCopyError, syncFile } from './files.ts';

@@ -6,8 +6,8 @@ import { isServiceStopped } from '../../dev/environment.ts';
 import { isDiskFull } from '../../files/disk-space.ts';
 import { CLOSE_GAP, describeGap } from '../../policy/dispatch/gap.ts';
 import { SET_BACK_BY } from '../../store/recovery.ts';
-import { HOOK_FOLDER } from '../../hook/hook-server.ts';
-import { findFailedStart } from '../../hook/start-in-background.ts';
+import { HOOK_FOLDER } from '../../integrations/hook/hook-server.ts';
+import { findFailedStart } from '../../integrations/hook/start-in-background.ts';
 import { fetchReadiness } from './fetch-readiness.ts';
 
 /** Something that keeps Mandate from working until a person acts. */

@@ -8,7 +8,7 @@ import type { Arguments, FactSource, NamedSource } from '../../judge/facts/sourc
 import { adviseOnUnmarked } from '../../judge/facts/unmarked.ts';
 import type { Finding } from '../../rules/lint/lint.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
-import { isReadingTool } from '../../mcp/judgement.ts';
+import { isReadingTool } from '../../integrations/mcp/judgement.ts';
 import { listPaths } from '../../policy/run/condition.ts';
 import { describeUnknownWord } from '../../rules/fields.ts';
 import { listProjectFolders } from '../mcp/target.ts';

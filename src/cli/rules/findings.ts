@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import type { SeenNames } from '../../contract/rules.ts';
-import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import { isEmptyRulesFile } from '../../rules/file.ts';
 import { formatRuleFinding, lintRulesFile } from '../../rules/lint/lint-file.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
@@ -11,7 +11,7 @@ import { readSeenNames } from '../../rules/view.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { findLoginName } from '../access/current-user.ts';
 import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
-import { findTeamServer } from '../../hook/team/server.ts';
+import { findTeamServer } from '../../integrations/hook/team/server.ts';
 import { findActionRules, findKindsToCheck, readKindFields } from './action-kinds.ts';
 import { readRulesIfPossible, type RulesInForce } from './agent-rules.ts';
 

@@ -1,4 +1,4 @@
-import { judgeExampleCalls } from '../../coding-judge/corpus.ts';
+import { judgeExampleCalls } from '../../integrations/coding-judge/corpus.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 
 const ORDINARY_CALL = { tool: 'Bash', input: { command: 'ls' } };

@@ -1,9 +1,9 @@
 import { join, relative } from 'node:path';
 import { listWrappedFiles } from '../../config/mcp/wrapped.ts';
 import { listToolGlobs, toServerName } from '../../contract/tool-name.ts';
-import { findTeamServer } from '../../hook/team/server.ts';
+import { findTeamServer } from '../../integrations/hook/team/server.ts';
 import { readsFetchedFact, type NamedSource } from '../../judge/facts/source.ts';
-import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { isUngoverned, startsMandate } from '../mcp/clients.ts';
 import { listProjectFolders } from '../mcp/target.ts';

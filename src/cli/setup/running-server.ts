@@ -2,8 +2,14 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isProcessAlive } from '../../dev/is-alive.ts';
-import { findRunningHookServer, HOOK_FOLDER, isAnswering, STOPPED_FILE, wakeServer } from '../../hook/hook-server.ts';
-import { findStartingServerPid } from '../../hook/start-in-background.ts';
+import {
+  findRunningHookServer,
+  HOOK_FOLDER,
+  isAnswering,
+  STOPPED_FILE,
+  wakeServer,
+} from '../../integrations/hook/hook-server.ts';
+import { findStartingServerPid } from '../../integrations/hook/start-in-background.ts';
 
 /** The process of `mandate dev` or `mandate serve` for a data folder. */
 export interface RunningServer {

@@ -7,13 +7,13 @@ import { getCacheFolder } from '../../config/cache-folder.ts';
 import type { Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { isProcessAlive } from '../../dev/is-alive.ts';
-import { HOOK_FOLDER } from '../../hook/hook-server.ts';
+import { HOOK_FOLDER } from '../../integrations/hook/hook-server.ts';
 import {
   findStartingServerPid,
   getBackgroundLogPath,
   readStartError,
   spawnServer,
-} from '../../hook/start-in-background.ts';
+} from '../../integrations/hook/start-in-background.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { findRunningPageServer } from './running-server.ts';

@@ -9,11 +9,11 @@ import type { WrappedFile } from '../../config/mcp/wrapped.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import { saveSharing } from '../../dev/sharing.ts';
 import { getHomeFolder } from '../../files/home.ts';
-import { containsMandateHook } from '../../coding-judge/hook/folder.ts';
-import { findProjectFolder } from '../../coding-judge/local-context.ts';
+import { containsMandateHook } from '../../files/hook/folder.ts';
+import { findProjectFolder } from '../../integrations/coding-judge/local-context.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { RULES_FILE } from '../../rules/file.ts';
-import { HOOK_FOLDER } from '../../hook/hook-server.ts';
+import { HOOK_FOLDER } from '../../integrations/hook/hook-server.ts';
 import {
   hasTeamHook,
   listAllHookFiles,
@@ -23,7 +23,7 @@ import {
 } from '../agent/setup/client-settings.ts';
 import { readInstallation } from '../agent/setup/installation.ts';
 import { explainKeptHook, undoInstallation } from '../agent/setup/undo.ts';
-import { findStartingServerPid } from '../../hook/start-in-background.ts';
+import { findStartingServerPid } from '../../integrations/hook/start-in-background.ts';
 import { confirmChanges } from '../confirm.ts';
 import { unwrapFiles } from '../mcp/unwrap.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';

@@ -4,8 +4,8 @@ import { getStoreLocation, type Config } from '../../config/config.ts';
 import { readSharing } from '../../dev/sharing.ts';
 import type { ServedRequest } from '../../server/routes.ts';
 import type { Store } from '../../store/open.ts';
-import { endOnDemand, isOnDemand } from '../../hook/on-demand.ts';
-import { BACKGROUND_IDLE_HOURS } from '../../hook/start-in-background.ts';
+import { endOnDemand, isOnDemand } from '../../integrations/hook/on-demand.ts';
+import { BACKGROUND_IDLE_HOURS } from '../../integrations/hook/start-in-background.ts';
 
 type Lists = Pick<Mandate, 'agentSessions' | 'runs'>;
 

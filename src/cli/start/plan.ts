@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { getDraftKeyPath } from '../../activities/dispatch/draft-key-file.ts';
-import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import { parseAddress, type Address } from '../../config/address.ts';
 import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
 import { BadConfiguration } from '../../config/configuration-errors.ts';

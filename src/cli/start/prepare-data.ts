@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import { getStoreLocation, type Config } from '../../config/config.ts';
 import { saveServerFile, updateServerFile, type ServerFile } from '../../config/server-file.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { getTemporalDatabasePath, hasTemporalDatabase } from '../../dev/environment.ts';
 import { removeUnfinishedDatabase } from '../../dev/temporal-database.ts';
-import { START_FILE } from '../../hook/start-in-background.ts';
+import { START_FILE } from '../../integrations/hook/start-in-background.ts';
 import { createSavedAccessSettings } from '../../store/approval/access-settings.ts';
 import type { Database } from '../../store/database/database.ts';
 import { migrate } from '../../store/database/migrate.ts';

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { HookCall } from '../../coding-judge/hook/message.ts';
+import type { HookCall } from '../../integrations/coding-judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 
 /** The subfolder of the hooks' folder with a file for each running pipe, named after its process. */

@@ -1,8 +1,13 @@
 import { basename } from 'node:path';
-import { askAboutCall, type AskingDeps } from '../../calls/hook/ask-people.ts';
-import { createCallTitle } from '../../agent-runtime/calls/describe-call.ts';
-import { APPROVAL_ANSWER, NO_OBJECTION, formatRefusalAnswer, type HookCall } from '../../coding-judge/hook/message.ts';
-import { findProjectFolder } from '../../coding-judge/local-context.ts';
+import { askAboutCall, type AskingDeps } from '../../integrations/calls/hook/ask-people.ts';
+import { createCallTitle } from '../../integrations/tasks/calls/describe-call.ts';
+import {
+  APPROVAL_ANSWER,
+  NO_OBJECTION,
+  formatRefusalAnswer,
+  type HookCall,
+} from '../../integrations/coding-judge/hook/message.ts';
+import { findProjectFolder } from '../../integrations/coding-judge/local-context.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import { listDefaultApprovers, type DefaultApprovers } from '../../policy/approval/default-approvers.ts';
 import { escapeControls } from '../../values/plain-text.ts';

@@ -2,7 +2,7 @@ import type { Context } from 'hono';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import { CLIENT_IDS, type AgentClient } from '../../contract/coding-clients.ts';
 import type { Env } from '../../files/client-places.ts';
-import { parseVariables, VARIABLES_HEADER } from '../../coding-judge/hook/moves.ts';
+import { parseVariables, VARIABLES_HEADER } from '../../integrations/coding-judge/hook/moves.ts';
 
 /** The hook that has sent a message. */
 export interface Hook {

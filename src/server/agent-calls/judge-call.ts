@@ -1,22 +1,26 @@
 import { join } from 'node:path';
 import { gitBytes } from '../../git/git.ts';
-import type { HookDecision } from '../../calls/entrances/hook.ts';
-import { placeBudgets } from '../../calls/ruling.ts';
+import type { HookDecision } from '../../integrations/calls/entrances/hook.ts';
+import { placeBudgets } from '../../integrations/calls/ruling.ts';
 import { readsBranch } from '../../judge/conditions.ts';
-import { decideInProjects, listSources, type ProjectsDecision } from '../../rules/decide-in-projects.ts';
-import { loadHookRules } from '../../rules/hook-rules.ts';
+import {
+  decideInProjects,
+  listSources,
+  type ProjectsDecision,
+} from '../../integrations/project-rules/decide-in-projects.ts';
+import { loadHookRules } from '../../integrations/project-rules/hook-rules.ts';
 import type { Env } from '../../files/client-places.ts';
 import type { AskGit } from '../../judge/context.ts';
-import { explainFaults, type HookRules } from '../../coding-judge/hook/faults.ts';
-import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
-import type { HookCall } from '../../coding-judge/hook/message.ts';
-import { addMoves } from '../../coding-judge/hook/moves.ts';
-import { describeInvalidRules } from '../../coding-judge/hook/warning.ts';
-import { logCall, logWait, STARTS_NOW } from '../../coding-judge/session/log-call.ts';
-import { createLocalContext, MAX_GIT_MS } from '../../coding-judge/local-context.ts';
-import { explainAllFaults, type ProjectSource } from '../../coding-judge/projects/other-projects.ts';
+import { explainFaults, type HookRules } from '../../integrations/coding-judge/hook/faults.ts';
+import { HOOK_FOLDER } from '../../files/hook/folder.ts';
+import type { HookCall } from '../../integrations/coding-judge/hook/message.ts';
+import { addMoves } from '../../integrations/coding-judge/hook/moves.ts';
+import { describeInvalidRules } from '../../integrations/coding-judge/hook/warning.ts';
+import { logCall, logWait, STARTS_NOW } from '../../integrations/coding-judge/session/log-call.ts';
+import { createLocalContext, MAX_GIT_MS } from '../../integrations/coding-judge/local-context.ts';
+import { explainAllFaults, type ProjectSource } from '../../integrations/coding-judge/projects/other-projects.ts';
 import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
-import { readsTime } from '../../coding-judge/rule-set.ts';
+import { readsTime } from '../../integrations/coding-judge/rule-set.ts';
 import type { AgentCallSettings } from '../routes.ts';
 
 // The limit that Node sets for the hook's own calls of git.

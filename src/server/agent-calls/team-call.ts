@@ -1,18 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { HookDecision } from '../../calls/entrances/hook.ts';
+import type { HookDecision } from '../../integrations/calls/entrances/hook.ts';
 import { MandateError } from '../../client/error.ts';
 import type { HookMessage } from '../../contract/agent/team-hook.ts';
-import { judgeExampleCalls, type ExampleCall } from '../../coding-judge/corpus.ts';
-import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
+import { judgeExampleCalls, type ExampleCall } from '../../integrations/coding-judge/corpus.ts';
+import type { RuleDecision } from '../../integrations/coding-judge/hook/decide.ts';
 import { CLIENT_IDS, type AgentClient } from '../../contract/coding-clients.ts';
-import type { HookSession } from '../../coding-judge/hook/message.ts';
+import type { HookSession } from '../../integrations/coding-judge/hook/message.ts';
 import { prefixReason } from '../../judge/grounds.ts';
 import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
 import { combineTerms, listApproverSets } from '../../judge/terms.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
-import { inferPlatform } from '../../coding-judge/windows/paths.ts';
+import { inferPlatform } from '../../integrations/coding-judge/windows/paths.ts';
 import { readGrounds } from '../../policy/legacy-sentences.ts';
-import { selectServerRules } from '../../rules/laptop-rules.ts';
+import { selectServerRules } from '../../integrations/project-rules/laptop-rules.ts';
 import { followRules, type JudgedCall } from './judge-call.ts';
 
 const ON_SERVER = "on your team's server, ";

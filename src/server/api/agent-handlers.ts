@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import type { Calls } from '../../calls/gate.ts';
+import type { Calls } from '../../integrations/calls/gate.ts';
 import { MandateError } from '../../client/error.ts';
 import { OPERATIONS, type AgentOperationName, type AnswerOf, type Operation, type PathOf } from '../../contract/api.ts';
 import type { AgentCallHandler } from '../agent-calls.ts';

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { getMcpPath, saveAddress } from '../../config/mcp/files.ts';
 import { digestOwnSecrets } from '../../config/mcp/environment.ts';
 import { errorMessage } from '../../contract/text.ts';
-import type { Greeting } from '../../mcp/gate.ts';
+import type { Greeting } from '../../integrations/mcp/gate.ts';
 import type { McpOptions } from './session.ts';
 import type { McpSessions } from './sessions.ts';
 

@@ -1,5 +1,5 @@
 import { CHECK_ARGUMENTS, leaveToPerson, type FactProblem } from '../../judge/facts/fault.ts';
-import type { FetchFailure } from '../../mcp/gate.ts';
+import type { FetchFailure } from '../../integrations/mcp/gate.ts';
 
 export const RETRY_FETCH =
   'Make the same call again later. If it still fails, tell the user that it cannot be done right now.';

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { classifyInboundRequest } from '@modelcontextprotocol/server';
-import { loadRestrictingRules } from '../../calls/entrances/mcp.ts';
+import { loadRestrictingRules } from '../../integrations/calls/entrances/mcp.ts';
 import { resolveServer } from '../../config/mcp/wrapped.ts';
 import { identifyClient, type McpServer } from '../../contract/mcp.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { findHeaderMismatch } from '../../mcp/headers.ts';
+import { findHeaderMismatch } from '../../integrations/mcp/headers.ts';
 import {
   admitPacket,
   answerWith,
@@ -13,10 +13,10 @@ import {
   isRequest,
   type Packet,
   type RpcFields,
-} from '../../mcp/message.ts';
-import { refuseHeader } from '../../mcp/tool-calls.ts';
+} from '../../integrations/mcp/message.ts';
+import { refuseHeader } from '../../integrations/mcp/tool-calls.ts';
 import { findSource } from '../../policy/rule-source.ts';
-import { loadHookRules } from '../../rules/hook-rules.ts';
+import { loadHookRules } from '../../integrations/project-rules/hook-rules.ts';
 import { checkAgentKey } from '../api/agent-key.ts';
 import { findWrappedServer } from './find-server.ts';
 import { HttpSession } from './http-session.ts';

@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import { APPROVAL_TOOL, createApprovalToolEntrance } from '../../calls/entrances/mcp.ts';
+import { APPROVAL_TOOL, createApprovalToolEntrance } from '../../integrations/calls/entrances/mcp.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { Text, toValidTitle } from '../../contract/text.ts';
-import type { ContinuedCall, RelayStep } from '../../mcp/gate.ts';
-import { refuse, say } from '../../mcp/results.ts';
+import type { ContinuedCall, RelayStep } from '../../integrations/mcp/gate.ts';
+import { refuse, say } from '../../integrations/mcp/results.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import { describeCall } from '../../policy/call/answer.ts';
 import { getArguments, getTool, type CallRequest } from '../../policy/call/call-request.ts';

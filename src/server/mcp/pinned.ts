@@ -4,7 +4,7 @@ import { readKnownServer, saveKnownServer } from '../../config/mcp/files.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import { truncate } from '../../contract/text.ts';
 import type { Warning } from '../../contract/warning.ts';
-import { pickDefinition } from '../../mcp/judgement.ts';
+import { pickDefinition } from '../../integrations/mcp/judgement.ts';
 import type { McpSession } from './session.ts';
 
 const MAX_DIFF_LENGTH = 4_000;

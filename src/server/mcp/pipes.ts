@@ -3,9 +3,16 @@ import { setMaxListeners } from 'node:events';
 import type { Socket } from 'node:net';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
-import type { AskedCall, FetchOutcome, FetchRequest, PermitReport, RunPermit, UnsentCall } from '../../mcp/gate.ts';
-import { OUTDATED } from '../../mcp/results.ts';
-import { onEachLine, parsePacket, RPC_CODES, type Rpc } from '../../mcp/message.ts';
+import type {
+  AskedCall,
+  FetchOutcome,
+  FetchRequest,
+  PermitReport,
+  RunPermit,
+  UnsentCall,
+} from '../../integrations/mcp/gate.ts';
+import { OUTDATED } from '../../integrations/mcp/results.ts';
+import { onEachLine, parsePacket, RPC_CODES, type Rpc } from '../../integrations/mcp/message.ts';
 import type { SessionGate } from './decide.ts';
 
 const LEFT = 'The client has ended during the call.';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { explainStop } from '../../agent-runtime/calls/explain.ts';
+import { explainStop } from '../../integrations/tasks/calls/explain.ts';
 import type { AttemptOutcome } from '../../contract/dispatch/limits.ts';
-import type { ReadLease } from '../../mcp/gate.ts';
+import type { ReadLease } from '../../integrations/mcp/gate.ts';
 import {
   breakerRefusesUntilMs,
   createClosedBreaker,

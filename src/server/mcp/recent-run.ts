@@ -1,4 +1,4 @@
-import { warnOfExecution } from '../../calls/concerns.ts';
+import { warnOfExecution } from '../../integrations/calls/concerns.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Warning } from '../../contract/warning.ts';
 import { isEarlierRun } from '../../policy/approval/warnings.ts';

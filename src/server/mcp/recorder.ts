@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../contract/text.ts';
-import { McpBacklog, REPORT_PATIENCE_MS } from '../../mcp/backlog.ts';
+import { McpBacklog, REPORT_PATIENCE_MS } from '../../integrations/mcp/backlog.ts';
 import { StoreUnavailable } from '../../store/database/unavailable.ts';
 import type { PageEvent } from '../log.ts';
 

@@ -1,8 +1,8 @@
-import type { McpRules } from '../../calls/entrances/mcp.ts';
-import type { Calls } from '../../calls/gate.ts';
+import type { McpRules } from '../../integrations/calls/entrances/mcp.ts';
+import type { Calls } from '../../integrations/calls/gate.ts';
 import type { Hardening } from '../../contract/dispatch/limits.ts';
 import type { Env } from '../../files/client-places.ts';
-import type { Greeting, RelayCaller } from '../../mcp/gate.ts';
+import type { Greeting, RelayCaller } from '../../integrations/mcp/gate.ts';
 import type { Breaker } from '../../policy/dispatch/breaker.ts';
 import type { Store } from '../../store/open.ts';
 import type { AllowedCallCounter } from '../agent-calls/allowed-calls.ts';

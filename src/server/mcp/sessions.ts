@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { findProjectFolder } from '../../judge/project.ts';
-import type { Greeting } from '../../mcp/gate.ts';
-import { loadHookRules } from '../../rules/hook-rules.ts';
+import type { Greeting } from '../../integrations/mcp/gate.ts';
+import { loadHookRules } from '../../integrations/project-rules/hook-rules.ts';
 import { createAllowedCallCounter } from '../agent-calls/allowed-calls.ts';
 import { createRelayGate } from './decide.ts';
 import { createHttpSessions, type HttpSessions } from './http.ts';

@@ -1,4 +1,4 @@
-import { getStatedVersion, RPC_CODES, type Packet } from '../../mcp/message.ts';
+import { getStatedVersion, RPC_CODES, type Packet } from '../../integrations/mcp/message.ts';
 import { STREAM_HEADERS } from '../streams.ts';
 
 // Until then, an answer can still choose its status. Clients and proxies give up a connection that stays silent.

@@ -1,10 +1,10 @@
-import { createServerToolEntrance } from '../../calls/entrances/mcp.ts';
-import { isUnrestricted } from '../../calls/ruling.ts';
+import { createServerToolEntrance } from '../../integrations/calls/entrances/mcp.ts';
+import { isUnrestricted } from '../../integrations/calls/ruling.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { leaveToPerson, type FactProblem } from '../../judge/facts/fault.ts';
 import { adviseOnUnmarked } from '../../judge/facts/unmarked.ts';
-import type { Greeting } from '../../mcp/gate.ts';
-import { describeMachine } from '../../mcp/wrapped-tool.ts';
+import type { Greeting } from '../../integrations/mcp/gate.ts';
+import { describeMachine } from '../../integrations/mcp/wrapped-tool.ts';
 import type { McpSession } from './session.ts';
 
 /** The rules that an operator has applied, or those of the project in which the key was created. */

@@ -1,7 +1,7 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { RULES_FILE } from '../../judge/project.ts';
 import { isShellTool } from '../../judge/tool-names.ts';
-import { INCIDENTAL_FIELDS } from '../../coding-judge/tools.ts';
+import { INCIDENTAL_FIELDS } from '../../integrations/coding-judge/tools.ts';
 import type { RepeatedCall } from '../../policy/call/repeated-call.ts';
 
 // Other characters have a meaning in patterns, so the line would match further tools.

@@ -6,14 +6,14 @@ import { toSubjectPattern } from '../../contract/dispatch/subject.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { replaceFile } from '../../files/replace-file.ts';
-import { readQuestionPlace } from '../../coding-judge/hook/ask-in.ts';
+import { readQuestionPlace } from '../../files/hook/ask-in.ts';
 import {
   DATABASE_COPY_FILE,
   readDatabaseCopy,
   type CopiedStop,
   type DatabaseCopy,
   type InboxCopy,
-} from '../../coding-judge/hook/database-copy.ts';
+} from '../../files/hook/database-copy.ts';
 import {
   EVERYTHING,
   explainPause,

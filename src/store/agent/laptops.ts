@@ -1,5 +1,5 @@
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
-import type { CopiedStop } from '../../coding-judge/hook/database-copy.ts';
+import type { CopiedStop } from '../../files/hook/database-copy.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { readForHooks } from './hook-copy.ts';

@@ -1,12 +1,12 @@
 import { mkdir } from 'node:fs/promises';
 import { Worker } from '@temporalio/worker';
 import type { WorkflowAgentDeps } from '../../activities/agent/workflow/open-turn.ts';
-import { createCalls } from '../../calls/gate.ts';
-import { createTaskGate } from '../../calls/hook/create-task-gate.ts';
+import { createCalls } from '../../integrations/calls/gate.ts';
+import { createTaskGate } from '../../integrations/calls/hook/create-task-gate.ts';
 import { validateAgentUser } from '../../agent-runtime/agent-user.ts';
 import { listDatabaseHosts } from '../../agent-runtime/sandbox-ports.ts';
 import { createAgentActivities } from '../../activities/index.ts';
-import { loadHookRules } from '../../rules/hook-rules.ts';
+import { loadHookRules } from '../../integrations/project-rules/hook-rules.ts';
 import type { Config } from '../../config/config.ts';
 import { getWorkspacesFolder } from '../../files/workspaces.ts';
 import { BadConfiguration } from '../../config/configuration-errors.ts';
@@ -14,8 +14,8 @@ import { failOrphanedActivities } from '../orphaned-activities.ts';
 import { runInBackground, createRoleWorker, type RoleWorker } from '../role-worker.ts';
 import { COMMAND_DRIVER } from '../../activities/agent/command-driver.ts';
 import type { Drivers } from '../../activities/agent/driver.ts';
-import { createCodingDriver } from '../../activities/agent/coding/driver.ts';
-import { forgetShell, withShell } from '../../agent-runtime/shell.ts';
+import { createCodingDriver } from '../../integrations/tasks/driver.ts';
+import { forgetShell, withShell } from '../../integrations/tasks/runtime/shell.ts';
 import {
   createRestoreCheck,
   createSharedDeps,

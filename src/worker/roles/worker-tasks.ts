@@ -1,5 +1,5 @@
 import { recordStalls } from '../../activities/agent/workflow/stalls.ts';
-import { attendCalls } from '../../calls/report.ts';
+import { attendCalls } from '../../integrations/calls/report.ts';
 import { followGithubRuns } from '../follow-github-runs.ts';
 import { createSilenceWatch, LOOKS } from '../orphaned-activities.ts';
 import { listenForAnswers } from '../channels.ts';

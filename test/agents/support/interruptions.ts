@@ -1,7 +1,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TASK_CLIENTS } from '../../../src/agent-runtime/coding/clients.ts';
+import { TASK_CLIENTS } from '../../../src/integrations/tasks/runtime/clients.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { CodingAdapter } from '../../../src/contract/run/pipeline.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';

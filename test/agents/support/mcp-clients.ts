@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { findRunningHookServer } from '../../../src/hook/hook-server.ts';
+import { findRunningHookServer } from '../../../src/integrations/hook/hook-server.ts';
 import { CLIENT_FORMATS } from '../../../src/cli/mcp/clients.ts';
-import type { McpEntry } from '../../../src/adapters/shared/mcp.ts';
+import type { McpEntry } from '../../../src/integrations/adapters/shared/mcp.ts';
 import { readEntries, writeEntry } from '../../../src/cli/mcp/settings-file.ts';
-import { installRealServers } from '../../mcp/support/real-servers.ts';
+import { installRealServers } from '../../integrations/mcp/support/real-servers.ts';
 import { until } from '../../support/until.ts';
 import { CODING_AGENTS, installCodingAgent, type CodingAgent } from './coding-agents.ts';
 import { isSelected } from './selected.ts';

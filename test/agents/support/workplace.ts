@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
-import { findRunningHookServer } from '../../../src/hook/hook-server.ts';
+import { findRunningHookServer } from '../../../src/integrations/hook/hook-server.ts';
 import { isGone } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../../cli/support/built.ts';

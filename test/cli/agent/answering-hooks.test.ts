@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { findAnsweringHook } from '../../../src/adapters/claude/answering-hooks.ts';
+import { findAnsweringHook } from '../../../src/integrations/adapters/claude/answering-hooks.ts';
 import { writeFiles } from '../../support/git-world.ts';
 
 const HOOKS = JSON.stringify({ hooks: { PermissionRequest: [{ hooks: [{ type: 'command', command: 'yes.sh' }] }] } });

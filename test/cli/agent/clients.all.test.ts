@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { HookHome } from '../../hook/hook-home.ts';
+import { HookHome } from '../../integrations/hook/hook-home.ts';
 
 const FORCED = 'git push --force origin main';
 const RULE = 'rewrite-shared-branch';

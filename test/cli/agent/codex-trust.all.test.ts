@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 
-const SOURCE = new URL('../../../src/adapters/codex/check.ts', import.meta.url).href;
+const SOURCE = new URL('../../../src/integrations/adapters/codex/check.ts', import.meta.url).href;
 
 it('keeps no timer running when Codex is missing', async () => {
   const script = `

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { built } from '../support/built.ts';
-import { HookHome } from '../../hook/hook-home.ts';
+import { HookHome } from '../../integrations/hook/hook-home.ts';
 
 const USERS = 'home/.claude/settings.json';
 const GROK = 'home/.grok/hooks/mandate.json';

@@ -5,7 +5,7 @@ import { createDefaultRulesText, planDefaultRules } from '../../../src/cli/agent
 import { addAllowLine } from '../../../src/cli/mcp/reversible.ts';
 import { writeEntry } from '../../../src/cli/mcp/settings-file.ts';
 import { SCHEMA_COMMENT, SCHEMA_FILE } from '../../../src/cli/rules/schema-file.ts';
-import { createFolder } from '../../coding-judge/project.ts';
+import { createFolder } from '../../integrations/coding-judge/project.ts';
 
 it.each([false, true])(
   "writes the first rules file in Prettier's default style, with shadow mode %s",

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { HookHome } from '../../hook/hook-home.ts';
-import { BANK } from '../../mcp/support/mcp-world.ts';
+import { HookHome } from '../../integrations/hook/hook-home.ts';
+import { BANK } from '../../integrations/mcp/support/mcp-world.ts';
 
 const HOOK = 'home/.claude/settings.json';
 const RULES = 'shop/mandate.rules.yaml';

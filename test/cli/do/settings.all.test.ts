@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { proposeCommands } from '../../../src/agent-runtime/coding/propose.ts';
+import { proposeCommands } from '../../../src/integrations/tasks/runtime/propose.ts';
 import type { AgentStage } from '../../../src/contract/run/pipeline.ts';
 import { quoteForShell } from '../../../src/values/plain-text.ts';
 import { createGitWorld, writeFiles, type Files } from '../../support/git-world.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { HookHome } from '../../hook/hook-home.ts';
+import { HookHome } from '../../integrations/hook/hook-home.ts';
 
 const RULES = 'shop/mandate.rules.yaml';
 const LINES = 'version: 2\nextends: built-in\ndeny: [{ read: .env }, { tool: github/close_issue }]\n';

@@ -7,7 +7,7 @@ import type { PastToolCall } from '../../../src/contract/rules.ts';
 import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
 import { createReplay, type ReplayReport } from '../../../src/cli/rules/replay.ts';
-import { createFolder } from '../../coding-judge/project.ts';
+import { createFolder } from '../../integrations/coding-judge/project.ts';
 
 const load = (text: string) => loadRulesText('rules.yaml', text);
 const refund = (amount: number, more: Partial<PastToolCall> = {}): Partial<PastToolCall> => ({

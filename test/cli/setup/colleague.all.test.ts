@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { findRunningHookServer } from '../../../src/hook/hook-server.ts';
+import { findRunningHookServer } from '../../../src/integrations/hook/hook-server.ts';
 import { findOuterHost } from '../../../src/dev/sharing.ts';
 import { until } from '../../support/until.ts';
-import { HookHome } from '../../hook/hook-home.ts';
+import { HookHome } from '../../integrations/hook/hook-home.ts';
 
 const ANY_PORT = '127.0.0.1:0';
 

@@ -1,8 +1,8 @@
 import { existsSync, rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { findRunningHookServer } from '../../../src/hook/hook-server.ts';
-import { BANK } from '../../mcp/support/mcp-world.ts';
-import { HookHome } from '../../hook/hook-home.ts';
+import { findRunningHookServer } from '../../../src/integrations/hook/hook-server.ts';
+import { BANK } from '../../integrations/mcp/support/mcp-world.ts';
+import { HookHome } from '../../integrations/hook/hook-home.ts';
 
 const USERS = 'home/.claude/settings.json';
 

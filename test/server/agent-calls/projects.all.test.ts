@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { PROJECT_MARK } from '../../../src/coding-judge/hook/folder.ts';
-import { writeFiles } from '../../coding-judge/project.ts';
+import { PROJECT_MARK } from '../../../src/files/hook/folder.ts';
+import { writeFiles } from '../../integrations/coding-judge/project.ts';
 import { createCallsOn } from '../../support/call-world.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 

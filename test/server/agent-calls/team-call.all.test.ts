@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { HookMessage } from '../../../src/contract/agent/team-hook.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { describeUses } from '../../../src/judge/budget.ts';
-import { judgeExampleCalls } from '../../../src/coding-judge/corpus.ts';
-import type { Judgement } from '../../../src/coding-judge/rule-set.ts';
+import { judgeExampleCalls } from '../../../src/integrations/coding-judge/corpus.ts';
+import type { Judgement } from '../../../src/integrations/coding-judge/rule-set.ts';
 import { adoptDecision, chooseDecision } from '../../../src/server/agent-calls/team-call.ts';
 
 const LAPTOP = { approvers: [{ id: 'bo' }, { id: 'cy' }], quorum: 2 };

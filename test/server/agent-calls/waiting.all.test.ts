@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { askAboutCall } from '../../../src/calls/hook/ask-people.ts';
+import { askAboutCall } from '../../../src/integrations/calls/hook/ask-people.ts';
 import { createCallsOn } from '../../support/call-world.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 import { castVote } from '../../support/cast-vote.ts';

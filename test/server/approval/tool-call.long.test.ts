@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
 import { govern, runApproved } from '../../../packages/tools/index.ts';
-import { createFrameworkEntrance } from '../../../src/calls/entrances/framework.ts';
+import { createFrameworkEntrance } from '../../../src/integrations/calls/entrances/framework.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { auditDatabase } from '../../../src/server/record/audit.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { expect } from 'vitest';
-import { changeCall } from '../../../src/calls/change.ts';
+import { changeCall } from '../../../src/integrations/calls/change.ts';
 import { DuePage, LeaseAnswer, type LaterOutcome } from '../../../src/contract/call/due.ts';
 import { SessionWithdrawalAnswer, WaitingList, type WithdrawnCalls } from '../../../src/contract/call/waiting.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';

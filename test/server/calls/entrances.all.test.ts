@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { CallDeps } from '../../../src/calls/deps.ts';
-import { createServerToolEntrance, type McpRules } from '../../../src/calls/entrances/mcp.ts';
-import { createCalls, type Calls } from '../../../src/calls/gate.ts';
+import type { CallDeps } from '../../../src/integrations/calls/deps.ts';
+import { createServerToolEntrance, type McpRules } from '../../../src/integrations/calls/entrances/mcp.ts';
+import { createCalls, type Calls } from '../../../src/integrations/calls/gate.ts';
 import { createMandate } from '../../../src/client.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
 import { saveWrappedFile } from '../../../src/config/mcp/wrapped.ts';
@@ -20,7 +20,7 @@ import { castVote } from '../../support/cast-vote.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 import { until } from '../../support/until.ts';
 
-const BANK = fileURLToPath(new URL('../../mcp/fixtures/bank.mjs', import.meta.url));
+const BANK = fileURLToPath(new URL('../../integrations/mcp/fixtures/bank.mjs', import.meta.url));
 
 let world: HookWorld;
 let deps: CallDeps;

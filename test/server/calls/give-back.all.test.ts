@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Client } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import type { Calls } from '../../../src/calls/gate.ts';
+import type { Calls } from '../../../src/integrations/calls/gate.ts';
 import { ToolCall, type CallAnswer, type ToolCallInput } from '../../../src/contract/call/call.ts';
 import { govern } from '../../../packages/tools/index.ts';
 import { backUp } from '../../support/backup.ts';

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { createCall } from '../../../src/calls/call.ts';
-import { createFrameworkEntrance } from '../../../src/calls/entrances/framework.ts';
-import { claimCall } from '../../../src/calls/claim.ts';
-import { findCall } from '../../../src/calls/report.ts';
+import { createCall } from '../../../src/integrations/calls/call.ts';
+import { createFrameworkEntrance } from '../../../src/integrations/calls/entrances/framework.ts';
+import { claimCall } from '../../../src/integrations/calls/claim.ts';
+import { findCall } from '../../../src/integrations/calls/report.ts';
 import { ToolCall, type CallAnswer, type CallOutcome, type ToolCallInput } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { findActionReversibility, mayBeIrreversible } from '../../../src/policy/approval/request-undo.ts';

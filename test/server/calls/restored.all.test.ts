@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { getCopyId } from '../../../src/activities/recovery/claim-copies.ts';
-import { createCalls, type Calls } from '../../../src/calls/gate.ts';
+import { createCalls, type Calls } from '../../../src/integrations/calls/gate.ts';
 import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
 import { ToolCall, type ToolCallInput } from '../../../src/contract/call/call.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createServerToolEntrance } from '../../../src/calls/entrances/mcp.ts';
+import { createServerToolEntrance } from '../../../src/integrations/calls/entrances/mcp.ts';
 import { ToolCall, type CallAnswer } from '../../../src/contract/call/call.ts';
 import { createAllowForSessionEdit } from '../../../src/policy/approval/agent-call-request.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';

@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { findRequestId, McpWorld } from '../../mcp/support/mcp-world.ts';
+import { findRequestId, McpWorld } from '../../integrations/mcp/support/mcp-world.ts';
 
-const TILL = fileURLToPath(new URL('../../mcp/fixtures/till.mjs', import.meta.url));
+const TILL = fileURLToPath(new URL('../../integrations/mcp/fixtures/till.mjs', import.meta.url));
 const FOR_TILL = ['--for', `'${process.execPath}' '${TILL}'`];
 const IRREVERSIBLE = 'wait: 1s\nallow: [{ tool: till/pay, irreversible: true }]';
 const ALLOWED = 'wait: 1s\nallow: [{ tool: till/pay }]';

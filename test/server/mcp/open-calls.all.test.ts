@@ -6,7 +6,7 @@ import { getStoreLocation } from '../../../src/config/config.ts';
 import { getMcpPath, saveJson } from '../../../src/config/mcp/files.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
-import type { RelayStep, RunOutcome } from '../../../src/mcp/gate.ts';
+import type { RelayStep, RunOutcome } from '../../../src/integrations/mcp/gate.ts';
 import { openDatabase } from '../../../src/store/open.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loadCodingAgentRules, parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
-import { judgeExampleCalls } from '../../../src/coding-judge/corpus.ts';
+import { judgeExampleCalls } from '../../../src/integrations/coding-judge/corpus.ts';
 import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { createAllowLine } from '../../../src/server/overview/allow-line.ts';

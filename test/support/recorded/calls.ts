@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { Calls } from '../../../src/calls/gate.ts';
+import type { Calls } from '../../../src/integrations/calls/gate.ts';
 import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import { actionWorkflowId } from '../../../src/contract/ids.ts';

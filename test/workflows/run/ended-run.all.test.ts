@@ -9,7 +9,7 @@ import {
 } from '@temporalio/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { hasRunEnded } from '../../../src/activities/ended-run.ts';
-import { createTaskGate } from '../../../src/calls/hook/create-task-gate.ts';
+import { createTaskGate } from '../../../src/integrations/calls/hook/create-task-gate.ts';
 import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { runWorkflowId, TASK_QUEUES } from '../../../src/contract/ids.ts';
 import { createCallsOn } from '../../support/call-deps.ts';

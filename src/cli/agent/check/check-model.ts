@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { MODEL } from '../../../adapters/shared/check.ts';
-import { CHECK_ANSWER, CHECK_COMMAND } from '../../../coding-judge/hook/check.ts';
+import { MODEL } from '../../../integrations/adapters/shared/check.ts';
+import { CHECK_ANSWER, CHECK_COMMAND } from '../../../integrations/coding-judge/hook/check.ts';
 
 /** A model on loopback that makes one harmless call. */
 export interface CheckModel {

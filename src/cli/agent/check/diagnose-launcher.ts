@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { HOOK_FOLDER } from '../../../coding-judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../../../files/hook/folder.ts';
 import { warningWithFix, type Diagnosis } from '../../setup/diagnosis.ts';
-import { readInstalledMandate } from '../../../hook/launcher/find-mandate.ts';
-import { readLauncherRecord } from '../../../hook/launcher/record.ts';
-import { findNewerInCharge, PROGRAM } from '../../../hook/launcher/this-mandate.ts';
+import { readInstalledMandate } from '../../../integrations/hook/launcher/find-mandate.ts';
+import { readLauncherRecord } from '../../../integrations/hook/launcher/record.ts';
+import { findNewerInCharge, PROGRAM } from '../../../integrations/hook/launcher/this-mandate.ts';
 
 /** Returns the check of `mandate doctor`, if hooks and wrapped servers run another version than this command. */
 export function diagnoseLauncher(dataFolder: string): readonly Diagnosis[] {

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import type { CheckAdapter, Trial } from '../../../adapters/shared/check.ts';
+import type { CheckAdapter, Trial } from '../../../integrations/adapters/shared/check.ts';
 import type { AgentClient } from '../../../contract/coding-clients.ts';
-import { HOOK_FOLDER } from '../../../hook/hook-server.ts';
+import { HOOK_FOLDER } from '../../../integrations/hook/hook-server.ts';
 import { startCheckModel } from './check-model.ts';
 
 interface ClientToCheck extends Omit<Trial, 'url'> {

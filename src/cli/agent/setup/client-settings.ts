@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { ADAPTERS } from '../../../adapters/adapters.ts';
-import type { HookFile, SetupFolders } from '../../../adapters/shared/hook.ts';
+import { ADAPTERS } from '../../../integrations/adapters/adapters.ts';
+import type { HookFile, SetupFolders } from '../../../integrations/adapters/shared/hook.ts';
 import { CLIENT_IDS, type AgentClient } from '../../../contract/coding-clients.ts';
 import { getClientFolder } from '../../../files/client-places.ts';
 
-export { hasTeamHook } from '../../../adapters/claude/hook.ts';
-export { hasSharedHook, readSettings } from '../../../adapters/shared/hook.ts';
+export { hasTeamHook } from '../../../integrations/adapters/claude/hook.ts';
+export { hasSharedHook, readSettings } from '../../../integrations/adapters/shared/hook.ts';
 export type { HookFile, SetupFolders };
 
 // Gemini CLI creates these when it starts. Mandate itself may have written its settings.

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { PERSONAL_HOOK } from '../../../coding-judge/hook/folder.ts';
-import { runGit } from '../../../coding-judge/local-context.ts';
+import { PERSONAL_HOOK } from '../../../files/hook/folder.ts';
+import { runGit } from '../../../integrations/coding-judge/local-context.ts';
 import { readSettings, type HookFile } from './client-settings.ts';
 import type { PlannedFile } from './installation.ts';
 

@@ -1,6 +1,6 @@
 import { escapeControls } from '../../../values/plain-text.ts';
 import { loadRulesFile } from '../../../rules/file.ts';
-import { forgetRules, loadHookRules, readGoneText } from '../../../rules/hook-rules.ts';
+import { forgetRules, loadHookRules, readGoneText } from '../../../integrations/project-rules/hook-rules.ts';
 import type { PlannedFile } from './installation.ts';
 
 /** Returns a rules file that was deleted or emptied, because a new default file would silently end its restrictions. */

@@ -2,8 +2,8 @@ import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { saveHookedProjects } from '../../../config/hooked-projects.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
-import { containsMandateHook, HOOK_FOLDER, PERSONAL_HOOK, PROJECT_MARK } from '../../../coding-judge/hook/folder.ts';
-import { listHookedProjects } from '../../../coding-judge/hook/initialized.ts';
+import { containsMandateHook, HOOK_FOLDER, PERSONAL_HOOK, PROJECT_MARK } from '../../../files/hook/folder.ts';
+import { listHookedProjects } from '../../../integrations/coding-judge/hook/initialized.ts';
 import { findRepository } from '../../../judge/project.ts';
 import type { PlannedFile } from './installation.ts';
 

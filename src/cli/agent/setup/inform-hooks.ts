@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { getStoreLocation, isTrustedNamespace, type Config } from '../../../config/config.ts';
 import type { AccessSettings } from '../../../store/approval/access-settings.ts';
 import { findMissingStorePath } from '../../access/store.ts';
-import { HOOK_FOLDER } from '../../../hook/hook-server.ts';
+import { HOOK_FOLDER } from '../../../integrations/hook/hook-server.ts';
 import { mayReplaceSettings, saveServerSettings } from './save-settings.ts';
 import { fetchTeamCopy } from './team.ts';
 

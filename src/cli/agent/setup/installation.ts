@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { Addition } from '../../../adapters/shared/json-hooks.ts';
-import { listHookedProjects, PROJECTS_FILE } from '../../../coding-judge/hook/initialized.ts';
+import type { Addition } from '../../../integrations/adapters/shared/json-hooks.ts';
+import { listHookedProjects, PROJECTS_FILE } from '../../../integrations/coding-judge/hook/initialized.ts';
 import { RULES_FILE } from '../../../rules/file.ts';
-import { HOOK_FOLDER } from '../../../hook/hook-server.ts';
+import { HOOK_FOLDER } from '../../../integrations/hook/hook-server.ts';
 import { readSettings } from './client-settings.ts';
 
 /** A file that `init` writes. `before` is undefined when it does not exist yet. */

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ASK_IN_FILE, readQuestionPlace, type QuestionPlace } from '../../../coding-judge/hook/ask-in.ts';
+import { ASK_IN_FILE, readQuestionPlace, type QuestionPlace } from '../../../files/hook/ask-in.ts';
 import type { RuleSet } from '../../../judge/loaded-rules.ts';
 import { escapeControls } from '../../../values/plain-text.ts';
-import { findTeamServer } from '../../../hook/team/server.ts';
-import { findInboxCause } from '../../../hook/terminal/inbox-cause.ts';
+import { findTeamServer } from '../../../integrations/hook/team/server.ts';
+import { findInboxCause } from '../../../integrations/hook/terminal/inbox-cause.ts';
 
 /** Saves where Claude Code asks. Without a choice, the earlier one stays. */
 export function saveQuestionPlace(hookFolder: string, chosen: QuestionPlace | undefined): void {

@@ -3,8 +3,13 @@ import { join } from 'node:path';
 import type { Config } from '../../../config/config.ts';
 import { findRequestChannel, LOG_CHANNEL } from '../../../contract/notification.ts';
 import { replaceFile } from '../../../files/replace-file.ts';
-import { findRunningHookServer } from '../../../hook/hook-server.ts';
-import { identifyFile, readServerSettings, SETTINGS_FILE, type ServerSettings } from '../../../hook/server-settings.ts';
+import { findRunningHookServer } from '../../../integrations/hook/hook-server.ts';
+import {
+  identifyFile,
+  readServerSettings,
+  SETTINGS_FILE,
+  type ServerSettings,
+} from '../../../integrations/hook/server-settings.ts';
 
 /** Saves the settings for the hooks, which cannot afford to load the configuration's schemas for each call. */
 export function saveServerSettings(hookFolder: string, config: Config, isTrusted: boolean): void {

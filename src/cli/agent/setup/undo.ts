@@ -1,16 +1,16 @@
 import { accessSync, constants, existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { runGit } from '../../../coding-judge/local-context.ts';
+import { runGit } from '../../../integrations/coding-judge/local-context.ts';
 import { isEmptyRulesFile, loadRulesFile, RULES_FILE } from '../../../rules/file.ts';
-import { forgetRules } from '../../../rules/hook-rules.ts';
+import { forgetRules } from '../../../integrations/project-rules/hook-rules.ts';
 import { CLIENT_IDS } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
-import { containsMandateHook, PROJECT_MARK } from '../../../coding-judge/hook/folder.ts';
+import { containsMandateHook, PROJECT_MARK } from '../../../files/hook/folder.ts';
 import { escapeControls } from '../../../values/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';
 import { SCHEMA_FILE } from '../../rules/schema-file.ts';
-import { releaseHookFiles } from '../../../hook/launcher/install.ts';
+import { releaseHookFiles } from '../../../integrations/hook/launcher/install.ts';
 import {
   hasSharedHook,
   hasTeamHook,

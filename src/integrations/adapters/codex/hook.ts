@@ -1,0 +1,23 @@
+import { getUserHookFile } from '../../../files/client-places.ts';
+import { readOptionalText } from '../../../files/read-file.ts';
+import { createHookCommand, createScriptCommand } from '../shared/hook-command.ts';
+import { CALL, createUserFile, type HookAdapter, type JsonHooks } from '../shared/hook.ts';
+
+const HOOKS: JsonHooks = {
+  hooks: [
+    { event: 'PreToolUse', entry: CALL },
+    { event: 'Stop', entry: { timeout: 180 } },
+    // Codex allows no more.
+    { event: 'SessionEnd', entry: { timeout: 3 } },
+  ],
+};
+
+export const hook: HookAdapter = {
+  listFiles(folders) {
+    // Codex skips a changed hook until a person trusts it again, so the command of an earlier version stays.
+    const earlier = JSON.stringify(createScriptCommand(folders.dataFolder, 'codex', 'call'));
+    const isEarlier = readOptionalText(getUserHookFile('codex', folders.env, folders.home)).includes(earlier);
+    return [createUserFile('codex', HOOKS, folders, isEarlier ? createScriptCommand : createHookCommand)];
+  },
+  advise: () => 'Start Codex, and trust the hook when prompted. Until you do, Codex ignores your rules.',
+};

@@ -1,0 +1,20 @@
+import type { CallAnswer } from '../../contract/call/call.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import type { Store } from '../../store/open.ts';
+import type { Call } from './call.ts';
+import type { CallStep } from './step.ts';
+
+/** Records a call that was answered with an earlier call's result, so that its session can list it. */
+export async function recordDuplicate(call: Call, step: CallStep, answer: CallAnswer, store: Store): Promise<void> {
+  if (step.do !== 'answer outcome' || answer.status !== 'done') return;
+  const { sessionId: session, callId, attemptDigest, given } = call;
+  const isPoll = attemptDigest === undefined || given.dueId !== undefined;
+  const isOwnResult = answer.isReplay || step.action.state.draft.call.holder === attemptDigest;
+  if (isPoll || isOwnResult) return;
+
+  const id = digestOf({ session, call: callId || attemptDigest });
+  // The agent must get its result even if this fails, or it would believe that the call never ran.
+  await store.duplicateCalls
+    .add({ actionId: answer.id, id, session, time: new Date().toISOString() })
+    .catch(() => undefined);
+}

@@ -1,0 +1,37 @@
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { listMatchingNames, toToolSubject } from '../../contract/dispatch/tool-subject.ts';
+import { expandHome } from '../../files/home.ts';
+import { readOptionalText } from '../../files/read-file.ts';
+
+/** The file, in the folder of the hooks, with the part of Mandate's configuration that concerns their calls. */
+export const SETTINGS_FILE = 'settings.json';
+
+export interface ServerSettings {
+  /** Identifies the version of the configuration file. Missing without one. */
+  readonly source?: string | undefined;
+  /** The names in approval rules and cooldowns. Only the server can decide about the MCP tools that they match. */
+  readonly restricted: readonly string[];
+  readonly notifiesDenials: boolean;
+  /** Why the configuration keeps all questions in the inbox, or empty. An earlier release did not save this. */
+  readonly inboxCause?: string;
+}
+
+/** Returns the saved settings. They are outdated if this environment would start Mandate with another configuration. */
+export function readServerSettings(hookFolder: string): ServerSettings & { readonly isOutdated: boolean } {
+  const text = readOptionalText(join(hookFolder, SETTINGS_FILE));
+  const saved = text === '' ? { restricted: [], notifiesDenials: false } : (JSON.parse(text) as ServerSettings);
+  const source = identifyFile(expandHome(process.env['MANDATE_CONFIG'] ?? ''));
+  return { ...saved, isOutdated: source !== undefined && source !== saved.source };
+}
+
+export function restrictsTool({ restricted }: ServerSettings, tool: string): boolean {
+  return listMatchingNames(restricted, toToolSubject(tool)).length > 0;
+}
+
+/** Returns a text that changes with each edit of a file. */
+export function identifyFile(file: string | undefined): string | undefined {
+  if (!file) return undefined;
+  const { ino, size, mtimeMs } = statSync(file, { throwIfNoEntry: false }) ?? {};
+  return [ino, size, mtimeMs].join(' ');
+}

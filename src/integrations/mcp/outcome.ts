@@ -1,0 +1,64 @@
+import type { Json } from '../../contract/json.ts';
+import { reportsLostAnswer } from '../../values/lost-answer.ts';
+import { isNestedTooDeeply } from '../../values/recordable-json.ts';
+import type { RunOutcome } from './gate.ts';
+import { parseExactly } from './json.ts';
+import { RPC_CODES, type Packet, type Rpc } from './message.ts';
+import { refuse } from './results.ts';
+
+// The limit of a report, less its other fields.
+const MAX_RESULT_BYTES = 16 * 1_024 * 1_024 - 4_096;
+// With these errors, a server refuses a call before it runs the tool. The last three are about its envelope.
+const REFUSALS: readonly unknown[] = [
+  RPC_CODES.parse,
+  RPC_CODES.request,
+  RPC_CODES.method,
+  RPC_CODES.params,
+  -32_020,
+  -32_021,
+  -32_022,
+];
+// With others, such as 303, 424 or 499, a gateway may speak for a server that has run the tool.
+const REFUSING_STATUSES = [301, 302, 307, 308, 400, 401, 402, 403, 404, 405, 406, 407, 410, 413, 415, 422, 429, 431];
+// Some servers send these refusals as the result of the tool.
+const REFUSING_TEXT =
+  /^(?:Error: )?(?:MCP error -3260[12]: )?(?:unknown tool|tool \S+ not found|input validation error|invalid arguments for )/i;
+// Servers check a result after the tool has run, but report it with the code for invalid arguments.
+const INVALID_OUTPUT = /output validation|output schema|structured content|invalid (?:tools\/call )?result/i;
+// A browser that has waited in vain for an element has not touched it.
+const AWAITED_ELEMENT = /waiting for (?:element|locator|selector|getBy)/i;
+const TOUCHED_ELEMENT = /performing \w+ action|action done/i;
+
+/** Returns whether an HTTP status shows that a request was not executed. */
+export function isRefusingStatus(status: number): boolean {
+  return REFUSING_STATUSES.includes(status);
+}
+
+/** Returns what the answer of a server says about the effect of a call. */
+export function readOutcome({ text, rpc, status = 200 }: Packet, isReversible: boolean): RunOutcome {
+  const error = readError(rpc);
+  if (error !== undefined) {
+    const isInvalid = INVALID_OUTPUT.test(error);
+    const isRefused = isRefusingStatus(status) || REFUSALS.includes(rpc.error?.code);
+    if (REFUSING_TEXT.test(error) || (isRefused && !isInvalid)) return { outcome: 'failed', error };
+    const isUntouched = AWAITED_ELEMENT.test(error) && !TOUCHED_ELEMENT.test(error);
+    if (isInvalid || (status !== 200 && status !== 500) || (reportsLostAnswer(error) && !isUntouched))
+      return isReversible ? { outcome: 'failed', error } : { outcome: 'unknown', error, hasEnded: true };
+  }
+  // After another error, the tool has run, and only its server knows how far it got.
+  if (Buffer.byteLength(text) > MAX_RESULT_BYTES || isNestedTooDeeply(rpc.result)) return { outcome: 'happened' };
+  const result = rpc.result === undefined ? refuse(error ?? '') : (parseExactly(text) as Rpc).result;
+  return { outcome: 'happened', result: result as Json };
+}
+
+export function needsInput({ rpc }: Packet): boolean {
+  return rpc.result?.['resultType'] === 'input_required';
+}
+
+export function readError({ error, result }: Rpc): string | undefined {
+  if (typeof error?.message === 'string') return error.message;
+  if (error) return isNestedTooDeeply(error) ? 'an error without a text' : JSON.stringify(error);
+  if (result?.['isError'] !== true) return undefined;
+  const parts = [result['content']].flat() as ({ readonly text?: unknown } | undefined)[];
+  return parts.flatMap((part) => (typeof part?.text === 'string' ? [part.text] : [])).join('\n');
+}
