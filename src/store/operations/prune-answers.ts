@@ -1,6 +1,7 @@
 import { sql, type Kysely, type Transaction } from 'kysely';
 import type { ProposalAnswer } from '../../policy/agent/proposal.ts';
-import { emptyProofAnswer, emptyProposalAnswer, REMOVED, type RetentionPeriod } from '../../policy/retention.ts';
+import { emptyProofAnswer, emptyProposalAnswer } from '../../policy/erasure/answers.ts';
+import { REMOVED, type RetentionPeriod } from '../../policy/retention.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
 

@@ -6,7 +6,10 @@ import type { RunInput } from '../../contract/run/run.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { emptyAgent, emptyRequest, emptyRunInput, emptyStage, type RetentionPeriod } from '../../policy/retention.ts';
+import { emptyAgent } from '../../policy/erasure/agent.ts';
+import { emptyRequest } from '../../policy/erasure/request.ts';
+import { emptyRunInput, emptyRunState } from '../../policy/erasure/run.ts';
+import type { RetentionPeriod } from '../../policy/retention.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import { saveRequestKeys } from '../approval/request-keys.ts';
 import type { Tables } from '../database/tables.ts';
@@ -134,9 +137,8 @@ export async function emptyRequests(tx: Transaction<Tables>, ids: readonly strin
 /** Releases the artifacts of the runs. A process that can write their folder deletes the files later. */
 export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[], prunedAt: string): Promise<void> {
   for (const row of await tx.selectFrom('runs').select(['id', 'request', 'state']).where('id', 'in', ids).execute()) {
-    const { label: _label, ...kept } = JSON.parse(row.state) as Pick<RunRecord, 'stages' | 'label'>;
     const request = JSON.stringify(emptyRunInput(JSON.parse(row.request) as RunInput));
-    const state = JSON.stringify({ ...kept, variables: {}, stages: kept.stages.map(emptyStage) });
+    const state = JSON.stringify(emptyRunState(JSON.parse(row.state) as Partial<RunRecord>));
     await tx
       .updateTable('runs')
       .set({ ...NO_ANSWER, prunedAt, request, state })

@@ -9,7 +9,7 @@ import { TierRules } from '../../../src/policy/agent/tier.ts';
 import { toInboxItem } from '../../../src/policy/approval/inbox-item.ts';
 import { readAdjustmentsField } from '../../../src/policy/dispatch/adjustments.ts';
 import { toRowArguments } from '../../../src/policy/request-arguments.ts';
-import { emptyRequest } from '../../../src/policy/retention.ts';
+import { emptyRequest } from '../../../src/policy/erasure/request.ts';
 import { openDesk, type Desk } from '../../support/desk.ts';
 import { aScaling, deployScaleKind as deploy } from '../../support/scale-kind.ts';
 

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { getStoreLocation } from '../../../src/config/config.ts';
 import { RequestRow } from '../../../src/contract/request-table.ts';
 import type { RequestState } from '../../../src/policy/approval/request-state.ts';
-import { emptyRequest } from '../../../src/policy/retention.ts';
+import { emptyRequest } from '../../../src/policy/erasure/request.ts';
 import { auditDatabase } from '../../../src/server/record/audit.ts';
 import { streamRequestRows } from '../../../src/server/record/request-rows.ts';
 import { createRequestEvidence } from '../../../src/store/approval/request-evidence.ts';

@@ -6,7 +6,7 @@ import { nextAgentStep, toAgentOutcome } from '../../../src/policy/agent/next.ts
 import { AgentLifecycle } from '../../../src/policy/agent/agent-lifecycle.ts';
 import type { AgentRecord } from '../../../src/policy/agent/record.ts';
 import { startRound } from '../../../src/policy/agent/rounds.ts';
-import { emptyAgent } from '../../../src/policy/retention.ts';
+import { emptyAgent } from '../../../src/policy/erasure/agent.ts';
 import { anAgentInput, closesItem, openedAgent } from '../../support/agent-record.ts';
 import { anAgentStage } from '../../support/pipelines.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { emptyStage } from '../../../src/policy/retention.ts';
+import { emptyStage } from '../../../src/policy/erasure/run.ts';
 import type { StoredArtifact } from '../../../src/contract/agent/agent.ts';
 import type { RunLifecycle } from '../../../src/policy/run/run-lifecycle.ts';
 import type { RunRecord } from '../../../src/policy/run/record.ts';

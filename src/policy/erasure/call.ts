@@ -1,0 +1,63 @@
+import type { CallState } from '../call/call-state.ts';
+import { REMOVED } from '../retention.ts';
+import { eraseFields, type Erasure } from './fields.ts';
+
+const CALL: Erasure<CallState> = {
+  identity: 'keep',
+  repetition: 'keep',
+  sessionId: 'keep',
+  folder: 'keep',
+  callId: 'keep',
+  store: 'keep',
+  edits: 'drop',
+  remarks: 'keep',
+  gist: 'keep',
+  retryGroup: 'keep',
+  replaces: 'keep',
+  failedAttempts: 'keep',
+  waiters: 'drop',
+  because: () => REMOVED,
+  grounds: 'drop',
+  rule: 'keep',
+  line: 'keep',
+  lines: 'keep',
+  rulesVersion: 'keep',
+  rulesVersions: 'keep',
+  isVisitor: 'keep',
+  followed: 'drop',
+  alias: 'keep',
+  hookTerms: 'keep',
+  question: ({ requester }) => ({ title: REMOVED, requester }),
+  concerns: 'drop',
+  concern: 'drop',
+  note: 'drop',
+  repeatConcern: 'drop',
+  earlier: 'keep',
+  warning: 'drop',
+  shownFacts: 'keep',
+  rules: 'drop',
+  serverTool: 'keep',
+  followsApplied: 'keep',
+  contextDigest: 'drop',
+  doneAt: 'keep',
+  offersSession: 'keep',
+  holder: 'keep',
+  isReversible: 'keep',
+  editedIdentity: 'keep',
+  isSole: 'keep',
+  isClaimedByRepeat: 'keep',
+  hasLostClaim: 'keep',
+  repeats: 'keep',
+  unanswered: 'keep',
+  isWithdrawn: 'keep',
+  isInterrupted: 'keep',
+  endedAs: 'keep',
+  isWithdrawnByAgent: 'keep',
+  retryAtMs: 'keep',
+  toldTo: 'keep',
+};
+
+/** The identity stays, so that a repeated call is still answered and not executed. */
+export function emptyCall(call: CallState): CallState {
+  return eraseFields(call, CALL);
+}

@@ -1,0 +1,118 @@
+import { TOOL_CALL } from '../../contract/call/call.ts';
+import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
+import type { ActionApproval } from '../../contract/run/pipeline.ts';
+import { toActionError } from '../dispatch/action-error.ts';
+import type { DraftState, PlanApproval } from '../dispatch/draft-state.ts';
+import type { ActionRuling } from '../dispatch/ruling.ts';
+import { isLegacyGiveBack } from '../legacy-sentences.ts';
+import { REMOVED } from '../retention.ts';
+import { emptyCall } from './call.ts';
+import { emptyAction, eraseFields, type Erasure } from './fields.ts';
+
+const REMOVED_ERROR = toActionError('other', REMOVED);
+
+const DRAFT: Erasure<DraftState> = {
+  request: (request) => ({ ...eraseFields(request, INPUT), title: REMOVED }),
+  expiresAtMs: 'keep',
+  status: 'keep',
+  summary: 'drop',
+  edited: emptyAction,
+  adjustments: 'drop',
+  digests: 'keep',
+  approvedBy: 'keep',
+  default: 'keep',
+  mandate: 'keep',
+  step: ({ planId, number }) => ({ planId, number, title: REMOVED }),
+  planApproval: (approval) => eraseFields(approval, PLAN_APPROVAL),
+  notCoveredBy: 'keep',
+  result: 'keep',
+  receipt: 'keep',
+  error: 'keep',
+  errorCause: 'keep',
+  attemptError: 'drop',
+  deferred: 'keep',
+  waits: 'keep',
+  begunAtMs: 'keep',
+  looks: 'keep',
+  lookAtMs: 'keep',
+  call: emptyCall,
+  ruling: (ruling) => eraseFields(ruling, RULING),
+  finalRuling: (ruling) => eraseFields(ruling, RULING),
+  origin: 'keep',
+  restoredFrom: 'keep',
+  confirmedGapUntil: 'keep',
+  isKeyConfirmed: 'keep',
+  key: 'keep',
+  gists: 'keep',
+  charges: 'drop',
+  claimedAt: 'keep',
+};
+
+const INPUT: Erasure<DispatchInput> = {
+  draftId: 'keep',
+  action: emptyAction,
+  agent: 'keep',
+  run: 'keep',
+  requester: 'keep',
+  title: () => REMOVED,
+  stage: 'keep',
+  reason: 'drop',
+  concern: 'drop',
+  found: 'drop',
+  confidence: 'keep',
+  declared: 'keep',
+  approval: (approval) => (typeof approval === 'string' ? approval : eraseFields(approval, APPROVAL)),
+  ttlSeconds: 'keep',
+  hasDefaultTtl: 'keep',
+  timeoutSeconds: 'keep',
+};
+
+const APPROVAL: Erasure<ActionApproval> = {
+  title: 'drop',
+  approvers: 'keep',
+  rule: 'keep',
+  timeoutSeconds: 'keep',
+  onTimeout: 'keep',
+  escalation: 'keep',
+  reminders: 'keep',
+  channels: 'keep',
+  priority: 'keep',
+  risk: 'drop',
+  editable: 'keep',
+};
+
+const PLAN_APPROVAL: Erasure<PlanApproval> = {
+  by: 'keep',
+  forRules: 'keep',
+  expiresAtMs: 'keep',
+  wasReversible: 'keep',
+  terms: 'keep',
+  despite: 'keep',
+};
+
+const RULING: Erasure<ActionRuling> = {
+  verdict: 'keep',
+  rule: 'keep',
+  line: 'keep',
+  lines: 'keep',
+  rulesVersion: 'keep',
+  rules: 'drop',
+  contextDigest: 'drop',
+  shownFacts: 'keep',
+  converted: () => ({}),
+};
+
+export function emptyDraft(draft: DraftState): DraftState {
+  return {
+    ...eraseFields(draft, DRAFT),
+    // The error of a rejection quotes the reason of an approver or a rule.
+    ...(draft.status === 'rejected' && REMOVED_ERROR),
+    ...(draft.request.action.kind === TOOL_CALL && emptyOutcome(draft)),
+  };
+}
+
+/** Removes what a tool has returned, and texts that may quote its arguments. */
+function emptyOutcome(outcome: Pick<DraftState, 'receipt' | 'error' | 'errorCause'>): Partial<DraftState> {
+  const hasText = outcome.error !== undefined && !isLegacyGiveBack(outcome);
+  return { ...(outcome.receipt && { receipt: {} }), ...(hasText && REMOVED_ERROR) };
+}
