@@ -51,10 +51,13 @@ it.for<[JsonObject, unknown]>([
   [{ items: [], payer: { name: '' }, paidAt: '0001-01-01T00:00:00Z', error: 'declined' }, 'declined'],
   [{ success: false, authCode: '1234' }, '{"success":false,"authCode":"1234"}'],
   [{ note: 'long', ok: false, error: 'denied' }, expect.stringMatching(/^{"error":"denied"/)],
-  [{ ok: false, credentials: { pass: 'hunter2x9' } }, expect.not.stringContaining('hunter2x9')],
   [{ items: [7], error: 'one was skipped' }, undefined],
   [{ Receipt: 'R-1', Error: 'no mail was sent' }, undefined],
   [{ Receipt: '', Error: '' }, undefined],
 ])('the result %j has the error %s', ([result, error]) => {
   expect(readActivityError(result)).toEqual(error);
+});
+
+it('redacts the fields of a returned error by their names', () => {
+  expect(readActivityError({ ok: false, credentials: { pass: 'hunter2x9' } })).not.toContain('hunter2x9');
 });

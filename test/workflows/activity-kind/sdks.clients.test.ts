@@ -41,5 +41,7 @@ for (const [sdk, program, build] of [
   ['Java', 'mvn', buildJavaWorker],
 ] as const) {
   if (!hasProgram(program)) reportNotRun(`the tests of a ${sdk} worker, because ${program} is not installed.`);
-  describe.runIf(hasProgram(program))(`with ${program}`, () => describeWorker(sdk, build));
+  describe.runIf(hasProgram(program))(`with ${program}`, () => {
+    describeWorker(sdk, build);
+  });
 }

@@ -144,15 +144,14 @@ export function describeWorker(sdk: Sdk, install: () => Promise<Command>): void 
       expect(team.count('Ben')).toBe(1);
     });
 
-    for (const { title, name, payload, fields, outcome, bookings = 0 } of situations) {
-      it.concurrent(title, async () => {
-        const employee = `Zoë ${randomUUID()}`;
+    it.concurrent.for(situations.map((each) => [each.title, each] as const))('%s', async ([, situation]) => {
+      const { name, payload, fields, outcome, bookings = 0 } = situation;
+      const employee = `Zoë ${randomUUID()}`;
 
-        const handle = await team.dispatch(name, payload ?? { employee, days: 3, ...fields });
+      const handle = await team.dispatch(name, payload ?? { employee, days: 3, ...fields });
 
-        expect(await becomes(handle, outcome.status)).toMatchObject(outcome);
-        expect(team.count(employee)).toBe(bookings);
-      });
-    }
+      expect(await becomes(handle, outcome.status)).toMatchObject(outcome);
+      expect(team.count(employee)).toBe(bookings);
+    });
   });
 }

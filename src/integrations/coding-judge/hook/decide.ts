@@ -2,11 +2,10 @@ import type { Context } from '../../../judge/context.ts';
 import { needsFetchedFacts, readsFetchedFact } from '../../../judge/facts/source.ts';
 import { extendReason, toCodedReason } from '../../../judge/grounds.ts';
 import type { JudgedCommand } from '../judge.ts';
-import { isMcpTool } from '../../../judge/tool-names.ts';
+import { isMcpTool, type ClientToolCall } from '../../../judge/tool-names.ts';
 import { completeTerms } from '../../../judge/terms.ts';
 import type { RuleSet } from '../../../judge/loaded-rules.ts';
 import { judgeCall, type Judgement } from '../rule-set.ts';
-import type { ClientToolCall } from '../../../judge/tool-names.ts';
 
 /** The comment with which an agent requests an approval for a denied call: `# ask: REASON`. */
 const ASKS = /\s#\s*ask:\s*(\S[^\n]*)$/;
