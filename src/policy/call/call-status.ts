@@ -2,7 +2,7 @@ import type { ActionRequest } from '../approval/request-state.ts';
 import { isErased } from '../retention.ts';
 import type { CallRequest } from './call-request.ts';
 
-/** The states of a tool call's action. ARCHITECTURE.md draws them. */
+/** The states of a tool call's action. src/integrations/README.md draws them. */
 export type CallStatus =
   /** People have not decided yet. */
   | 'pending'
