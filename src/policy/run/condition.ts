@@ -335,7 +335,8 @@ function toJson(value: unknown): Json {
     if (typeof each === 'number' && !Number.isFinite(each)) throw new Error(`returns ${each}, which is not a number`);
     if (each instanceof Map) return Object.fromEntries(each) as unknown;
     if (typeof each !== 'bigint') return each;
-    return Number.isSafeInteger(Number(each)) ? Number(each) : String(each);
+    if (Number.isSafeInteger(Number(each))) return Number(each);
+    throw new Error(`returns ${each}, which would lose digits as a number; keep it as a string`);
   });
   return JSON.parse(text) as Json;
 }

@@ -66,9 +66,9 @@ describe('an integer above 2^53 from any Temporal client', () => {
     expect(answer).toMatchObject({ status: 'pending', message: expect.stringContaining('too large') });
   });
 
-  it('keeps its digits as the value of an expression', () => {
+  it('is refused as the value of an expression', () => {
     const request = aRunRequest([anAgentStage()], { variables: { account: { cel: ID } } });
 
-    expect(validateRunRequest(request, 'run')).toMatchObject({ variables: { account: ID } });
+    expect(JSON.stringify(validateRunRequest(request, 'run'))).toContain(`${ID}, which would lose digits`);
   });
 });
