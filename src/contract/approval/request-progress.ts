@@ -79,10 +79,10 @@ export interface JudgeInput {
    * messages are queued.
    */
   readonly untilMs?: number;
-  /**
-   * Set if an executor claimed the draft, so that its effect may have happened even if the database does not show it.
-   */
+  /** Set if an executor may have claimed the draft, so that its effect may have happened even if the database lacks it. */
   readonly mayHaveBegun?: true;
+  /** Set if an executor has certainly claimed it. */
+  readonly hasClaimed?: true;
   /** The run whose workflow shows what the request waits for. */
   readonly shownOn?: string;
 }

@@ -39,11 +39,12 @@ export async function dispatchOnce(step: EffectStep, version: number): Promise<R
       seen = Math.max(seen, reportedVersion(failed) ?? seen);
     }
   }
+  // Only an attempt that has claimed its draft reports a later version.
+  const hasClaimed = step.do === 'look up' || seen > version;
   try {
-    return await lookUp({ seen, error }, step.withinMs);
+    return await lookUp({ seen, error, hasClaimed }, step.withinMs);
   } catch {
-    // Only an attempt that has claimed its draft reports a later version.
-    return { lost: error, seen, hasClaimed: step.do === 'look up' || seen > version };
+    return { lost: error, seen, hasClaimed };
   }
 }
 

@@ -106,6 +106,7 @@ export class Request {
       messages,
       ...(messages.length === this.messages.length && { untilMs: Date.now() }),
       ...(mayHaveBegun && { mayHaveBegun }),
+      ...(this.hasLostClaim && { hasClaimed: true }),
     });
     this.applyJudged(judged);
     if (judged.answers !== undefined) this.messages.answerBatch(judged.answers);

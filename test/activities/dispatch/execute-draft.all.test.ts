@@ -136,11 +136,15 @@ describe('while the Temporal server cannot be reached', () => {
       if (reported.length === 2 || reported.length === 3) await unreachable();
     };
 
-    const done = await desk.carryOut(request.draftId, { report });
+    const { version: seen } = await desk.pass(request.draftId);
+    const { version: latest } = await desk.tell(request.draftId, 'changed');
+
+    const done = await desk.carryOut(request.draftId, { report, seen });
 
     expect(done.next).toMatchObject({ result: { status: 'completed' } });
-    const [first = 0, ...rest] = reported;
-    expect(rest).toEqual([first + 1, first + 1, first + 1]);
+    // Only the claim raises the reported version, although a message has changed the row.
+    expect(latest).toBeGreaterThan(seen);
+    expect(reported).toEqual([seen, latest + 1, latest + 1, latest + 1]);
   });
 
   it('starts nothing if the claim cannot be reported in time', async () => {

@@ -25,7 +25,7 @@ import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { tokenFor } from '../../support/tokens.ts';
-import { until } from '../../support/until.ts';
+import { until, within } from '../../support/until.ts';
 
 let mandate: Mandate;
 let receiver: Receiver;
@@ -115,6 +115,16 @@ describe.each(MOMENTS)('a database that is set back, to a moment %s, while an ef
     );
     expect(alerts).toMatchObject([{ message: expect.stringContaining('restored from a backup') }]);
   });
+});
+
+it("doesn't take a lost claim for no claim when a message has raised the row to the claim's version", async () => {
+  const { handle, request } = await setBackDuring('/slow-500/3000', 'after its approval');
+
+  await handle.signal('goOn');
+
+  await expect(within('the end', handle.result())).rejects.toMatchObject({ cause: { type: 'RequestLost' } });
+  expect((await mandate.store.requests.get(request.draftId))?.state.draft?.status).toBe('needs_reconciliation');
+  expect(receiver.count(request.draftId)).toBe(1);
 });
 
 it('restores the end of a run that changes at the same time', async () => {
