@@ -10,9 +10,10 @@
 //    (request/dispatch-once.ts).
 // 3. If no result comes back, the outcome is unknown. Lookups or an operator settle it, and nothing runs it again.
 //
-// The workflow's ID is `action/<draftId>`, and that ID is the row's key too. An agent that restarts derives the same ID
-// for the same proposal, so it finds this action instead of creating another. Two different actions with the same
-// content are another problem, which a kind's `key` solves (store/dispatch/claims.ts).
+// The workflow's ID is `action/<draftId>`, and `draftId` is the row's key. For an agent's action, it's a keyed hash of
+// the agent's stage and its name for the proposal. An agent that restarts and repeats a proposal gets the same ID, so
+// it finds this action instead of creating another. Two different actions with the same content are another problem,
+// which a kind's `key` solves (store/dispatch/claims.ts).
 
 import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
 import { runRequest } from './approval.ts';

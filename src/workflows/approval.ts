@@ -3,13 +3,13 @@
 // step: wait, carry out, look up or end.
 //
 // The order in the loop matters. Messages come first, so a decision that arrived before the deadline counts even if no
-// worker was running at the time, and a cancellation is judged before an effect that hasn't started. The workflow only
-// ends once no message is waiting, and once an activity has recorded the end. A completed workflow whose end is missing
-// from the database therefore proves that the database was restored.
+// worker was running at the time. Once `carryOut` is scheduled, a cancellation races with its claim, and whichever
+// changes the row first wins. The workflow only ends once no message is waiting, and once an activity has recorded the
+// end. A completed workflow whose end is missing from the database therefore proves that the database was restored.
 //
-// If the worker dies, Temporal replays the history and the loop continues where it was. An activity that had already
-// committed is retried, and the row answers that call as it did the first time. `carryOut` is the exception, because
-// it's never retried.
+// If the worker dies, Temporal replays the history and the loop continues where it was. Temporal may then repeat an
+// activity that had already committed. The repeat sees that the row has moved on, changes nothing, and returns the next
+// step. `carryOut` is the exception, because it's never retried.
 //
 // A cancellation is only a message. If it interrupted the loop, an effect that is running would lose its outcome.
 

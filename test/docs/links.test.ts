@@ -4,9 +4,10 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const pages = [...readdirSync(ROOT), ...['docs', 'decisions', 'examples', 'deploy', 'soak'].flatMap(filesIn)].filter(
-  (name) => name.endsWith('.md') && !name.includes('node_modules'),
-);
+const pages = [
+  ...readdirSync(ROOT),
+  ...['docs', 'decisions', 'examples', 'deploy', 'soak', 'src/integrations'].flatMap(filesIn),
+].filter((name) => name.endsWith('.md') && !name.includes('node_modules'));
 
 it.each(pages)('%s has only working links and anchors', (page) => {
   const broken = linksOf(page).filter((link) => {

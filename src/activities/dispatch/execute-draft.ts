@@ -4,18 +4,19 @@
 // 1. Claim the action (claim-draft.ts). Before the commit, nothing is used up, and the action is tried again. From the
 //    commit on, it's `executing`, and no call can claim it again. A crash now leaves an unknown outcome, even though
 //    the effect hasn't started, because no other process can tell.
-// 2. Report the claim's version to Temporal. The database can lose the claim in a restore, so a second system has to
-//    know before the world changes. If other actions depend on the claim, through a key, a budget or a check for
-//    duplicates, Temporal also gets a copy of it under an ID that can only be used once. If that ID is taken, the
-//    action was claimed before a restore, and doesn't start.
+// 2. Report the claim's version to Temporal, in a heartbeat that it has to acknowledge. The database can lose the claim
+//    in a restore, so a second system has to know before the world changes. If other actions depend on the claim,
+//    through a key, a budget or a check for duplicates, Temporal also gets a copy of it under an ID that can only be
+//    used once. If that ID is taken, the action was claimed before a restore, so it doesn't start, and its outcome is
+//    unknown.
 // 3. Check the clock. A process that was suspended may wake up after an operator has answered "did not happen", so the
 //    effect has to begin within ten seconds of the claim. It takes Temporal twenty to give up on a silent executor.
 // 4. Run the effect (attempts.ts). It's only repeated if the kind itself reports a temporary failure, which means that
 //    nothing happened. An exception or a crash leaves an unknown outcome.
 // 5. Record the outcome. A crash before this commit loses a known result, so the outcome is unknown too.
 //
-// If step 2 or 3 gives up, this call knows that nothing has started, and records a failure. The claim is never given
-// back: another try needs a new action.
+// If Temporal doesn't answer or the time is up, this call knows that nothing has started, and records a failure. The
+// claim is never given back: another try needs a new action.
 
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import { createFailure } from '../../failures.ts';

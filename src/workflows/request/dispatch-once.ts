@@ -1,16 +1,17 @@
 // Asks an executor to carry out an approved action, and finds out what happened if it doesn't answer.
 //
 // A failed or timed-out `carryOut` says nothing about the effect: the executor may have died before its claim, or right
-// after the payment. So the workflow never repeats it on its own. It calls `lookUp`, which starts nothing and reads the
-// row:
+// after the payment. So the workflow never repeats it on its own. It calls `lookUp` on any executor, which starts
+// nothing and reads the row:
 //
 // - `approved`: there is no claim, so nothing has started. The next step is `carry out` again, after a delay.
 // - `executing`: the effect may have happened. The kind's own lookup may find it, and otherwise the outcome is unknown.
 // - A final status: the outcome was recorded, and only the answer was lost.
 //
 // The first case would be wrong after a restore, which can turn `executing` back into `approved`. That's why the
-// executor reports the claim's version to Temporal before it starts the effect. A failure or a timeout carries that
-// version back here, `lookUp` gets it as `seen`, and refuses the older row.
+// executor sends the claim's version to Temporal in a heartbeat before it starts the effect. The activity's failure or
+// timeout carries that version back here, and `lookUp` then refuses a row that lacks the claim. Until then, the
+// workflow only waits for that activity, so it can't start another.
 
 import { proxyActivities } from '@temporalio/workflow';
 import type { ExecutorActivities } from '../../activities/index.ts';

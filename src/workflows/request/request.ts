@@ -1,14 +1,15 @@
 // The little that a request's workflow remembers: its unjudged messages, its next step, and the latest version of its
 // row.
 //
-// Each change of the row raises its version. The workflow passes the highest version that it has seen to each activity
-// that judges messages or executes, as `seen`. Temporal keeps that number outside the database, so a row with a lower
-// version can only mean that the database went back in time. The request then ends without starting anything. If an
-// attempt may have begun in the lost time (`mayHaveBegun`), its outcome becomes unknown instead of "not executed".
+// Each change of the row raises its version, except for the marks that `mandate restore` adds. The workflow passes the
+// highest version that it has seen to each activity that judges messages or executes, as `seen`. Temporal keeps that
+// number outside the database, so a row with a lower version can only mean that the database went back in time. The
+// request then ends without starting anything. If an attempt may have begun in the lost time (`mayHaveBegun`), its
+// outcome becomes unknown instead of "not executed".
 //
 // At most one attempt or lookup is in flight, and it runs beside the loop, so that decisions are still answered during
-// a long effect. That only saves work. A reset starts another attempt whatever this class remembers, and it's the claim
-// that stops it.
+// a long effect. The guarantee doesn't rest on that. If an operator resets the workflow, it forgets all of this and
+// calls `carryOut` again, which finds that the row is no longer `approved`.
 
 import { allHandlersFinished, CancellationScope, condition, workflowInfo } from '@temporalio/workflow';
 import type {
