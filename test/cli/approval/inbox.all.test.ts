@@ -224,7 +224,7 @@ describe('a refund in cents', () => {
   it('is approved in one line that shows what an edit amounts to', async () => {
     const id = await refund('A-3', { amount: 24900 });
 
-    expect(await print('approve', id, '--as', 'ana', '--edit', 'amount=100')).toBe(
+    expect(await print('approve', id, '--as', 'ana', '--edit', 'amount=100', '--unseen')).toBe(
       'Approved by ana: Refund 1.00 EUR for order A-3 (edited). Changed Amount from 249.00 EUR to 1.00 EUR.',
     );
   });
