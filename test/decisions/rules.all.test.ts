@@ -48,7 +48,7 @@ it.each(['web', 'terminal', 'email', 'slack', 'phone'] as const)(
     expect(view.text).not.toMatch(/rulesVersion|\/sessions\//);
     const background = way === 'phone' ? [] : ['A tiny payment', 'It is overdue', 'Money leaves', item.runId];
     for (const text of background) expect(view.text).toContain(text);
-    expect(view.text.includes(IBAN)).toBe(way === 'web');
+    expect(view.text.includes(IBAN)).toBe(way === 'web' || way === 'terminal');
     expect(await view.decide()).toBe('accepted');
     expect(await result()).toMatchObject({ receipt: { cents: 120_000 } });
   },

@@ -66,7 +66,7 @@ describeOnSharedDatabases('what Mandate says about a call', (useDatabase) => {
     beforeAll(async () => {
       ({ id } = await send('refund', {}));
       await setBack();
-      printed = (await cli.run(['approve', id, '--as', 'ana'])).stdout;
+      printed = (await cli.run(['approve', id, '--as', 'ana', '--unseen'])).stdout;
     });
 
     it('tells its approver of the hold', () => {
