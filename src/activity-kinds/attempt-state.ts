@@ -90,7 +90,7 @@ async function toAttemptState(described: ActivityExecutionDescription): Promise<
   const isFinal = nonRetryable === true || hasEndedLate(described);
   const error = { message: errorMessage(failure), type: type ?? '' };
   if (isRefusalByWorker({ ...error, stack: failure?.stack ?? '' }, activityType))
-    return { id, is: 'not_started', ...error, message: explainRefusal(failure), isFinal };
+    return { id, is: 'not_started', message: explainRefusal(failure), isFinal };
   return { id, is: 'failed', ...error, isFinal };
 }
 

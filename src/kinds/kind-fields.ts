@@ -10,7 +10,8 @@ export function describeKindFields({ definition, activity }: KindSchemas): KindF
   // JSON Schemas can't transform, so an activity gets the fields that they accept.
   const side = activity === undefined ? 'output' : 'input';
   const targets = readSchemaShapes(definition.target, side);
-  const payloads = readSchemaShapes(definition.payload, side);
+  const written = readSchemaShapes(definition.payload, 'input');
+  const payloads = side === 'input' ? written : readSchemaShapes(definition.payload, side);
   const fromRun = Object.fromEntries((activity?.inputs ?? []).map((name) => [name, ANY_SHAPE]));
   const merge = (target: FieldShape, payload: FieldShape): FieldShape => ({
     fields: { ...target.fields, ...payload.fields, ...fromRun },
@@ -18,6 +19,6 @@ export function describeKindFields({ definition, activity }: KindSchemas): KindF
   });
   return {
     input: targets.flatMap((target) => payloads.map((payload) => merge(target, payload))),
-    payload: readSchemaShapes(definition.payload, 'input'),
+    payload: written,
   };
 }

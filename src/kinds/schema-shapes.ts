@@ -30,7 +30,7 @@ const MAX_PARTS = 2_000;
 /** Returns the forms of the values on one side of a schema. They're open wherever its library doesn't list them. */
 export function readSchemaShapes(schema: unknown, side: Side): readonly FieldShape[] {
   try {
-    return readJsonSchema(toJsonSchema(schema as LibrarySchema, side));
+    return listShapes(toJsonSchema(schema as LibrarySchema, side));
   } catch {
     // Some libraries refuse to convert a transform.
     return ANY_SHAPE;
@@ -84,7 +84,7 @@ function convertZod3({ _def: definition = {} }: LibrarySchema, side: Side): Json
   }
 }
 
-function readJsonSchema(root: Json): readonly FieldShape[] {
+function listShapes(root: Json): readonly FieldShape[] {
   let parts = 0;
 
   /** `followed` has the references that have led here. */

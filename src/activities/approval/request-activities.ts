@@ -1,5 +1,4 @@
 import type { NoEffectReport, PossibleEffect } from '../../activity-kinds/rule-out-effect.ts';
-import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import type { RequestProgress, JudgedMessages, JudgeInput } from '../../contract/approval/request-progress.ts';
 import { Reconciliation, type ReconcileAnswer } from '../../contract/dispatch/dispatch.ts';
 import { requestIdOf } from '../../contract/ids.ts';
@@ -130,7 +129,7 @@ async function reconcileAction(
     }
     const { by } = verified;
     const report = { id, digest, kind: name.kind, by, workerDied: workerDied === true };
-    const objection = outcome === 'did_not_happen' ? await findPossibleEffect(name, report, deps) : undefined;
+    const objection = outcome === 'did_not_happen' ? await findPossibleEffect(report, deps) : undefined;
     if (objection !== undefined) return { outcome: 'NotUnknown', status, ...objection };
     if (status === 'approved' && outcome === 'did_not_happen') {
       nextStep = await confirmHeldDraft(existing, { by, reason }, call, deps);
@@ -152,10 +151,9 @@ async function reconcileAction(
 }
 
 async function findPossibleEffect(
-  action: DraftIdentity,
   report: NoEffectReport,
   { store, ruleOutEffect }: RequestDeps,
 ): Promise<PossibleEffect | undefined> {
-  const running = report.workerDied ? undefined : await findRunningAttempt(action, store);
+  const running = report.workerDied ? undefined : await findRunningAttempt(report, store);
   return running ?? ruleOutEffect?.(report);
 }

@@ -5,7 +5,7 @@ import type { ActionRequest, RequestState } from '../../policy/approval/request-
 import { digestGist } from '../../policy/call/remarks.ts';
 import { OPEN_OR_DONE, STARTED_STATUSES, digestKey, pickKeyHolder } from '../../policy/dispatch/action-key.ts';
 import { readAdjustmentsField } from '../../policy/dispatch/adjustments.ts';
-import { currentAction, type DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
+import { currentAction, isBeforeClaim, type DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
 import { toRuleInput } from '../../policy/dispatch/ruling.ts';
 import type { Store } from '../../store/open.ts';
 
@@ -25,8 +25,7 @@ export function followEditedKey(state: RequestState): RequestState {
   const { draft, question } = state;
   if (draft?.key === undefined || question === undefined) return state;
   const { action, digests } = question.approval;
-  const isWaiting = draft.status === 'pending' || draft.status === 'approved';
-  if (!isWaiting || digests.length === 1) return state;
+  if (!isBeforeClaim(draft) || digests.length === 1) return state;
 
   const ready = parseActionWithItsKind(action, readAdjustmentsField(question.subject.context));
   if (!ready.ok || ready.key === undefined) return state;

@@ -22,7 +22,10 @@ export async function logIfOverdue(running: Promise<unknown>, entry: AttemptEntr
 }
 
 /** Returns an objection to `did_not_happen` while the executor that has claimed the action is still running its code. */
-export async function findRunningAttempt(action: DraftIdentity, store: Store): Promise<PossibleEffect | undefined> {
+export async function findRunningAttempt(
+  action: Pick<DraftIdentity, 'id' | 'kind'>,
+  store: Store,
+): Promise<PossibleEffect | undefined> {
   const last = (await listActionAttempts(action, store)).at(-1);
   if (last?.outcome !== 'begun') return undefined;
   const claim = await store.claims.get(action.id);
