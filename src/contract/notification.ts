@@ -154,7 +154,7 @@ export interface Delivery {
   readonly isToApprovers?: boolean;
   /** What people are told about the notification's run. It's read for each attempt, and never stored. */
   readonly runTitle?: string;
-  readonly runNotices?: readonly string[];
+  readonly runNotices?: readonly { readonly text: string; readonly isRoutine?: true }[];
   /** When the notification was created. */
   readonly time: string;
 }

@@ -47,15 +47,43 @@ export function countOwnDecimals(amount: Json | undefined): number {
  * Returns `1,061.50 EUR` for a number, or for a number in a text, and undefined for other values. It never rounds,
  * because approvers must see the amount that will be paid.
  */
-export function formatMoney(amount: Json, { currency = '', isInCents, decimals }: MoneyUnit = {}): string | undefined {
+export function formatMoney(amount: Json, unit: MoneyUnit = {}): string | undefined {
+  const decimal = toDecimal(amount, unit);
+  return decimal && formatDecimal(decimal, unit.currency);
+}
+
+/** Returns the amount in whole units, such as `1061.50`. */
+export function toDecimal(amount: Json, { currency, isInCents, decimals }: MoneyUnit): string | undefined {
   const text = typeof amount === 'number' || typeof amount === 'string' ? String(amount) : '';
   const [, sign = '', whole, fraction = ''] = DECIMAL.exec(text) ?? [];
   if (whole === undefined || (isInCents === true && fraction !== '')) return undefined;
   const places = decimals ?? countDecimals(currency);
-  const digits = isInCents === true ? whole.padStart(places + 1, '0') : whole + fraction.padEnd(places, '0');
-  const point = isInCents === true ? digits.length - places : whole.length;
-  const units = BigInt(digits.slice(0, point)).toLocaleString('en');
-  return `${sign}${units}${point < digits.length ? '.' : ''}${digits.slice(point)} ${currency}`.trim();
+  return sign + (isInCents === true ? insertPoint(whole, places) : joinDigits(whole, fraction.padEnd(places, '0')));
+}
+
+/** Adds up results of `toDecimal` exactly, and formats the sum. */
+export function formatSum(amounts: readonly string[], currency: string): string {
+  const parts = amounts.map((amount) => amount.split('.'));
+  const places = Math.max(...parts.map(([, fraction = '']) => fraction.length));
+  const sum = parts.reduce(
+    (total, [whole = '', fraction = '']) => total + BigInt(whole + fraction.padEnd(places, '0')),
+    0n,
+  );
+  return formatDecimal(sum < 0n ? `-${insertPoint(String(-sum), places)}` : insertPoint(String(sum), places), currency);
+}
+
+function insertPoint(units: string, places: number): string {
+  const digits = units.padStart(places + 1, '0');
+  const point = digits.length - places;
+  return joinDigits(digits.slice(0, point), digits.slice(point));
+}
+
+function joinDigits(whole: string, fraction: string): string {
+  return fraction === '' ? whole : `${whole}.${fraction}`;
+}
+
+function formatDecimal(decimal: string, currency = ''): string {
+  return `${decimal.replace(/\d+/, (whole) => BigInt(whole).toLocaleString('en'))} ${currency}`.trim();
 }
 
 /** Returns `129.90` for 129.9, and undefined for a whole number, which may count cents. */

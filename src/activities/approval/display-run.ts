@@ -1,5 +1,5 @@
 import type { DisplayedRun } from '../../contract/approval/request-display.ts';
-import type { LabelledText } from '../../contract/call/shown-call.ts';
+import type { LabelledText, ShownWarning } from '../../contract/call/shown-call.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { valuesText } from '../../policy/review/values-text.ts';
 import type { Store } from '../../store/open.ts';
@@ -18,12 +18,13 @@ const MAX_TEXT = 1_000;
 export async function displayRun(state: RequestState, store: Store): Promise<DisplayedRun | undefined> {
   const context = await readRunContext(state, store);
   if (context === undefined) return undefined;
-  const { actions, objective, plan, planId } = context;
+  const { actions, objective, plan, planId, isUrgent } = context;
   const problems = actions.filter(({ problem }) => problem !== undefined).slice(0, MAX_PROBLEMS);
   const others = actions.filter(({ problem }) => problem === undefined).slice(0, MAX_OTHERS);
   const planText = typeof plan === 'object' ? Object.keys(plan).length > 0 && valuesText(plan) : plan;
   return {
     notices: listRunNotices(context),
+    isUrgent,
     problems: problems.map(describeAction),
     others: others.map(describeAction),
     omitted: actions.length - problems.length - others.length,
@@ -36,8 +37,14 @@ export async function displayRun(state: RequestState, store: Store): Promise<Dis
 }
 
 /** Returns all that a message may say about a run, because it can reach people who can't sign in. */
-export function listRunNotices(context: RunContext | undefined): string[] {
-  return [context?.problemNotice, context?.stepNotice, context?.textPlanNotice].filter((text) => text !== undefined);
+export function listMessageNotices(context: RunContext): ShownWarning[] {
+  return listRunNotices(context).map((text) =>
+    context.isUrgent && text === context.problemNotice ? { text } : { text, isRoutine: true },
+  );
+}
+
+function listRunNotices({ problemNotice, stepNotice, textPlanNotice }: RunContext): string[] {
+  return [problemNotice, stepNotice, textPlanNotice].filter((text) => text !== undefined);
 }
 
 function describeAction({ label, title, error }: RunAction): LabelledText {

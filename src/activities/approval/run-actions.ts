@@ -1,5 +1,6 @@
 import { Action } from '../../contract/action.ts';
 import { canonicalize } from '../../contract/canonical.ts';
+import { readExactPlan } from '../../contract/agent/exact-plan.ts';
 import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
@@ -33,6 +34,10 @@ export interface RunAction {
   readonly isDone?: boolean;
   /** Unset if it's done or open, or if it has been corrected since. */
   readonly problem?: 'failed' | 'unknown' | 'not_run' | undefined;
+  /** Set if its outcome is unknown, or if it has failed and the job hasn't moved on since. */
+  readonly isUrgent?: boolean;
+  /** Set for a step that approvers left out, before the step that the request is about. */
+  readonly isUnticked?: boolean;
   readonly error?: string | undefined;
   readonly errorCause?: ErrorCause | undefined;
 }
@@ -64,11 +69,36 @@ export async function listRunActions(
   const ledgers = hasProblems ? await Promise.all(runs.map((each) => store.ledger.listEntries({ run: each }))) : [];
   const attempts = ledgers.toReversed().flatMap((entries) => listProposedActions(entries, KIND_CHECKS));
   const madeUp = findMadeUp([own, ...others], attempts);
+  // A later plan says itself what has become of the steps of the stage's earlier ones.
+  const toldStage = readExactPlan(own.question?.approval.action)?.before && own.question?.subject.stage;
+  const isTold = ({ draft: { step, request } }: ActionRequest): boolean =>
+    step !== undefined && request.run === run && request.stage === toldStage;
+  const uncorrected = listUncorrectedRefusals(attempts, ledgers[0] ?? [], own.requestId).filter(
+    ({ planId, stage }) => planId === undefined || stage !== toldStage,
+  );
+  const actions = others.flatMap((each, index) => {
+    const described = describeAction(each, madeUp.has(each.requestId));
+    const isUrgent = needsAttention(each, described, [own, ...others.slice(0, index)]);
+    return isTold(each) && described.problem !== 'unknown' ? [] : { ...described, isUrgent };
+  });
   return [
-    ...others.map((each) => describeAction(each, madeUp.has(each.requestId))),
-    ...listRefused(refusals, listUncorrectedRefusals(attempts, ledgers[0] ?? [], own.requestId)),
-    ...(own.draft === undefined || agent === undefined ? [] : listUnticked(agent, own.draft)),
+    ...(agent === undefined || own.draft === undefined ? [] : listUnticked(agent, own.draft)),
+    ...actions,
+    ...listRefused(refusals, uncorrected),
   ].toSorted((a, b) => ORDER.indexOf(a.problem) - ORDER.indexOf(b.problem));
+}
+
+/** A job has moved on from a failure once its kind has succeeded again, or approvers have accepted another plan. */
+function needsAttention({ draft }: ActionRequest, { problem }: RunAction, later: readonly RequestState[]): boolean {
+  if (problem !== 'failed') return problem === 'unknown';
+  const isSuccess = (other: DraftState): boolean =>
+    other.status === 'completed' && other.request.action.kind === draft.request.action.kind;
+  const isInLaterPlan = ({ step, request }: DraftState): boolean =>
+    draft.step !== undefined &&
+    step !== undefined &&
+    step.planId !== draft.step.planId &&
+    request.stage === draft.request.stage;
+  return !later.some((other) => other.draft !== undefined && (isSuccess(other.draft) || isInLaterPlan(other.draft)));
 }
 
 /** Returns a run, followed by those that it restarts. */
@@ -144,11 +174,12 @@ function identifySubject({ kind, target, payload }: Action, keyDigest = ''): str
   return canonicalize([kind, target, keyDigest, Object.keys(target).length > 0 || payload]);
 }
 
+/** The step's approvers may not have seen the plan, and the step may depend on one that was left out. */
 function listUnticked({ stepList, planProgress }: AgentRecord, { step }: DraftState): RunAction[] {
   // The record only has the list of the latest plan.
-  if (step !== undefined && step.planId !== planProgress?.requestId) return [];
-  const before = stepList?.steps.slice(0, step?.number) ?? [];
+  if (step === undefined || step.planId !== planProgress?.requestId) return [];
+  const before = stepList?.steps.slice(0, step.number) ?? [];
   return before
-    .filter((_, index) => planProgress?.skip.includes(index + 1))
-    .map((each) => ({ title: redactSecrets(each.step.title), label: 'Skipped', problem: 'not_run' }));
+    .filter((_, index) => planProgress.skip.includes(index + 1))
+    .map((each) => ({ title: redactSecrets(each.step.title), label: 'Unticked in the plan', isUnticked: true }));
 }

@@ -15,7 +15,7 @@ export function requestContextText({ item, display }: RequestDetails, width: num
   // An exact plan's list has the objective.
   const objective = plan === undefined ? run?.objective : undefined;
   const rows: Row[] = [
-    ['warning', run?.notices.map(escapeControls).join('\n')],
+    [run?.isUrgent === false ? 'note' : 'warning', run?.notices.map(escapeControls).join('\n')],
     ['problems', labelledValuesText(run?.problems ?? [])],
     ['part of', name && escapeControls(name)],
     ['objective', objective && !name?.endsWith(objective) ? quoteLines(objective) : undefined],

@@ -34,6 +34,8 @@ export interface ShownWarning {
   readonly link?: { readonly name: string; readonly path: string; readonly isApproved: boolean };
   /** The changes to an MCP tool's definition. */
   readonly diff?: string;
+  /** Set if it only explains why approvers are asked, so that it's shown as a note. */
+  readonly isRoutine?: true;
 }
 
 /** What an approver reads about a call that needs approval. */

@@ -56,8 +56,9 @@ export function showWarning(warning: Warning, zone: string | undefined, show: re
         ...(diff !== '' && { diff }),
       };
     }
-    case 'possible_duplicate':
     case 'outside_plan':
+      return { text: warning.text, ...(warning.isRoutine && { isRoutine: true }) };
+    case 'possible_duplicate':
     case 'similar_action':
     case 'advice':
     case 'other':

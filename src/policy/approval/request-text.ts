@@ -4,8 +4,8 @@ import type { DisplayedCall } from '../../contract/call/call-display.ts';
 import { formatReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Json } from '../../contract/json.ts';
 import { factRows } from '../call/fact-rows.ts';
+import { asText } from '../../values/own-value.ts';
 import { toEscapedJson, formatTwoColumns, escapeControls } from '../../values/plain-text.ts';
-import { describeIrreversibleSteps } from '../plan/list-text.ts';
 import { readRequestedPlan } from '../plan/requested-plan.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
@@ -27,6 +27,8 @@ export interface PlaceInRun {
   readonly agentId?: string | undefined;
   /** Set if the target and the payload are shown in another way, such as a list of files or steps. */
   readonly omitsAction?: boolean;
+  /** Set if the title is shown above the rows. */
+  readonly omitsTitle?: boolean;
 }
 
 /**
@@ -55,9 +57,8 @@ export function requestText(
       ? actionRequestRows(item, placeInRun, shown)
       : codingAgentCallRequestRows(item, call, shown)),
     ['to approve', item.newDuplicates && `mandate approve ${item.requestId} --despite ${item.newDuplicates.join(',')}`],
-    ['digest', item.digest],
     ['risk', escapeOptional(item.risk)],
-    isListedPlan ? ['warning', describeIrreversibleSteps(item)] : ['reversible', reversibleText(item)],
+    ['reversible', isListedPlan ? undefined : reversibleText(item)],
     ['WARNING', nonDelegable === undefined ? undefined : restrictedEffectsWarning(nonDelegable, item.digest)],
     ['approvers', deciders],
     ['needs', isOpen(item) ? missingVotesText(item) : undefined],
@@ -80,7 +81,21 @@ export function requestText(
       ? ['deadline', `${timeText(item.deadline)}; then ${timeoutEffectText(item)}`]
       : ['status', closedStatusText(item, timeText)],
     ['ended', escapeOptional(item.withdrawal)],
+    ['requester', escapeControls(item.requester)],
+    ...(call === undefined ? originRows(item, placeInRun) : []),
+    ['request', escapeControls(item.requestId)],
+    ['digest', item.digest],
   ]);
+}
+
+function originRows({ context: { agent }, stage, runId, action }: InboxItem, placeInRun: PlaceInRun): Rows {
+  return [
+    // Proposals contain the name of their agent. The requests of gates have none.
+    ['agent', escapeOptional(typeof agent === 'string' ? agent : placeInRun.agentId)],
+    ['stage', escapeOptional(stage ?? placeInRun.stage)],
+    ['run', escapeOptional(runId)],
+    ['kind', escapeControls(action.kind)],
+  ];
 }
 
 type Rows = readonly (readonly [string, string | undefined])[];
@@ -90,7 +105,7 @@ function codingAgentCallRequestRows(
   call: CodingAgentCallRequest,
   shown: DisplayedCall | undefined,
 ): Rows {
-  const { requestId, requester, title, context } = item;
+  const { title, context } = item;
   return [
     // A line's title has amounts as money, where the arguments may count cents.
     [
@@ -101,8 +116,6 @@ function codingAgentCallRequestRows(
     ],
     ...codingAgentCallRows({ ...call, why: whyText(item, call, shown) }, shown),
     ...shownFactRows(item, shown),
-    ['request', escapeControls(requestId)],
-    ['requester', escapeControls(requester)],
   ];
 }
 
@@ -143,9 +156,9 @@ function citeRule(explanation: string, { rule }: InboxItem['context']): string {
 }
 
 function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun, shown: DisplayedCall | undefined): Rows {
-  const { action, runId } = item;
+  const { action } = item;
   const {
-    agent,
+    agent: _agent,
     titledBy,
     summary: _summary,
     reason,
@@ -157,14 +170,9 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun, shown: Displ
     ...context
   } = omitRuleFields(item);
   const { added, dropped } = formatAdjustments(item);
-  // Proposals contain the name of their agent. The requests of gates have none.
-  const proposer = typeof agent === 'string' ? agent : undefined;
+  const title = titleText(shown?.name ?? item.title, escapeOptional(asText(titledBy)));
   return [
-    ['request', escapeControls(item.requestId)],
-    [
-      'title',
-      titleText(shown?.name ?? item.title, escapeOptional(typeof titledBy === 'string' ? titledBy : undefined)),
-    ],
+    ['title', placeInRun.omitsTitle === true ? undefined : title],
     ['agent says', escapeOptional(readAgentTitle(item))],
     [
       'reason',
@@ -172,11 +180,6 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun, shown: Displ
     ],
     ['concern', typeof concern === 'string' ? escapeControls(concern) : undefined],
     ['found', typeof found === 'string' ? escapeControls(found) : undefined],
-    ['agent', escapeOptional(proposer ?? placeInRun.agentId)],
-    ['stage', escapeOptional(item.stage ?? placeInRun.stage)],
-    ['run', escapeOptional(runId)],
-    ['requester', escapeControls(item.requester)],
-    ['kind', escapeControls(action.kind)],
     ...(placeInRun.omitsAction === true ? [] : actionValueRows(item, shown)),
     ['filled in', added],
     ['left out', dropped && (added === undefined ? dropped : `${dropped}\n(or renamed, as filled in above)`)],

@@ -3,11 +3,12 @@ import { toLabel } from '../../values/label.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { truncateBeforeNumber } from '../../values/truncate.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
-import { describeIrreversibleSteps } from '../plan/list-text.ts';
+import { formatKindCount, summarizeDisplayedPlan } from '../plan/list-text.ts';
 import { appendSelection } from '../plan/skip.ts';
+import { countText } from '../review/phrases.ts';
 import { quoteLines } from '../review/values-text.ts';
 import { listActionLines } from './action-lines.ts';
-import { listMessageWarnings, type MessageRequest } from './message-request.ts';
+import { labelNotice, listMessageWarnings, type MessageRequest } from './message-request.ts';
 import { nameCaller, type BodyParts } from './request-body.ts';
 import { describeStatusToApprover, formatDeadlineLine, formatNeededLine } from './request-progress.ts';
 import { hiddenText } from './shown.ts';
@@ -23,6 +24,8 @@ const MAX_SUMMARY = 300;
 const MAX_WARNING = 250;
 const MAX_LINE = 200;
 const MAX_NAME = 60;
+const MAX_KINDS = 4;
+const MAX_KIND_LINE = 80;
 
 /**
  * Returns the text of a message for a phone, whose title names the request. The server that delivers it can read it, so
@@ -39,7 +42,7 @@ export function phoneText(
     const ending = truncate(request.withdrawal ?? describeStatusToApprover(request), MAX_SUMMARY);
     return appendSelection(escapeControls(ending), request);
   }
-  const { requestId, shownCall, kind, runTitle, runNotices = [] } = request;
+  const { requestId, shownCall, runTitle, runNotices = [] } = request;
   const call = readCodingAgentCall(request);
   const isWhole = canAnswer && hidden === undefined;
   const howToDecide =
@@ -48,10 +51,12 @@ export function phoneText(
       : 'Tap this message to decide in the web UI.';
   const lines = [
     formatLine('Part of: ', runTitle),
-    ...runNotices.map((text) => formatLine('Warning: ', text, isWhole ? Infinity : MAX_WARNING)),
+    ...runNotices.map((notice) =>
+      formatLine(`${labelNotice(notice)}: `, notice.text, isWhole ? Infinity : MAX_WARNING),
+    ),
     ...listWarningLines(request, isWhole),
     hidden && hiddenText(hidden, requestId, link),
-    ...(isWhole ? listActionLines(request) : [formatLine('Action: ', shownCall?.toolName ?? toLabel(kind), MAX_NAME)]),
+    ...(isWhole ? listActionLines(request) : listKindLines(request)),
     formatLine('Folder: ', call?.folder, isWhole ? Infinity : MAX_LINE),
     files,
     formatLine('Why: ', isWhole ? shownCall?.why : shownCall?.ruleReason),
@@ -65,8 +70,18 @@ export function phoneText(
   return lines.filter((line) => line !== undefined).join('\n');
 }
 
+/** Says what kind of thing is asked for, without any of its values. */
+function listKindLines(request: MessageRequest): (string | undefined)[] {
+  const { shownPlan, shownCall, kind } = request;
+  if (shownPlan === undefined) return [formatLine('Action: ', shownCall?.toolName ?? toLabel(kind), MAX_NAME)];
+  const { kinds } = summarizeDisplayedPlan(shownPlan, request);
+  const more = kinds.length > MAX_KINDS ? `- ${countText(kinds.length - MAX_KINDS, 'more kind')} of action` : undefined;
+  return [...kinds.slice(0, MAX_KINDS).map((each) => formatLine('- ', formatKindCount(each), MAX_KIND_LINE)), more];
+}
+
 function describeUndo(request: MessageRequest): string | undefined {
-  if (request.shownPlan !== undefined) return describeIrreversibleSteps(request);
+  // Its summary says what can't be undone.
+  if (request.shownPlan !== undefined) return undefined;
   // Every call of a coding agent is declared irreversible.
   return request.irreversible && readCodingAgentCall(request)?.isFromHook !== true
     ? "This can't be undone."
@@ -76,14 +91,14 @@ function describeUndo(request: MessageRequest): string | undefined {
 function listWarningLines(request: MessageRequest, isWhole: boolean): (string | undefined)[] {
   const warnings = listMessageWarnings(request);
   if (isWhole) {
-    return warnings.flatMap(({ text, url, diff }) => [
-      formatLine('Warning: ', text, Infinity),
-      url,
-      diff && quoteLines(diff.trimEnd()),
+    return warnings.flatMap((warning) => [
+      formatLine(`${labelNotice(warning)}: `, warning.text, Infinity),
+      warning.url,
+      warning.diff && quoteLines(warning.diff.trimEnd()),
     ]);
   }
   // This is the fallback for a message that is too long, so its own length must be bounded.
-  const [first, ...others] = warnings;
+  const [first, ...others] = warnings.filter(({ isRoutine }) => !isRoutine);
   const more = others.length === 0 ? undefined : 'Open the request to see its other warnings.';
   const url = (first?.url?.length ?? 0) <= MAX_LINE ? first?.url : undefined;
   return [formatLine('Warning: ', first?.text, MAX_WARNING), url, more];

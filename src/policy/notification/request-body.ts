@@ -7,10 +7,9 @@ import { readCodingAgentCall } from '../approval/agent-call-request.ts';
 import { isOpen, voteText } from '../approval/request-state.ts';
 import { findActionReversibility } from '../approval/request-undo.ts';
 import { omitRuleFields, readAgentTitle } from '../approval/ruled-request.ts';
-import { describeIrreversibleSteps } from '../plan/list-text.ts';
 import { quoteLines } from '../review/values-text.ts';
 import { listActionLines, quoteValuesUnder } from './action-lines.ts';
-import { listMessageWarnings, type MessageRequest } from './message-request.ts';
+import { labelNotice, listMessageWarnings, type MessageRequest } from './message-request.ts';
 import { describeMessageEvent, formatDeadlineLine, formatHeadline, formatNeededLine } from './request-progress.ts';
 import { hiddenText, type Hidden } from './shown.ts';
 
@@ -46,7 +45,7 @@ export function listRequestParagraphs(
   const whileOpen = (lines: Lines): Lines => (isOpen(request) ? lines : []);
   const paragraphs: Lines[] = [
     [formatHeadline(type, request), labelLine('Part of', request.runTitle), describeMessageEvent(type, request)],
-    whileOpen(request.runNotices?.map((text) => labelLine('Warning', text)) ?? []),
+    whileOpen(request.runNotices?.map((notice) => labelLine(labelNotice(notice), notice.text)) ?? []),
     whileOpen(listWarningLines(request)),
     [hidden && hiddenText(hidden, request.requestId, link)],
     [...listActionLines(request), ...listScopeLines(request)],
@@ -59,10 +58,10 @@ export function listRequestParagraphs(
 }
 
 function listWarningLines(request: MessageRequest): Lines {
-  const lines = listMessageWarnings(request).flatMap(({ text, url, diff }) => [
-    labelLine('Warning', text),
-    url,
-    diff && quoteLines(diff.trimEnd()),
+  const lines = listMessageWarnings(request).flatMap((warning) => [
+    labelLine(labelNotice(warning), warning.text),
+    warning.url,
+    warning.diff && quoteLines(warning.diff.trimEnd()),
   ]);
   const effects = listRestrictedEffects(request).map(toLabel).join(', ');
   if (effects === '') return lines;
@@ -86,7 +85,7 @@ function listBackgroundLines(item: MessageRequest): Lines {
   const common = [
     ...(reason === undefined ? [] : ['Reason given:', quoteLines(asText(reason) ?? toEscapedJson(reason, 2))]),
     labelLine('Risk', risk),
-    item.shownPlan === undefined ? describeUndo(item) : describeIrreversibleSteps(item),
+    item.shownPlan === undefined ? describeUndo(item) : undefined,
   ];
   if (call !== undefined) return [...common, labelLine('Requested by', nameCaller(item))];
   const others = Object.entries(omitRuleFields(item)).filter(([name]) => !OWN_FIELDS.has(name));

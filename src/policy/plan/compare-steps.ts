@@ -33,17 +33,13 @@ function warnOfClosest(likenesses: readonly (Likeness | undefined)[]): StepWarni
   return similar > 0 ? { code: 'same_target', text: `Similar to step ${similar}.` } : undefined;
 }
 
-function hasSameTarget({ action: one }: PlanStep, { action: other }: PlanStep): boolean {
-  return one.kind === other.kind && canonicalize(one.target) === canonicalize(other.target);
-}
-
 type Change = Pick<PlanStep, 'change' | 'was'>;
 
-/** Compares a revised list with the one that was sent back. Returns a change for each step, and the lost titles. */
+/** Compares a list with an earlier one. Returns a change for each step, and the earlier steps that have no match. */
 export function compareLists(
   before: readonly PlanStep[],
   after: readonly PlanStep[],
-): { readonly changes: Change[]; readonly removed: string[] } {
+): { readonly changes: Change[]; readonly removed: PlanStep[] } {
   const unmatched = [...before];
   const take = (matches: (old: PlanStep) => boolean): PlanStep | undefined => {
     const index = unmatched.findIndex(matches);
@@ -54,20 +50,52 @@ export function compareLists(
   // If one step moves to the end, only that one is marked.
   const moved = diffArrays([...before], reordered).flatMap(({ added, value }) => (added ? value : []));
 
+  const pairs = pairChangedSteps(
+    [...unmatched],
+    after.filter((_, index) => kept[index] === undefined),
+  );
   const changes = after.map((step, index): Change => {
     const same = kept[index];
     if (same !== undefined) return moved.includes(same) ? { change: 'moved' } : {};
-    const old = take((each) => each.title === step.title && hasSameTarget(each, step)) ?? takeOnlyMatch(step);
+    const old = take((each) => each === pairs.get(step));
     return old === undefined ? { change: 'added' } : { change: 'changed', was: listOldValues(old, step) };
   });
-  return { changes, removed: unmatched.map(({ title }) => title) };
+  return { changes, removed: unmatched };
+}
 
-  /** With several candidates, a guess could show the wrong old values. */
-  function takeOnlyMatch(step: PlanStep): PlanStep | undefined {
-    const isAlike = (other: PlanStep): boolean => hasSameTarget(other, step);
-    const rivals = after.filter((other, index) => kept[index] === undefined && isAlike(other));
-    return rivals.length === 1 && unmatched.filter(isAlike).length === 1 ? take(isAlike) : undefined;
+/** Pairs two steps if each is closer to the other than to any rival. A guess could show the wrong old values. */
+function pairChangedSteps(before: readonly PlanStep[], after: readonly PlanStep[]): Map<PlanStep, PlanStep> {
+  const [olds, news] = [before.map(toFingerprint), after.map(toFingerprint)];
+  const pairs = new Map<PlanStep, PlanStep>();
+  for (const own of news) {
+    const old = findClosest(own, olds);
+    if (old !== undefined && findClosest(old, news) === own) pairs.set(own.step, old.step);
   }
+  return pairs;
+}
+
+interface Fingerprint {
+  readonly step: PlanStep;
+  readonly subject: string;
+  readonly fields: ReadonlySet<string>;
+}
+
+function toFingerprint(step: PlanStep): Fingerprint {
+  const { kind, target, payload } = step.action;
+  const fields = new Set(Object.entries(payload).map((field) => canonicalize(field)));
+  return { step, subject: canonicalize([kind, target, step.keyDigest ?? null]), fields };
+}
+
+/** Returns the only step with the same target and key that has the most in common. The same title outweighs any values. */
+function findClosest(own: Fingerprint, others: readonly Fingerprint[]): Fingerprint | undefined {
+  const alike = others.filter(({ subject }) => subject === own.subject);
+  const scores = alike.map(({ step, fields }) => {
+    const sameFields = [...fields].filter((field) => own.fields.has(field)).length;
+    return sameFields + (step.title === own.step.title ? own.fields.size + 1 : 0);
+  });
+  const best = Math.max(...scores);
+  const closest = alike.filter((_, index) => scores[index] === best);
+  return closest.length === 1 ? closest[0] : undefined;
 }
 
 function listOldValues({ action: old }: PlanStep, { action: current }: PlanStep): JsonObject {

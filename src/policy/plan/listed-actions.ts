@@ -47,8 +47,9 @@ function selectRestarted(candidates: readonly EarlierEntry[]): RestartedAction[]
   return candidates.flatMap((each) => ('restarted' in each ? each.restarted : []));
 }
 
-function addDoneSteps({ steps, omitted }: EarlierPlans, added: readonly EarlierStep[]): EarlierPlans {
+function addDoneSteps({ steps, omitted, ...others }: EarlierPlans, added: readonly EarlierStep[]): EarlierPlans {
   return {
+    ...others,
     steps: [...steps, ...added].toSorted((a, b) => a.plan - b.plan || a.number - b.number),
     omitted: omitted
       .map((group) => (group.outcome === 'done' ? { ...group, count: group.count - added.length } : group))

@@ -28,7 +28,7 @@ import { ValueRows } from './value-rows.tsx';
 import { Values } from './values.tsx';
 import { Warnings } from './warnings.tsx';
 import { approvePlanText, PlanConfirmation } from './plan-decision.tsx';
-import { PlanTotals } from './plan-totals.tsx';
+import { PlanSummary } from './plan-summary.tsx';
 import { EarlierProblems } from './run-context.tsx';
 
 interface ConfirmProps extends FormProps {
@@ -105,7 +105,7 @@ export function ConfirmIrreversibleActionPage({
         </h1>
         <Warnings item={item} warnings={warnings} />
         <EarlierProblems job={job} />
-        {plan !== undefined && <PlanTotals item={item} steps={plan.steps} />}
+        {plan !== undefined && <PlanSummary steps={plan.steps} skip={plan.skip} hasFlags={false} />}
         <p>
           {escapeMisleadingCharacters(
             plan === undefined

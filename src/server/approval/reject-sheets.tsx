@@ -8,6 +8,7 @@ import type { Html } from '../frame/icon.tsx';
 import { HiddenDecisionFields, type FormProps } from './decide-form.tsx';
 import { doesMandateExecuteAction, isAnswer, requestPath } from './request-summary.ts';
 import { readFinding } from './finding.tsx';
+import { UNTICKED_FIELD } from './plan-ticks.ts';
 
 /** Shows buttons that reject with a common reason. "Not this way" opens the form for changes if there is one. */
 export function RejectWithReasonButtons({ hasChangesSheet = false }: { hasChangesSheet?: boolean }): Html {
@@ -98,7 +99,13 @@ export function ChangesSheet({ item, viewer, entered = {}, stepNotice }: SheetPr
       <p class="small">{explainChanges(item)} </p>
       {stepNotice !== undefined && <p>This also stops the plan, so its remaining steps lose their approval.</p>}
       {readRequestedPlan(item) !== undefined && (
-        <p class="unsent-ticks small danger">Your ticks aren't sent. Say here which steps to leave out.</p>
+        <>
+          <input type="hidden" name={UNTICKED_FIELD} />
+          <p class="if-unticked with-script small">The agent is also asked to leave out the steps that you unticked.</p>
+          <p class="if-unticked without-script small danger">
+            Your ticks aren't sent. Say here which steps to leave out.
+          </p>
+        </>
       )}
       <p class="unsent-edits small danger">
         Your edits aren't sent. Describe them here, or go back and approve your version.

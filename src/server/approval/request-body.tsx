@@ -31,16 +31,20 @@ export function RequestBody(props: BodyProps): Html {
   const author = nameAgent(findAuthor(state) ?? findAgentNamedInRequest(item) ?? item.requester);
   const finding = readFinding(item);
   const objective = item.review?.task === undefined && (
-    <Objective text={plan?.objective ?? job?.objective ?? run?.objective} title={title} />
+    <Objective text={job?.objective ?? run?.objective} title={title} />
   );
   return (
     <div class="request-body">
       {item.review !== undefined && <EvidenceSections review={item.review} title={title} />}
       <PatchSections patches={patches} requestId={item.requestId} />
       {sentBack !== undefined && <SentBackSection {...{ sentBack, state, setting }} />}
-      {isPlan(item) && objective}
+      {isPlan(item) && plan === undefined && objective}
       {plan !== undefined && (
-        <PlanSections {...{ item, plan, author }} lastPlan={props.lastPlan} unticked={isMine ? unticked : undefined} />
+        <PlanSections
+          {...{ item, plan, title, author }}
+          lastPlan={props.lastPlan}
+          unticked={isMine ? unticked : undefined}
+        />
       )}
       {finding !== undefined && <FindingSection finding={finding} author={author} />}
       {plan === undefined && finding === undefined && <ActionSections {...props} />}

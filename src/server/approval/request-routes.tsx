@@ -24,10 +24,16 @@ import { addRequestFileRoutes } from './request-file-routes.tsx';
 import { grantStandingApprovalForRun } from './allow-for-run.tsx';
 import { rememberSearch } from './remember-search.ts';
 import { hasUnseenDuplicate } from './seen-duplicates.ts';
-import { readEditSetting, showConfirmation, showRequest, showRequestNotFound } from './show-request.tsx';
+import {
+  readEditSetting,
+  showConfirmation,
+  showPlanSummary,
+  showRequest,
+  showRequestNotFound,
+} from './show-request.tsx';
 import { addUndoRoutes } from './undo-routes.tsx';
 import { findWaitingPlace } from './just-decided.tsx';
-import { readTickEdits } from './plan-ticks.ts';
+import { addUnticksToChanges, readTickEdits } from './plan-ticks.ts';
 
 /** Adds the pages of single requests, where people decide them. */
 export function addRequestRoutes(app: Page, options: ServerOptions): void {
@@ -40,6 +46,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     if (found === undefined) return showRequestNotFound(context);
     return showConfirmation(context, options, found, { digest: context.req.query('digest') });
   });
+  app.get('/requests/:id/summary', (context) => showPlanSummary(context, options, context.req.param('id')));
   app.get('/requests/:id/preview', (context) => context.redirect(requestPath(context.req.param('id')), 303));
 
   app.post('/requests/:id/preview', (context) => handleForm(context, options, context.req.param('id'), preview));
@@ -105,7 +112,7 @@ async function findEditRefusal(
 async function decide(submission: Submission): Promise<Response> {
   const { context, options, id, found, form } = submission;
   const typed = await readEdits(submission);
-  const decision = parseDecisionForm(form, typed);
+  const decision = parseDecisionForm(addUnticksToChanges(form, found.item), typed);
   if (isFormError(decision)) return showProblem(submission, decision, 400);
   if (isResentAcceptedForm(form, decision, found.state)) return redirectAfterDecision(submission, undefined);
 

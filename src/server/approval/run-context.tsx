@@ -24,7 +24,7 @@ export function countFailures(job: RunContext | undefined): number {
 export function EarlierProblems({ job }: { job: RunContext | undefined }): Html {
   if (job?.problemNotice === undefined) return <></>;
   return (
-    <section class={countFailures(job) > 0 ? 'warnings' : 'run-note'}>
+    <section class={job.isUrgent ? 'warnings' : 'run-note'}>
       <b>{job.problemNotice}</b>
       <RunActions actions={job.actions.filter(({ problem }) => problem !== undefined)} />
     </section>
@@ -33,10 +33,16 @@ export function EarlierProblems({ job }: { job: RunContext | undefined }): Html 
 
 export function RunNotices({ job }: { job: RunContext }): Html {
   const notice = job.stepNotice ?? job.textPlanNotice;
+  const unticked = job.actions.filter(({ isUnticked }) => isUnticked);
   return (
     <div class="notices" data-live="job" hidden={(notice ?? job.problemNotice) === undefined}>
       <EarlierProblems job={job} />
-      {notice !== undefined && <p class="run-note">{escapeMisleadingCharacters(notice)}</p>}
+      {notice !== undefined && (
+        <div class={job.stepNotice === undefined ? 'run-note' : undefined}>
+          <p>{escapeMisleadingCharacters(notice)}</p>
+          {unticked.length > 0 && <RunActions actions={unticked} />}
+        </div>
+      )}
     </div>
   );
 }
@@ -54,9 +60,9 @@ export function Objective({ text = '', title }: { text: string | undefined; titl
   );
 }
 
-/** Shows the run's plan, and the actions that `EarlierProblems` doesn't. */
+/** Shows the run's plan, and the actions that `RunNotices` doesn't. */
 export function RunSoFar({ job: { plan, planId, actions }, author }: { job: RunContext; author: string }): Html {
-  const others = actions.filter(({ problem }) => problem === undefined);
+  const others = actions.filter(({ problem, isUnticked }) => problem === undefined && !isUnticked);
   return (
     <>
       {plan !== undefined && (
@@ -125,7 +131,8 @@ function toListItem(action: RunAction): Html {
   );
 }
 
-function findGroup({ problem, isDone, error }: RunAction): OutcomeGroup {
+function findGroup({ problem, isDone, isUnticked, error }: RunAction): OutcomeGroup {
+  if (isUnticked === true) return 'idle';
   if (problem !== undefined) return problem === 'not_run' ? 'rejected' : problem;
   if (isDone === true) return 'done';
   return error === undefined ? 'open' : 'idle';

@@ -42,7 +42,8 @@ import { findAgentNamedInRequest, doesMandateExecuteAction, summarizeRequest } f
 import type { EarlierWork } from '../record/track-record.tsx';
 import { toEditSetting, type EditSetting } from './value-editors.ts';
 import { findLastPlan, findProgress } from './plan-history.ts';
-import { readTickEdits, restoreUnticked } from './plan-ticks.ts';
+import { PlanSummary } from './plan-summary.tsx';
+import { parseStepNumbers, readTickEdits, restoreUnticked } from './plan-ticks.ts';
 import { showStepPage } from './step-page.tsx';
 
 export async function readEditSetting(
@@ -102,6 +103,18 @@ export async function showConfirmation(
     />
   );
   return context.html(page, error === undefined ? 200 : 400);
+}
+
+/** Answers the script of a plan's page with the summary for the viewer's ticks. */
+export async function showPlanSummary(
+  context: Context<PageEnv>,
+  options: ServerOptions,
+  id: string,
+): Promise<Response> {
+  const found = await findApprovalRequest(options.store, id, context.get('viewer').clock);
+  const plan = found && (await showPlanToViewer(context, found.item, options));
+  if (plan === undefined) return showRequestNotFound(context);
+  return context.html(<PlanSummary steps={plan.steps} skip={parseStepNumbers(context.req.query('skip'))} hasFlags />);
 }
 
 function showPlanToViewer(

@@ -8,7 +8,7 @@ import { getRequestOutcome } from '../record/outcome.ts';
 import type { PageEnv } from '../routes.ts';
 import { ActionErrorDetail } from '../run/action-error.tsx';
 import { runPath } from '../run/run-text.ts';
-import { StepDetails } from './plan-step.tsx';
+import { StepDetailRows } from './plan-step.tsx';
 import { requestPath } from './request-summary.ts';
 import { findApprovalRequest } from './requests.tsx';
 import { Result } from './result.tsx';
@@ -44,7 +44,7 @@ export async function showStepPage(context: Context<PageEnv>, store: Store, id: 
         {step !== undefined && (
           <section>
             <h2>As shown in the plan</h2>
-            <StepDetails step={{ ...step, asks: undefined }} />
+            <StepDetailRows details={{ ...step, notes: step.notes.filter(({ about }) => about !== 'asks') }} />
           </section>
         )}
       </article>

@@ -13,8 +13,17 @@ interface WarningsProps {
   readonly warnings: readonly ShownWarning[];
 }
 
-/** Shows findings and missing attestations in a red box. */
 export function Warnings({ item, warnings }: WarningsProps): Html {
+  return (
+    <>
+      <RedBox item={item} warnings={warnings.filter(({ isRoutine }) => !isRoutine)} />
+      {warnings.map(({ text, isRoutine }) => isRoutine && <p>{escapeMisleadingCharacters(text)}</p>)}
+    </>
+  );
+}
+
+/** Shows findings and missing attestations. */
+function RedBox({ item, warnings }: WarningsProps): Html {
   const { nonDelegable } = item.context;
   const scopes = Array.isArray(nonDelegable) ? nonDelegable.map(String) : [];
   if (warnings.length + scopes.length === 0) return <></>;

@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import { describeEarlierPlans } from '../../../src/policy/plan/earlier-steps.ts';
+import { describeBackground } from '../../../src/policy/plan/earlier-text.ts';
 import { describeApprovedPlans } from '../../../src/policy/plan/history-prompt.ts';
 import { askForExactPlan } from '../../../src/policy/plan/prompt.ts';
+import { omitEarlierResults } from '../../../src/policy/plan/requested-plan.ts';
 import type { ApprovedPlan } from '../../../src/policy/plan/state.ts';
 import { abridgeJson } from '../../../src/values/abridge-json.ts';
 import { openedAgent } from '../../support/agent-record.ts';
@@ -49,6 +52,63 @@ describe('what a request says about earlier plans', () => {
       2,
       undefined,
     ]);
+  });
+});
+
+describe('how a later plan opens', () => {
+  const step = (name: string, amount = 1) => {
+    const action = { kind: 'pay', target: { name }, payload: { amount } };
+    return { title: `Pay ${name}`, action, digest: digestOf(action), irreversible: false, warnings: [] };
+  };
+  const steps = ['Ana', 'Ben', 'Fay', 'Gus', 'Lea'].map((name) => step(name));
+  const failed = {
+    lastDone: 1,
+    stop: { step: 2, cause: 'failed', reason: 'It failed: the account is closed.' },
+  } as const;
+  const askAfter = (progress: Partial<ApprovedPlan>, next = [step('Ben', 2), step('Fay')]) => {
+    const results = new Map([['1-1', { receipt: { transferId: 'T-7', fees: [{ amount: 2 }] } }]]);
+    const before = describeEarlierPlans([aPlan(1, 5, { steps, ...progress })], results, next);
+    return { exact: true as const, objective: '', plan: {}, steps: next, skip: [], earlier: [], number: 2, before };
+  };
+
+  it('says where the last plan stopped, and mentions each of its other steps once', () => {
+    expect(describeBackground(askAfter({ ...failed, skip: [5] }))).toEqual({
+      opening: 'Plan 1 ran 1 of 5 steps, and stopped at step 2: “Pay Ben”. It failed: the account is closed.',
+      comparison: expect.stringContaining('left of plan 1'),
+      givenUp: [{ heading: expect.stringContaining('plan 1'), titles: ['Pay Gus'] }],
+      earlierSteps: [
+        'Plan 1, step 1: “Pay Ana” ran. Transfer ID: T-7; Fees: (Amount: 2)',
+        'Plan 1, step 5: “Pay Lea” was unticked.',
+      ],
+    });
+  });
+
+  it.each([
+    [[], 'Plan 1 ran all 5 steps.'],
+    [[2], 'Plan 1 ran 4 of 5 steps, with 1 unticked.'],
+  ])('compares nothing after a plan that has finished without %j', (skip, opening) => {
+    const background = describeBackground(askAfter({ skip }));
+
+    expect(background).toMatchObject({ opening, givenUp: [] });
+    expect(background.comparison).toBeUndefined();
+  });
+
+  it('keeps errors and results out of a message', () => {
+    const sent = omitEarlierResults({ kind: 'plan', target: {}, payload: askAfter(failed) });
+    const background = describeBackground(readExactPlan(sent)!);
+
+    expect(background.opening).toMatch(/“Pay Ben”\. It failed\.$/);
+    expect(JSON.stringify(background)).not.toMatch(/closed|T-7/);
+  });
+
+  it('counts the dropped steps that the request has no room for', () => {
+    const stop = { step: 1, cause: 'redirected', reason: 'New instructions.' } as const;
+    const before = describeEarlierPlans([aPlan(1, 100, { lastDone: 0, stop })], new Map(), []);
+    const { givenUp, opening } = describeBackground({ ...askAfter({}), before });
+    const titles = givenUp[0]!.titles;
+
+    expect(titles.at(-1)).toBe(`${101 - titles.length} more steps`);
+    expect(opening).toContain('New instructions.');
   });
 });
 

@@ -16,12 +16,27 @@ it('a revised list marks what is new, changed, moved and gone', () => {
 
   expect(compareLists(before, after)).toEqual({
     changes: [{}, {}, { change: 'moved' }, { change: 'changed', was: { add: 1 } }, { change: 'added' }],
-    removed: ['Add 1 to cache'],
+    removed: [before[4]],
   });
 });
 
 it("a revised list doesn't guess which of two steps has changed", () => {
   expect(compareLists([scale('web', 1), scale('web', 2)], [scale('web', 3)]).changes).toEqual([{ change: 'added' }]);
+});
+
+it('steps without a target are paired by the values that they keep, unless their keys differ', () => {
+  const invite = (name: string, team: string, more = {}) => {
+    const action = { kind: 'invite', target: {}, payload: { name, team } };
+    return { ...scale(''), title: `Invite ${name} to ${team}`, action, digest: digestOf(action), ...more };
+  };
+  const before = [invite('Ana', 'slaes'), invite('Ben', 'slaes'), invite('Gus', 'slaes', { keyDigest: 'a' })];
+  const after = [invite('Ben', 'sales'), invite('Ana', 'sales'), invite('Gus', 'sales', { keyDigest: 'b' })];
+  const changed = { change: 'changed', was: { team: 'slaes' } };
+
+  expect(compareLists(before, after)).toEqual({
+    changes: [changed, changed, { change: 'added' }],
+    removed: [before[2]],
+  });
 });
 
 it('steps with one target are only similar if they read the same, or the model has started over', () => {

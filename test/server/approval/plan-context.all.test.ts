@@ -38,7 +38,9 @@ it('adds up the amounts of a plan, and only the ticked ones in its confirmation'
   const confirmation = await page.send(`/requests/${planId}`, form, cookie);
 
   expect(readUnfoldedText(html)).toContain('1,229.30 EUR in total');
-  expect(readUnfoldedText(await confirmation.text())).toContain('29.30 EUR in total for steps 1 and 3');
+  expect(readUnfoldedText(await confirmation.text())).toContain(
+    '2 × Pay expenses Cannot be undone Amount: 29.30 EUR in total for 2 steps',
+  );
 });
 
 it('shows with a revision what the approver asked for', async () => {

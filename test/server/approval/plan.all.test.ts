@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { DefaultQueryExecutor } from 'kysely';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ExactPlan } from '../../../src/contract/agent/exact-plan.ts';
 import type { ApprovalRequestInput } from '../../../src/contract/approval/request.ts';
 import { approvalWorkflowId } from '../../../src/contract/ids.ts';
@@ -127,16 +128,56 @@ describe("a plan's list", () => {
     const earlier = ['pay', 'post'].map((kind) => ({ kind, title: `Old ${kind}`, status: 'completed' as const }));
     const { text } = await open(await ask({ steps: [step], earlier }));
 
-    expect(text).toMatch(/Warning: step 1.*Odd amount.*automatically Days 90.*renamed Note.*“Old pay” already ran/);
+    expect(text).toMatch(
+      /Warning: step 1, “Pay”.*Odd amount.*automatically Days 90.*renamed Note.*“Old pay” already ran/,
+    );
     expect(text).not.toContain('Old post');
   });
 
   it('keeps titles, values and the objective as text', async () => {
     const markup = '<img src=x>';
-    const steps = [aPlanStep(markup, 'pay', { [markup]: markup }, { reason: markup })];
-    const { html } = await open(await ask({ steps, objective: markup, plan: { text: markup }, removed: [markup] }));
+    const step = aPlanStep(markup, markup, { [markup]: markup }, { reason: markup, change: 'added' });
+    const told = { plan: 1, title: markup, detail: JSON.stringify({ [markup]: markup }) };
+    const before: ExactPlan['before'] = {
+      last: { total: 2, done: 1, skipped: 0, unfinished: 1, dropped: 1, stoppedAt: 2 },
+      steps: [
+        { ...told, number: 1, outcome: 'done' },
+        { ...told, number: 2, outcome: 'failed', isKept: false },
+      ],
+      omitted: [],
+    };
+    const plan = { steps: [step, step, step], objective: markup, plan: { text: markup }, removed: [markup] };
+    const { html } = await open(await ask({ ...plan, number: 2, before }));
 
     expect(html).not.toMatch(/<img/i);
+  });
+
+  it('takes no more queries with 100 steps than with two', async () => {
+    const ruling = (at: number) => ({
+      rulesVersion: `v${at}`,
+      converted: {},
+      shownFacts: ['a'],
+      contextDigest: `c${at}`,
+    });
+    const cookie = await world.signIn('ana');
+    const queries = vi.spyOn(DefaultQueryExecutor.prototype, 'executeQuery');
+    onTestFinished(() => queries.mockRestore());
+    const countQueries = async (length: number) => {
+      const steps = Array.from({ length }, (_, at) =>
+        aPlanStep(`Pay ${at}`, 'pay', { at }, { ruling: ruling(at), keyDigest: `k${at}` }),
+      );
+      const id = await ask({ steps });
+      // The first page of a session also fills caches.
+      await world.get(`/requests/${id}`, cookie);
+      queries.mockClear();
+      for (const path of ['', '/summary?skip=1'])
+        expect((await world.get(`/requests/${id}${path}`, cookie)).status).toBe(200);
+      return queries.mock.calls.length;
+    };
+    const [small, large] = [await countQueries(2), await countQueries(100)];
+
+    expect(small).toBeGreaterThan(0);
+    expect(large).toBeLessThanOrEqual(small);
   });
 
   it("isn't used for another program's request, which Mandate wouldn't apply", async () => {

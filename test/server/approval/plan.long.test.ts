@@ -53,7 +53,9 @@ describe.skipIf(inject('chromium') === '')('an exact plan in a browser', () => {
     await expectReadable(page);
     await page.getByRole('link', { name: 'a plan' }).click();
     await button(page, 'Let the agent ask again').waitFor();
-    expect(await readMain(page)).toMatch(/13 of 14 actions approved.*Payroll Skipped.*without step 4/);
+    expect(await readMain(page)).toMatch(
+      /13 of 14 actions approved.*11 × Revoke access.*Payroll Skipped.*without step 4/,
+    );
     await expectReadable(page);
 
     await until('a message', async () => (await world.mandate.notified(run.id)).length > 0);
@@ -103,16 +105,20 @@ describe.skipIf(inject('chromium') === '')('an exact plan in a browser', () => {
     const page = await signIn('ana', screen, `/requests/${planId}`);
     await step(page, 'Payroll').click();
     await button(page, 'Request changes…').click();
-    await page.getByText("Your ticks aren't sent").waitFor();
-    await page.getByLabel('What should the agent change?').fill('Leave Payroll, and add the hotel.');
+    await page.getByText('also asked to leave out the steps that you unticked').waitFor();
+    await page.getByLabel('What should the agent change?').fill('Add the hotel.');
     await button(page, 'Send to the agent').click();
     await page.waitForURL(/decided=/);
-    (await (await run.next()).step(transfer(), payExpenses(`trip ${width}`, 1200))).finish('I added the hotel.');
+    const revising = await run.next();
+    expect(revising.turn.prompt).toMatch(
+      /Add the hotel\.\s+Leave out step 1, “Revoke.*Payroll”.*Explain the whole plan/s,
+    );
+    (await revising.step(transfer(), payExpenses(`trip ${width}`, 1200))).finish('I added the hotel.');
     await page.goto(new URL(`/requests/${await run.request(planId)}`, page.url()).href);
 
     await expectReadable(page);
     expect(await readMain(page)).toMatch(
-      /Removed Revoke.*Mira New.*Changed.*Needs another approval.*1,200\.00 EUR.*last plan Amount 900\.00 EUR.*Account DE02/,
+      /sent back Revoke.*Mira New.*Changed.*Needs another approval.*1,200\.00 EUR.*last plan Amount 900\.00 EUR.*Account DE02/,
     );
   });
 
@@ -123,7 +129,9 @@ describe.skipIf(inject('chromium') === '')('an exact plan in a browser', () => {
     const page = await signIn('fay', PHONE, `/requests/${await run.request(planId)}`);
 
     await expectReadable(page);
-    expect(await readMain(page)).toMatch(/mailbox Skipped.*step 2 of an approved plan.*the plan stops here/);
+    expect(await readMain(page)).toMatch(
+      /step 2 of an approved plan.*the plan stops here.*mailbox Unticked in the plan/,
+    );
     expect(await page.getByRole('checkbox').count()).toBe(0);
   });
 

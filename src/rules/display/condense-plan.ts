@@ -1,0 +1,149 @@
+import { canonicalize } from '../../contract/canonical.ts';
+import { toValueText } from '../../judge/display/shown-values.ts';
+import { groupBy, type CountedStep } from '../../policy/plan/summary.ts';
+import type { StepDetails, StepNote, StepRow } from './step-details.ts';
+
+// With fewer steps, a reader would have to look in two places to save one line.
+const MIN_SHARING = 3;
+// With fewer steps, one that differs from the others is no surprise.
+const MIN_FOR_OUTLIER = 6;
+
+export interface SharedDetails extends StepDetails {
+  readonly heading: string;
+}
+
+type Step = CountedStep & StepDetails;
+
+/**
+ * Marks what each step's row doesn't need to say: the values in its title, and what all steps of its kind share.
+ * Everything that's marked is still on the page, in one of those two places.
+ */
+export function condenseSteps<Shown extends Step>(all: readonly Shown[]): { steps: Shown[]; shared: SharedDetails[] } {
+  const kinds = groupBy(all, ({ traits }) => traits.kind).map((steps) => {
+    const common = findCommonDetails(steps);
+    const repeated = new Set([...findInTitles(steps), ...steps.flatMap((step) => findSame(step, common))]);
+    const heading = `In all ${steps.length} “${steps[0].traits.kindLabel}” steps`;
+    const outliers = findOutliers(steps);
+    return {
+      steps: steps.map((step) => markRepeated(step, repeated, outliers.get(step) ?? [])),
+      shared: listDetails(common).length === 0 ? [] : [{ heading, ...common }],
+    };
+  });
+  return {
+    steps: kinds.flatMap(({ steps }) => steps).toSorted((a, b) => a.number - b.number),
+    shared: kinds.flatMap(({ shared }) => shared),
+  };
+}
+
+type Detail = StepRow | StepNote;
+const PARTS = ['values', 'added', 'facts', 'notes'] as const;
+
+function listDetails(details: StepDetails): Detail[] {
+  return PARTS.flatMap((part): readonly Detail[] => details[part]);
+}
+
+function identify(detail: Detail): string {
+  if ('about' in detail) return JSON.stringify([detail.about, detail.text]);
+  const { label, path = null, value, text = null, link, was } = detail;
+  return canonicalize([
+    label,
+    path,
+    value === undefined ? [] : [value],
+    text,
+    link?.href ?? null,
+    was ? [was.value ?? null] : [],
+  ]);
+}
+
+function findCommonDetails([first, ...others]: readonly [Step, ...Step[]]): StepDetails {
+  const select = <Item extends Detail>(read: (step: Step) => readonly Item[]): Item[] => {
+    if (others.length + 1 < MIN_SHARING) return [];
+    const rest = others.map((step) => new Set(read(step).map(identify)));
+    return read(first).filter((item) => rest.every((ids) => ids.has(identify(item))));
+  };
+  return {
+    values: select(({ values }) => values),
+    added: select(({ added }) => added),
+    facts: select(({ facts }) => facts),
+    previous: [],
+    notes: select(({ notes }) => notes),
+  };
+}
+
+function findSame(step: Step, common: StepDetails): Detail[] {
+  return PARTS.flatMap((part) => {
+    const ids = new Set(common[part].map(identify));
+    return step[part].filter((detail) => ids.has(identify(detail)));
+  });
+}
+
+/**
+ * Returns the values that the titles show. A title is free text, so `scope: user` is in "Delete user ana" by chance. A
+ * field only counts if each step's title has its value, and another title of the kind doesn't.
+ */
+function findInTitles(steps: readonly Step[]): StepRow[] {
+  const fields = groupBy(
+    steps.flatMap((step) => step.values.map((row) => ({ step, row, text: toValueText(row) }))),
+    ({ row }) => row.path ?? '',
+  );
+  return fields
+    .filter((field) => field.length === steps.length && field.every(({ step, text }) => hasWords(step.title, text)))
+    .flat()
+    .filter(({ text }) => steps.some(({ title }) => !hasWords(title, text)))
+    .filter(({ step, row, text }) => isPlain(row, text) && !isInOtherValue(row, text, step))
+    .map(({ row }) => row);
+}
+
+/** A title has no link and no old value, and doesn't reveal look-alike letters as a target's row does. */
+function isPlain({ path = '', value, link, was }: StepRow, text: string): boolean {
+  if (link !== undefined || was !== undefined || (typeof value !== 'string' && typeof value !== 'number')) return false;
+  return /^\S+(?: \S+)*$/.test(text) && (!path.startsWith('target.') || /^[ -~]+$/.test(text));
+}
+
+/** With `user: ana` and `forwardTo: ana`, nobody could tell which of the two the title means. */
+function isInOtherValue(row: StepRow, text: string, { values }: Step): boolean {
+  return values.some((other) => other !== row && hasWords(toValueText(other), text));
+}
+
+function hasWords(title: string, text: string): boolean {
+  const isEdge = (character = ' '): boolean => !/[\p{L}\p{N}]/u.test(character);
+  for (let at = title.indexOf(text); at !== -1 && text !== ''; at = title.indexOf(text, at + 1))
+    if (isEdge(title[at - 1]) && isEdge(title[at + text.length])) return true;
+  return false;
+}
+
+/** Returns the summary's flags for each step that is the only one of its kind with another value. */
+function findOutliers(steps: readonly Step[]): Map<Step, string[]> {
+  const flags = new Map<Step, string[]>();
+  if (steps.length < MIN_FOR_OUTLIER) return flags;
+  const labels = new Map(steps.flatMap(({ values }) => values.map(({ path = '', label }) => [path, label] as const)));
+  for (const [path, label] of labels) {
+    const variants = groupBy(steps, ({ values }) =>
+      values
+        .filter((row) => row.path === path)
+        .map(identify)
+        .join(),
+    );
+    const [only] = (variants.length === 2 && variants.find(({ length }) => length === 1)) || [];
+    if (only !== undefined) flags.set(only, [...(flags.get(only) ?? []), `Different “${label}”`]);
+  }
+  return flags;
+}
+
+function markRepeated<Shown extends Step>(step: Shown, repeated: ReadonlySet<Detail>, outlierFlags: string[]): Shown {
+  const mark = <Item extends Detail>(items: readonly Item[]): Item[] =>
+    items.map((item) => (repeated.has(item) ? { ...item, isRepeated: true } : item));
+  const { values, added, facts, notes, traits } = step;
+  const reasons = notes
+    .filter((note) => note.about === 'why' && !repeated.has(note))
+    .map(({ text }) => text.replace(/\.$/, ''));
+  const flags = [...traits.flags, ...reasons, ...outlierFlags];
+  return {
+    ...step,
+    values: mark(values),
+    added: mark(added),
+    facts: mark(facts),
+    notes: mark(notes),
+    traits: { ...traits, flags },
+  };
+}

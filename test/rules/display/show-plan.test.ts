@@ -1,0 +1,153 @@
+import { describe, expect, it } from 'vitest';
+import type { PlanStep } from '../../../src/contract/agent/exact-plan.ts';
+import type { InboxItem } from '../../../src/contract/approval/request.ts';
+import { digestOf } from '../../../src/contract/canonical.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
+import { listPlanLines } from '../../../src/policy/plan/list-text.ts';
+import { displayPlan } from '../../../src/rules/display/display-plan.ts';
+import type { PlanStore } from '../../../src/rules/display/show-plan.ts';
+
+const RULES = `version: 2
+ask:
+  - tool: refund
+    show:
+      Amount: { money: input.amount, currency: input.currency, cents: true }
+      Fee: { money: input.fee, currency: EUR }
+      Paid: { money: context.paid, currency: EUR }
+`;
+const store = {
+  rules: { mapTexts: async () => ({ v1: RULES }) },
+  callLog: { mapFacts: async () => new Map([['facts', { paid: 500 }]]) },
+  claims: { mapKeyHolders: async () => new Map() },
+} as unknown as PlanStore;
+
+function aStep(title: string, kind: string, payload: JsonObject, more: Partial<PlanStep> = {}): PlanStep {
+  const action = { kind, target: {}, payload };
+  return { title, action, digest: digestOf(action), irreversible: false, warnings: [], ...more };
+}
+
+const ruling = { rulesVersion: 'v1', line: 3, converted: {}, shownFacts: ['paid'], contextDigest: 'facts' };
+const refund = (payload: JsonObject) => aStep('Refund', 'refund', payload, { ruling });
+const remove = (user: string, payload = {}, more = {}) =>
+  aStep(`Delete user ${user}`, 'delete_account', { user, ...payload }, { irreversible: true, ...more });
+const removeMany = (count: number, payload = {}) => Array.from({ length: count }, (_, at) => remove(`u${at}`, payload));
+
+async function print(steps: PlanStep[], skip: number[] = []) {
+  const payload = {
+    exact: true,
+    objective: 'Tidy up',
+    plan: { text: 'Nothing is deleted.' },
+    steps,
+    skip,
+    earlier: [],
+  };
+  const item = {
+    requestId: 'plan',
+    workflowId: 'approval/plan',
+    title: 'Plan: Tidy up',
+    status: 'pending',
+    createdAt: '2020-01-01T00:00:00.000Z',
+    sharesComments: true,
+    action: { kind: 'plan', target: {}, payload },
+  } as unknown as InboxItem;
+  const text = listPlanLines((await displayPlan(item, store, { seesFacts: true, zone: 'UTC' }))!, item).join('\n');
+  const [summary = '', ...rest] = text.split('\n\n');
+  return { text, summary: summary.split('\n'), rows: rest.at(-1)!.split('\n').slice(1) };
+}
+
+describe("a plan's summary", () => {
+  it("counts the ticked steps of each kind, and starts with what can't be undone", async () => {
+    const { summary } = await print([aStep('Tell Ana', 'send_mail', {}), ...removeMany(3)], [2]);
+
+    expect(summary).toEqual([
+      '3 of 4 actions, without step 2:',
+      '- 2 × Delete account [Cannot be undone]',
+      '- 1 × Send mail',
+      '! Left out: step 2, “Delete user u0”',
+    ]);
+  });
+
+  it('adds up only the arguments with the same label, currency and sign', async () => {
+    const steps = [
+      refund({ amount: 10, currency: 'eur', fee: 0.1 }),
+      refund({ amount: '900719925474099300', currency: 'EUR', fee: 0.2 }),
+      refund({ amount: -500, currency: 'EUR' }),
+      refund({ amount: 500, currency: 'JPY' }),
+      refund({ amount: 'all', currency: 'EUR' }),
+      refund({ amount: 700, currency: 'EUR' }),
+    ];
+
+    expect((await print(steps, [6])).summary.filter((line) => line.includes('in total'))).toEqual([
+      '  - Amount: 9,007,199,254,740,993.10 EUR in total for 2 of 5 steps',
+      '  - Fee: 0.30 EUR in total for 2 of 5 steps',
+      '  - Amount: -5.00 EUR in total for 1 of 5 steps',
+      '  - Amount: 500 JPY in total for 1 of 5 steps',
+    ]);
+  });
+
+  it.each([
+    ['another kind', aStep('Drop it', 'drop_database', {}), '- 1 × Drop database'],
+    [
+      'a warning',
+      remove('root', {}, { warnings: [{ code: 'found', text: 'Odd.' }] }),
+      '! Warning: step 57, “Delete user root”',
+    ],
+    ['another value', remove('root', { purge: true }), '! Different “Purge”: step 57, “Delete user root”'],
+    [
+      'its own approvers',
+      remove('root', {}, { asks: { code: 'approvers', text: 'Fay.' } }),
+      '! Needs another approval: step 57, “Delete user root”',
+    ],
+    [
+      "a rule's reason",
+      remove('root', {}, { ruling: { converted: {}, shownFacts: [], because: 'it is an admin' } }),
+      '! It is an admin: step 57, “Delete user root”',
+    ],
+  ])('shows one step among 100 with %s', async (_what, step, line) => {
+    expect((await print(removeMany(99).toSpliced(56, 0, step))).summary).toContain(line);
+  });
+
+  it("names the steps that can't be undone if the others of their kind can", async () => {
+    const { summary } = await print([remove('ana', {}, { irreversible: false }), remove('ben')]);
+
+    expect(summary.slice(1)).toEqual(['- 2 × Delete account', '! Cannot be undone: step 2, “Delete user ben”']);
+  });
+});
+
+describe("a plan's rows", () => {
+  it('take one line each if the title has their own value, and the shared ones appear once', async () => {
+    const { rows, text } = await print(removeMany(60, { purge: true }).map((step) => ({ ...step, risk: 'All data' })));
+
+    expect(rows).toHaveLength(60);
+    expect(text.match(/Purge: true|All data/g)).toHaveLength(2);
+  });
+
+  it.each([
+    ["the title's fixed words", [{ scope: 'user' }, { scope: 'Delete' }], ['Scope: user', 'Scope: Delete']],
+    ['another field', [{ heir: 'ana' }, { heir: 'ben' }], ['User: ana', 'Heir: ana', 'User: ben', 'Heir: ben']],
+    ['only one title', [{ heir: 'user ana' }, { heir: 'gus' }], ['User: ana', 'Heir: user ana', 'Heir: gus']],
+  ])('keep a value that happens to be in %s', async (_where, [first, second], values) => {
+    const { rows } = await print([remove('ana', first), remove('ben', second)]);
+
+    expect(rows.filter((row) => row.startsWith('   | ')).map((row) => row.slice(5))).toEqual(values);
+  });
+
+  it('keep a value that the title has cut short', async () => {
+    const { text } = await print([remove('ana'), { ...remove('benjamin'), title: 'Delete user ben…' }]);
+
+    expect(text).toContain('User: benjamin');
+  });
+
+  it("can't be forged by a title, a kind or a label", async () => {
+    const forged = '\n99. Forged\u001b[2J';
+    const steps = [
+      ...removeMany(6),
+      remove(forged, { [forged]: 1 }),
+      ...[1, 2, 3].map(() => aStep('A', forged, { a: forged })),
+    ];
+    const { text } = await print(steps);
+
+    expect(text).not.toMatch(/^\s*99\./m);
+    expect(text).not.toContain('\u001b');
+  });
+});
