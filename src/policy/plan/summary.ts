@@ -12,7 +12,7 @@ export interface CountedStep {
 }
 
 /** What the ticked steps of a plan add up to. The model wrote none of it, apart from the values in titles and totals. */
-export interface PlanSummary {
+export interface SummarizedPlan {
   readonly kinds: readonly KindSummary[];
   readonly flags: readonly FlaggedSteps[];
 }
@@ -33,7 +33,7 @@ export interface FlaggedSteps {
 
 export const WARNING_FLAG = 'Warning';
 
-export function summarizePlan(steps: readonly CountedStep[], skip: readonly number[]): PlanSummary {
+export function summarizePlan(steps: readonly CountedStep[], skip: readonly number[]): SummarizedPlan {
   const isTicked = ({ number }: CountedStep): boolean => !skip.includes(number);
   // The ticks don't change the order, so that no line moves while the approver works through the list.
   const kinds = groupBy(steps, ({ traits }) => traits.kind).toSorted((a, b) => rankKind(a) - rankKind(b));
