@@ -1,7 +1,7 @@
 import { types } from 'node:util';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { escapeControls } from '../values/plain-text.ts';
-import { redactKnownSecrets, redactSecretsIn } from '../values/secrets.ts';
+import { listSecretSpellings, redactKnownSecrets, redactSecretsIn } from '../values/secrets.ts';
 
 const LOG_LEVELS = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
@@ -20,18 +20,12 @@ export type Log = (level: LogLevel, message: string, details?: Readonly<Record<s
  * exact `secrets` from the `error` field.
  */
 export function createLog({ level = 'WARN', format }: LogSettings, secrets: readonly string[] = []): Log {
-  // The longest come first, because one may contain another.
-  const spellings = secrets.flatMap(listSpellings).sort((a, b) => b.length - a.length);
+  const spellings = listSecretSpellings(secrets);
   return (entryLevel, message, details = {}) => {
     if (LOG_LEVELS.indexOf(entryLevel) < LOG_LEVELS.indexOf(level) || SDK_REMARKS.has(message)) return;
     const entry = toRedactedLogEntry(entryLevel, message, details, spellings);
     process.stderr.write(`${format === 'json' ? JSON.stringify(entry) : formatLogEntryAsText(entry)}\n`);
   };
-}
-
-/** An error may quote a secret as part of a URL or of JSON. */
-function listSpellings(secret: string): string[] {
-  return secret === '' ? [] : [secret, encodeURIComponent(secret), JSON.stringify(secret).slice(1, -1)];
 }
 
 /** Returns the fields of one line, without details that only developers of Temporal's SDK need. */

@@ -1,18 +1,15 @@
 import { errorMessage } from '../contract/text.ts';
 import { readReturnedError } from '../values/returned-error.ts';
-import { redactKnownSecrets } from '../values/secrets.ts';
+import { createCredentialRedactor } from './credential-redactor.ts';
 import type { ExecutionContext, KindCalls } from './kind.ts';
-
-type ModuleCalls = Omit<KindCalls, 'inspect'>;
 
 /**
  * Checks what a user's module reports. `{ happened: await bank.pay() }` may pass on an error, and an error may quote one of
  * the kind's `credentials`, as `fetch` does for an invalid header.
  */
-export function checkModuleOutcomes(ready: ModuleCalls, credentials: readonly string[]): ModuleCalls {
-  function redact(text: string, { settings: { kindCredentials = {} } }: ExecutionContext): string {
-    const values = credentials.map((name) => kindCredentials[name]?.trim() ?? '');
-    return redactKnownSecrets(text, values.filter(mayBeSecret));
+export function checkModuleOutcomes(ready: KindCalls, credentials: readonly string[]): KindCalls {
+  function redact(text: string, context: ExecutionContext): string {
+    return createCredentialRedactor(credentials, context).inText(text);
   }
 
   async function call<Result>(
@@ -20,18 +17,17 @@ export function checkModuleOutcomes(ready: ModuleCalls, credentials: readonly st
     context: ExecutionContext,
   ): Promise<Result> {
     return run(context).catch((error: unknown) => {
-      const message = redact(errorMessage(error), context);
-      throw message === errorMessage(error) ? error : new Error(message);
+      // The log and Temporal's history also get an error's causes.
+      const quotesCredential = listMessages(error).some((message) => redact(message, context) !== message);
+      throw quotesCredential ? new Error(redact(errorMessage(error), context)) : error;
     });
   }
 
   const { context: lookUpFacts } = ready;
   return {
     context: lookUpFacts && ((context) => call(lookUpFacts, context)),
-    async check(context) {
-      const why = await call(ready.check, context);
-      return why && redact(why, context);
-    },
+    check: (context) => call(ready.check, context),
+    inspect: (context) => call(ready.inspect, context),
     async execute(context) {
       const result = await call(ready.execute, context);
       if ('failed' in result) return { ...result, failed: redact(result.failed, context) };
@@ -48,7 +44,8 @@ export function checkModuleOutcomes(ready: ModuleCalls, credentials: readonly st
   };
 }
 
-/** Kinds also list settings such as a port or a region, and removing `eu` from every word would garble the error. */
-function mayBeSecret(value: string): boolean {
-  return value.length >= 8;
+function listMessages(error: unknown): string[] {
+  const chain = new Set([error]);
+  for (const each of chain) if (each instanceof Error && each.cause !== undefined) chain.add(each.cause);
+  return [...chain].map((each) => errorMessage(each));
 }

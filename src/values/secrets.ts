@@ -50,6 +50,14 @@ const PLAIN = /^(?:[A-Za-z]{0,15}|sha256:[0-9a-f]{64}|[\d-]{10}T[\d:.]{12}Z)$/;
 
 export const REDACTED = '[removed]';
 
+/** A text may quote a secret as part of a URL or of JSON. The longest come first, because one may contain another. */
+export function listSecretSpellings(secrets: readonly string[]): string[] {
+  return secrets
+    .filter((secret) => secret !== '')
+    .flatMap((secret) => [secret, encodeURIComponent(secret), JSON.stringify(secret).slice(1, -1)])
+    .sort((a, b) => b.length - a.length);
+}
+
 /** Removes secrets whose values are known, in the given order. */
 export function redactKnownSecrets(text: string, secrets: readonly string[]): string {
   return secrets.reduce((kept, secret) => kept.replaceAll(secret, REDACTED), text);
