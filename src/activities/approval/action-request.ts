@@ -145,11 +145,12 @@ async function findTerms(
 /** Adds the same fields as a tool call's request has. */
 function citeRules(
   request: ApprovalRequest,
-  { because, title, ruling }: ActionJudgement,
+  { because, title, ruling, context }: ActionJudgement,
   agentTitle: string | undefined,
 ): ApprovalRequest {
-  const { rule, line, rulesVersion, contextDigest } = ruling;
-  const flags = { isTitled: title !== undefined || undefined, hasFacts: contextDigest !== undefined || undefined };
+  const { rule, line, rulesVersion } = ruling;
+  const hasFacts = Object.keys(context ?? {}).length > 0 || undefined;
+  const flags = { isTitled: title !== undefined || undefined, hasFacts };
   return {
     ...request,
     context: { ...request.context, ...omitUndefined({ rule, line, rulesVersion, because, agentTitle, ...flags }) },

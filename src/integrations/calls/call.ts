@@ -124,7 +124,7 @@ export function toQuestion({ question, given }: Call, ruling: Ruling): CallQuest
   const editable = offersSession ? [...(fields ?? []), ALLOWED_FOR] : fields;
   const undo = irreversible === false ? 'yes' : undefined;
   const isTitled = title !== undefined || undefined;
-  const hasFacts = given.context !== undefined || undefined;
+  const hasFacts = Object.keys(given.context ?? {}).length > 0 || undefined;
   return {
     ...question,
     ...omitUndefined({ approvers, sets, timeoutSeconds, editable, irreversible, title }),

@@ -229,6 +229,12 @@ describe('a refund in cents', () => {
     );
   });
 
+  it('needs no confirmation of unseen facts if its context is empty', async () => {
+    const id = await refund('A-9', { amount: 24900 }, { context: {} });
+
+    expect(await print('approve', id, '--as', 'ana')).toContain('Approved by ana');
+  });
+
   it('is rejected in one line', async () => {
     const id = await refund('A-4', { amount: 24900 });
 
