@@ -41,3 +41,9 @@ it.each([
 
   expect(findProject(anInboxItem({ action, context: {} }))).toBe(project);
 });
+
+it.each(['repo', 'repository', 'remote'])("doesn't take the target field %s of another kind for a project", (field) => {
+  const action = { kind: 'archive_repo', target: { [field]: 'kestrel/storefront' }, payload: {} };
+
+  expect(findProject(anInboxItem({ action, context: {} }))).toBeUndefined();
+});

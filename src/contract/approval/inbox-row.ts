@@ -24,7 +24,7 @@ export const InboxRow = InboxItem.omit({
   warning: z.string().exactOptional(),
   /** The name of the repository, for a call of a coding agent. */
   repository: z.string().exactOptional(),
-  /** The name of the project that the agent works in, or of the repository that the action changes. */
+  /** The name of the project that the agent works in, or of the repository that a task delivers to. */
   project: z.string().exactOptional(),
   /** Set while a coding agent waits for the decision. After this time, it continues with other work. */
   waitsUntil: z.string().exactOptional(),
@@ -34,6 +34,11 @@ export type InboxRow = Readonly<z.infer<typeof InboxRow>>;
 // The request itself has the full text.
 const MAX_REASON = 200;
 const MAX_NAME = 100;
+// The kinds with which a task delivers its work. In any other target, `repo` is just a value.
+const TASK_REPOSITORY_FIELDS = new Map([
+  ['git_push', 'remote'],
+  ['github_pull_request', 'repo'],
+]);
 
 export function toInboxRow(item: InboxItem): InboxRow {
   const {
@@ -62,9 +67,10 @@ export function toInboxRow(item: InboxItem): InboxRow {
 
 export function findProject({
   context,
-  action: { target },
+  action: { kind, target },
 }: Pick<InboxItem, 'context' | 'action'>): string | undefined {
-  const named = [context['project'], context['repository'], target['repository'], target['repo'], target['remote']];
+  const field = TASK_REPOSITORY_FIELDS.get(kind);
+  const named = [context['project'], context['repository'], field && target[field]];
   const name = named
     .find((each) => typeof each === 'string')
     ?.split(/[/:]/)
