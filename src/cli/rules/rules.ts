@@ -8,6 +8,7 @@ import { printAnswer, printToStderr } from '../output.ts';
 import { formatApprovalRules, listApprovalRules, formatConfiguredRules } from './approval-rules.ts';
 import { formatCallRules, formatChecks, listCallRules, summarizeOtherRules, type CallRules } from './call-rules.ts';
 import { readRulesSchema, SCHEMA_FILE } from './schema-file.ts';
+import { hasOnlyRuns, narrowToRuns } from './used-rules.ts';
 
 interface RulesOptions {
   readonly all?: boolean;
@@ -20,10 +21,7 @@ export function addRulesCommand(program: Command): void {
   program
     .command('rules')
     .description('show the rules for this folder, and run their tests')
-    .option(
-      '--all',
-      "also show other agents' rules and the default approval rules (always on when the output is piped)",
-    )
+    .option('--all', "also show other agents' rules and the default approval rules (piped output always has these)")
     .option('--calls', 'show only the rules for calls, and explain each built-in rule')
     .option('--json', 'print the approval rules as one JSON document; with --calls, the rules for calls')
     .addOption(
@@ -54,6 +52,10 @@ Exit codes: 1 if this folder's rules file is invalid or fails a test, otherwise 
 const TEST_HINT =
   "Test a command with: mandate judge 'COMMAND'\nTest a tool call with: mandate judge --tool NAME 'JSON'";
 const CALLS_HINT = 'Explain the built-in rules with: mandate rules --calls';
+const RUN_HINTS = [
+  "Test an action with: mandate judge --tool KIND 'JSON'",
+  'Show the built-in rules for coding agents with: mandate rules --calls',
+];
 
 async function printRules({ all = false, calls = false, json = false }: RulesOptions): Promise<void> {
   const config = readConfig(process.env);
@@ -73,15 +75,22 @@ async function printRules({ all = false, calls = false, json = false }: RulesOpt
   }
   const approvalRules = await listApprovalRules(config);
   printAnswer(json, approvalRules, () => {
-    const files = formatCallRules(shown, false);
+    const isNarrowed = !all && ofTeam.length === 0 && hasOnlyRuns(callRules, config);
+    const files = formatCallRules(isNarrowed ? narrowToRuns(shown) : shown, false);
     if (!isBrief)
-      return joinParts([files], ofTeam, [TEST_HINT, CALLS_HINT], [formatApprovalRules(approvalRules, config)], checks);
+      return joinParts(
+        [files],
+        ofTeam,
+        isNarrowed ? RUN_HINTS : [TEST_HINT, CALLS_HINT],
+        [formatApprovalRules(approvalRules, config)],
+        checks,
+      );
     const allHint = `Show ${others.length === 0 ? '' : 'the other rules and '}all approval rules with: mandate rules --all`;
     return joinParts(
       [files],
       ofTeam,
       [formatConfiguredRules(approvalRules)],
-      [...others, allHint, CALLS_HINT, TEST_HINT],
+      [...others, allHint, ...(isNarrowed ? RUN_HINTS : [CALLS_HINT, TEST_HINT])],
       checks,
     );
   });

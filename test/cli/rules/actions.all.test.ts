@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -64,6 +64,44 @@ describe("a rule for a kind that the rules don't govern", () => {
     const { run } = await openProject('deny: [{ tool: "*" }]');
 
     expect((await run('rules')).all).not.toContain('rules.kinds');
+  });
+});
+
+describe('mandate rules in a project with runs', () => {
+  const BUILT_IN = 'delete-outside-project';
+  const RULES = `extends: built-in\n${DENY_ACME}`;
+
+  it('leaves out coding agents, unless you ask for them', async () => {
+    const { run } = await openProject(RULES);
+
+    const { all } = await run('rules');
+
+    expect(all).toMatch(
+      /^Rules for actions in runs: .* deny tool: pay_invoice .* If no rule matches ask actions in runs/,
+    );
+    expect(all).not.toMatch(/delete-outside-project|MCP|your own agent/);
+    for (const option of ['--all', '--calls']) expect((await run(`rules ${option}`)).all).toContain(BUILT_IN);
+  });
+
+  it('keeps a rule that only coding agents can match', async () => {
+    const { run } = await openProject(`extends: built-in\n${ALLOW}deny: [{ run: make release }]`);
+
+    expect((await run('rules')).all).toMatch(/make release.*delete-outside-project/);
+  });
+
+  it('keeps the built-in rules once a hook is installed', async () => {
+    const { run, folder } = await openProject(RULES);
+    mkdirSync(join(folder, '.claude'));
+    await run('init --agent claude --yes --no-start');
+
+    expect((await run('rules')).all).toContain(BUILT_IN);
+  });
+
+  it('keeps what applies to an agent with a key', async () => {
+    const { desk, run } = await openProject(RULES);
+    await issueAgentKey(desk.store, 'clerk');
+
+    expect((await run('rules')).all).toContain("ask your own agent's tools");
   });
 });
 
