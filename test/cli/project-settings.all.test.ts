@@ -15,7 +15,7 @@ it("keeps a project's server away from other servers and databases, but keeps it
 
   enterProject(env, PROJECT);
 
-  expect(env).toEqual({ ...kept, ...OWN });
+  expect(env).toEqual({ ...kept, ...OWN, MANDATE_LOG: 'text' });
 });
 
 it('gives the worker its own settings, but no credentials for actions', () => {

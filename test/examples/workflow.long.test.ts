@@ -211,7 +211,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     const line = await waitFor(/other terminals +(export .*)\n/);
 
     const checked = await npm('exec', '--call', `${line}; mandate check pipeline.yaml`);
-    const opened = await npm('exec', '--call', 'MANDATE_DATA=.mandate-data mandate open --json');
+    const opened = await npm('exec', '--call', `${line}; mandate open --json`);
     await stop();
     await child;
 

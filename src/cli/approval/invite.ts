@@ -14,6 +14,7 @@ import { withStore } from '../access/store.ts';
 import { referToTeam } from '../access/team-laptop.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
+import { isProjectServer } from '../project/settings.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 import { TLS_ADVICE } from '../setup/share.ts';
@@ -35,6 +36,8 @@ interface InviteOptions {
   readonly as?: string;
   readonly json?: boolean;
 }
+
+const UNSHARED_ADVICE = `It only works on this machine. For a colleague, run "mandate dev --project --listen" and invite them again.`;
 
 export function addInviteCommand(program: Command): void {
   program.commands
@@ -64,7 +67,7 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
   const expiresAt = new Date(Date.now() + parseTokenLifetimeMs(options.expires)).toISOString();
   const config = readConfig(process.env);
   requireDirectDatabaseAccess(config);
-  const page = await requireOuterPage(config);
+  const { page, isShared } = await requirePage(config);
   const { createInvitation } = await import('../../server/sign-in/session.ts');
   const { person, access, token, remainingAccess } = await withStore(async (store) => {
     const by = await requireLocalOperator(options.as, 'people invite', store);
@@ -80,7 +83,9 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
   printAnswer(json, { id, role: roleOf(person, access), link, expiresAt, remainingAccess }, () => link);
   if (json) return;
   const notes = [
-    `Send this link only to ${id}. It works once, until ${formatMoment(expiresAt)}.`,
+    isShared
+      ? `Send this link only to ${id}. It works once, until ${formatMoment(expiresAt)}.`
+      : `To try the web UI as ${id}, open this link in a private window. It works once, until ${formatMoment(expiresAt)}.\n${UNSHARED_ADVICE}`,
     explainRights(person, access),
     person.signedUpWith === INVITATION
       ? `${id} can also decide open and future tool calls, unless the rules name the approvers. For a task, add: --approver ${quoteForShell(id)}`
@@ -91,18 +96,21 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
   printRemainingAccess(id, remainingAccess);
 }
 
-/** Returns the address at which a colleague reaches the page. */
-async function requireOuterPage(config: Config): Promise<string> {
+/** Returns the address at which a colleague reaches the web UI. In a project, you may try their role yourself. */
+async function requirePage(config: Config): Promise<{ readonly page: string; readonly isShared: boolean }> {
   const { page, dataFolder } = config;
-  if (page.url !== undefined) return page.url;
+  if (page.url !== undefined) return { page: page.url, isShared: true };
   const running = await findRunningPageServer(dataFolder);
   const url = running && readSharingState(dataFolder, running.pid)?.url;
-  if (url !== undefined) return url;
+  if (url !== undefined) return { page: url, isShared: true };
+  if (running !== undefined && isProjectServer(config)) return { page: running.page, isShared: false };
   if (running === undefined) referToTeam(config);
   const cause =
     running === undefined ? `Mandate is not running in ${dataFolder}` : 'Other machines cannot reach the web UI';
   throw new CommandError('NoServer', `${cause}, so nobody was invited.`, {
-    hint: 'On a server, check MANDATE_DATA or set page.url. On your own machine, first run: mandate dev --detach --listen',
+    hint: isProjectServer(config)
+      ? 'Start the project first.'
+      : 'On a server, check MANDATE_DATA or set page.url. On your own machine, first run: mandate dev --detach --listen',
   });
 }
 

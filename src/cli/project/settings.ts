@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import { removeCredentialsOfOtherRoles, type Config } from '../../config/config.ts';
 import { takeCredentials } from '../../config/kinds.ts';
-import { quoteForShell } from '../../values/plain-text.ts';
+import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
 import { usageError } from '../errors.ts';
 
 export const PROJECT_DATA = '.mandate-data';
@@ -32,7 +32,13 @@ export function enterProject(env: NodeJS.ProcessEnv, folder: string): NodeJS.Pro
 
   const withDatabase = { ...env };
   for (const name of DATABASE) delete env[name];
+  // A person reads this terminal.
+  env['MANDATE_LOG'] ||= 'text';
   return withDatabase;
+}
+
+export function isProjectServer({ dataFolder }: Config): boolean {
+  return path.basename(dataFolder) === PROJECT_DATA;
 }
 
 /** Returns the variables in `env` that would keep a command from reaching a project's server. */
@@ -66,4 +72,11 @@ export function toApplicationEnv(
   removeCredentialsOfOtherRoles(env, []);
   for (const name of NEEDED_BY_APPLICATION) if (name in projectEnv) env[name] = projectEnv[name];
   return env;
+}
+
+/** Names the variables that the user has set, but that their worker and client don't get. */
+export function describeWithheld(projectEnv: NodeJS.ProcessEnv, applicationEnv: NodeJS.ProcessEnv): string | undefined {
+  const names = Object.keys(projectEnv).filter((name) => projectEnv[name] && !(name in applicationEnv));
+  if (names.length === 0) return undefined;
+  return `Withheld from your worker and client, so that agents can't act without Mandate: ${escapeControls(names.sort().join(', '))}. If your code needs a value, set it under another name.`;
 }

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { readConfig, type Config } from '../../config/config.ts';
+import { readConfig } from '../../config/config.ts';
+import { findDevServer } from '../../dev/environment.ts';
 import { withStore } from '../access/store.ts';
 import { HOOK_FOLDER } from '../../integrations/hook/hook-server.ts';
 import { findTeamServer } from '../../integrations/hook/team/server.ts';
@@ -20,7 +21,7 @@ export function addOpenCommand(program: Command): void {
 }
 
 async function openPage({ json = false }: { json?: boolean }): Promise<void> {
-  const shown = await findPage(readConfig(process.env));
+  const shown = await findPage(await omitOwnAddress(process.env));
   const link = shown.signIn?.replace('#', '?now#') ?? shown.page;
   printAnswer(json, shown, () => link);
   if (json) return;
@@ -34,11 +35,19 @@ async function openPage({ json = false }: { json?: boolean }): Promise<void> {
   );
 }
 
-async function findPage(config: Config): Promise<PageLink> {
+/** `mandate dev` tells you to export its TEMPORAL_ADDRESS, which otherwise stands for a server that others share. */
+async function omitOwnAddress(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
+  const { TEMPORAL_ADDRESS: address, ...others } = env;
+  const server = await findDevServer(readConfig(env));
+  return server !== undefined && server.address === address ? others : env;
+}
+
+async function findPage(env: NodeJS.ProcessEnv): Promise<PageLink> {
+  const config = readConfig(env);
   const { dataFolder } = config;
   if (config.url !== undefined) return { page: config.url };
   const running = await findRunningPageServer(dataFolder);
-  if (running !== undefined) return withStore((store) => createPageLink(running.page, config, store));
+  if (running !== undefined) return withStore((store) => createPageLink(running.page, config, store, env));
   const remote = config.isLocal ? findTeamServer(join(dataFolder, HOOK_FOLDER)) : config.page;
   if (remote?.url !== undefined) return { page: remote.url };
   if (!config.isLocal) {
@@ -49,9 +58,9 @@ async function findPage(config: Config): Promise<PageLink> {
   printToStderr('Starting Mandate in the background. Stop it with: mandate dev --stop');
   // The server inherits `no` anyway. Only `mandate dev` may pass on `yes`.
   await startDetached(config, {
-    ...process.env,
+    ...env,
     MANDATE_TRUST_NAMESPACE: undefined,
     MANDATE_STARTED_IN: process.cwd(),
   });
-  return findPage(config);
+  return findPage(env);
 }

@@ -9,8 +9,8 @@ export interface PageLink {
 }
 
 /** Returns the address of a page, with a link that signs in the user of this machine if the namespace is trusted. */
-export async function createPageLink(page: string, config: Config, store: Store): Promise<PageLink> {
-  const isTrusted = isTrustedNamespace(config, process.env, await store.accessSettings.get());
+export async function createPageLink(page: string, config: Config, store: Store, env = process.env): Promise<PageLink> {
+  const isTrusted = isTrustedNamespace(config, env, await store.accessSettings.get());
   const user = isTrusted ? await ensureCurrentUser(store) : undefined;
   if (user === undefined) return { page };
   const { createOneTimeSignInToken } = await import('../../server/sign-in/session.ts');
