@@ -141,7 +141,10 @@ async function acceptsConnections(address: string): Promise<boolean> {
 }
 
 async function createStartError(fact: string, server: ServerProcess, cause: unknown): Promise<Error> {
-  return new Error(`${fact}. Its log ends with:\n${await server.lastLines()}`, { cause });
+  const log = await server.lastLines();
+  const error = new Error(`${fact}. Its log ends with:\n${log}`, { cause });
+  // Temporal has no exit code for this.
+  return log.includes('address already in use') ? Object.assign(error, { code: 'EADDRINUSE' }) : error;
 }
 
 /**

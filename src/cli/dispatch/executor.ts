@@ -9,7 +9,8 @@ import type { Store } from '../../store/open.ts';
 import { withReader } from '../access/reader.ts';
 import { EXIT } from '../errors.ts';
 import { printAnswer, colors, printToStderr, formatTable } from '../output.ts';
-import { formatLocalTime, formatAge } from '../times.ts';
+import { formatLocalTime } from '../times.ts';
+import { listRunningActions, runningActionsText, type RunningAction } from './running-actions.ts';
 import { readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
 import { printOrderAnswer, type OrderOptions } from '../order.ts';
@@ -83,37 +84,17 @@ async function drainExecutors({ wait = Infinity, ...options }: OrderOptions & { 
   }, config);
 }
 
-interface RunningAction {
-  readonly draftId: string;
-  readonly kind: string;
-  readonly run: string;
-  readonly since: string;
-}
-
 /** Waits until running actions have ended. Returns those that are still running at `giveUpAt`. */
-async function waitForRunningActions({ claims, requests }: Store, giveUpAt: number): Promise<RunningAction[]> {
+async function waitForRunningActions(store: Store, giveUpAt: number): Promise<RunningAction[]> {
   for (let tellAt = 0; ;) {
     // Waits first, so that a claim made at the same moment is visible.
     await sleep(LOOK_MS);
-    const executing = new Set(
-      (await requests.listStates({ openStatus: 'executing', limit: 1_000 })).map(({ requestId }) => requestId),
-    );
-    const begun = (await claims.listUnsettled())
-      .filter(({ draftId }) => executing.has(draftId))
-      .map(({ draftId, kind, run, time }) => ({ draftId, kind, run, since: time }));
+    const begun = await listRunningActions(store);
     if (begun.length === 0 || Date.now() >= giveUpAt) return begun;
     if (Date.now() < tellAt) continue;
     printToStderr(runningActionsText(begun));
     tellAt = Date.now() + TELL_EVERY_MS;
   }
-}
-
-function runningActionsText(begun: readonly RunningAction[]): string {
-  const effects = begun.map(
-    ({ draftId, kind, run, since: at }) =>
-      `  ${escapeControls(kind)}, action ${escapeControls(draftId)} of run ${escapeControls(run)}, started ${formatAge(at)} ago`,
-  );
-  return ['These actions are still running:', ...effects].join('\n');
 }
 
 function parseWaitOptionToSeconds(text: string): number {

@@ -9,7 +9,7 @@ import { escapeControls, nameSome } from '../../values/plain-text.ts';
 import { CommandError, EXIT } from '../errors.ts';
 import { getRunExitCode } from '../run/start.ts';
 import { trackChangedFiles } from './changed-files.ts';
-import { PROJECT_DATA, toApplicationEnv } from './settings.ts';
+import { describeWithheld, PROJECT_DATA, toApplicationEnv } from './settings.ts';
 import { startShellCommand, wasKilled, type ShellCommand } from './shell-command.ts';
 import { ProjectTerminal } from './terminal.ts';
 
@@ -26,6 +26,8 @@ interface ProjectOptions {
   readonly config: Config;
   readonly environment: TemporalEnvironment;
   readonly mandate: Mandate;
+  /** Where the server prints. A run's live progress would overwrite lines that bypass the project's terminal. */
+  readonly notices: { print: (line: string) => void };
 }
 
 interface Project extends ProjectOptions {
@@ -39,7 +41,7 @@ interface Project extends ProjectOptions {
  * once the client and the runs have finished. Sets the exit code.
  */
 export async function runProject(options: ProjectOptions, stopped: Promise<unknown>): Promise<void> {
-  const { worker, projectEnv, config, environment } = options;
+  const { worker, client, projectEnv, config, environment, notices } = options;
   // Mandate reloads the rules by itself.
   const listChanged = await trackChangedFiles(process.cwd(), [config.ruled.file]);
   const credentials = await loadConfiguredKinds(config);
@@ -47,6 +49,10 @@ export async function runProject(options: ProjectOptions, stopped: Promise<unkno
   const terminal = new ProjectTerminal();
   for (const name of credentials.filter((each) => !projectEnv[each] && !projectEnv[`${each}_FILE`]))
     terminal.print(`Warning: ${name} isn't set, so the actions that need it will be refused. Set it and start again.`);
+  const withheld = describeWithheld(projectEnv, env);
+  if (withheld !== undefined && (worker ?? client) !== undefined) terminal.print(withheld);
+  const { print: printOutsideProject } = notices;
+  notices.print = (line) => terminal.print(line);
 
   const stopping = new AbortController();
   const { signal } = stopping;
@@ -61,6 +67,7 @@ export async function runProject(options: ProjectOptions, stopped: Promise<unkno
   } finally {
     stopping.abort();
     await Promise.allSettled(tasks);
+    notices.print = printOutsideProject;
     terminal.close();
   }
 }

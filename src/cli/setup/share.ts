@@ -5,6 +5,7 @@ import type { Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { isProcessAlive } from '../../dev/is-alive.ts';
+import { findLastingPort } from '../../dev/lasting-port.ts';
 import {
   findOuterHost,
   readSharing,
@@ -17,6 +18,7 @@ import { quoteInvalidValue } from '../../values/plain-text.ts';
 import type { Listener, PageServer } from '../../server/server.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
+import { createWaitNotice } from './wait-notice.ts';
 
 export const DEFAULT_LISTEN = '0.0.0.0:8320';
 
@@ -42,6 +44,7 @@ export async function chooseSharing({ dataFolder }: Config, listen: string | boo
 
 /** Waits until a server has followed the choice. If it cannot listen, restores the former choice and throws. */
 export async function requireSharing({ dataFolder }: Config, pid: number): Promise<void> {
+  const explainWait = createWaitNotice(`Waiting for the running server (process ${pid}) to change its address ...`);
   for (const giveUpAt = Date.now() + FOLLOWED_WITHIN_MS; isProcessAlive(pid) && Date.now() < giveUpAt;) {
     const state = readSharingState(dataFolder, pid);
     const { id, former } = readSharing(dataFolder) ?? {};
@@ -53,6 +56,7 @@ export async function requireSharing({ dataFolder }: Config, pid: number): Promi
         hint: 'Choose another address: mandate dev --listen HOST:PORT',
       });
     }
+    explainWait();
     await sleep(POLL_MS);
   }
   throw new CommandError('Failed', `The running server (process ${pid}) didn't pick up the address change.`, {
@@ -73,7 +77,7 @@ export async function followSharing(dataFolder: string, server: PageServer): Pro
     const { id, host, port } = wanted;
     try {
       if (current?.id !== id) await stop();
-      current ??= { id, listener: await server.share(host, port) };
+      current ??= { id, listener: await server.share(host, port === 0 ? await findLastingPort() : port) };
     } catch (error) {
       const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
       const why = isTaken ? 'the port is already in use' : errorMessage(error);

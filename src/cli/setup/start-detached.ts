@@ -7,6 +7,7 @@ import { getCacheFolder } from '../../config/cache-folder.ts';
 import type { Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { isProcessAlive } from '../../dev/is-alive.ts';
+import { describeMovedPorts, readSavedPorts } from '../../dev/stable-ports.ts';
 import { HOOK_FOLDER } from '../../integrations/hook/hook-server.ts';
 import {
   findStartingServerPid,
@@ -17,6 +18,7 @@ import {
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { findRunningPageServer } from './running-server.ts';
+import { createWaitNotice } from './wait-notice.ts';
 
 const MANDATE = fileURLToPath(new URL('../bin/mandate.js', CODE_FOLDER));
 const POLL_MS = 50;
@@ -33,14 +35,20 @@ export async function startDetached({ dataFolder }: Config, variables: NodeJS.Pr
   });
   const hookFolder = join(dataFolder, HOOK_FOLDER);
   mkdirSync(hookFolder, { recursive: true, mode: 0o700 });
+  const portsBefore = await readSavedPorts(dataFolder);
   const pid = findStartingServerPid(hookFolder) ?? spawnServer(MANDATE, hookFolder, variables).pid ?? 0;
+  const log = getBackgroundLogPath(dataFolder);
+  const explainWait = createWaitNotice(`Waiting for Mandate (process ${pid}) to start. Its log is ${log}`);
   for (; ; await sleep(POLL_MS)) {
     // Read first: of two servers that start together, one ends when the other is ready.
     const isStarting = isProcessAlive(pid);
-    if ((await findRunningPageServer(dataFolder)) !== undefined) return;
+    if ((await findRunningPageServer(dataFolder)) !== undefined) break;
+    explainWait();
     if (isStarting) continue;
     throw new CommandError('NoServer', `Mandate could not start in the background.\n${readStartError(dataFolder)}`, {
-      hint: `See ${getBackgroundLogPath(dataFolder)}, or start it in the foreground with: mandate dev`,
+      hint: `See ${log}, or start it in the foreground with: mandate dev`,
     });
   }
+  // The server only says this in its log.
+  for (const line of await describeMovedPorts(dataFolder, portsBefore)) printToStderr(line);
 }

@@ -6,27 +6,21 @@ import { listWorkspaceFolders } from '../../files/workspaces.ts';
 import { readConfig } from '../../config/config.ts';
 import { followWrappedFiles } from '../../config/mcp/moved.ts';
 import type { WrappedFile } from '../../config/mcp/wrapped.ts';
-import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import { saveSharing } from '../../dev/sharing.ts';
 import { getHomeFolder } from '../../files/home.ts';
-import { containsMandateHook } from '../../files/hook/folder.ts';
 import { findProjectFolder } from '../../integrations/coding-judge/local-context.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { RULES_FILE } from '../../rules/file.ts';
 import { HOOK_FOLDER } from '../../integrations/hook/hook-server.ts';
-import {
-  hasTeamHook,
-  listAllHookFiles,
-  readSettings,
-  type HookFile,
-  type SetupFolders,
-} from '../agent/setup/client-settings.ts';
+import { hasTeamHook, type HookFile, type SetupFolders } from '../agent/setup/client-settings.ts';
 import { readInstallation } from '../agent/setup/installation.ts';
 import { explainKeptHook, undoInstallation } from '../agent/setup/undo.ts';
 import { findStartingServerPid } from '../../integrations/hook/start-in-background.ts';
 import { confirmChanges } from '../confirm.ts';
 import { unwrapFiles } from '../mcp/unwrap.ts';
-import { findRunningPageServer, stopRunningServer } from './running-server.ts';
+import { listFilesWithHooks } from './installed-hooks.ts';
+import { findRunningPageServer } from './running-server.ts';
+import { stopRunningServer } from './stop-server.ts';
 import { formatFields } from '../output.ts';
 
 type Row = readonly [label: string, text: string];
@@ -41,7 +35,8 @@ export function addUninstallCommand(program: Command): void {
 }
 
 async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
-  const { dataFolder } = readConfig(process.env);
+  const config = readConfig(process.env);
+  const { dataFolder } = config;
   const recorded = readInstallation(dataFolder).projects;
   // The record is gone if the data folder was deleted, and lacks a project that was renamed.
   const projects = [...new Set([...recorded, findProjectFolder(process.cwd())])].map((project): SetupFolders => ({
@@ -70,7 +65,7 @@ async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
     // Settings come first, because a hook or a wrapped server would start Mandate again.
     for (const folders of projects) undoInstallation(folders, { isLeaving: true });
     unwrapFiles(wrapped, dataFolder);
-    if (await stopRunningServer(dataFolder)) print('Mandate is stopped.');
+    if (await stopRunningServer(config)) print('Mandate is stopped.');
   }
   saveSharing(dataFolder, undefined);
   const lost = recorded.filter((project) => !existsSync(project));
@@ -85,20 +80,6 @@ function describeHookStep(hook: HookFile, dataFolder: string): Row {
 function describeUnwrapStep({ file, local, project }: WrappedFile): Row {
   if (local === undefined && !existsSync(project)) return ['keep MCP servers', `${file} (its project was not found)`];
   return ['unwrap MCP servers', local?.file ?? file];
-}
-
-function listFilesWithHooks(projects: readonly SetupFolders[]): HookFile[] {
-  const files = projects.flatMap((folders) => CLIENT_IDS.flatMap((client) => listAllHookFiles(client, folders)));
-  return files.filter(({ file }, index) => files.findIndex((each) => each.file === file) === index && hasHook(file));
-}
-
-function hasHook(file: string): boolean {
-  try {
-    return containsMandateHook(readSettings(file) ?? '');
-  } catch {
-    // Undoing reports a file that cannot be read.
-    return false;
-  }
 }
 
 function printRemains(dataFolder: string, projects: readonly SetupFolders[], lost: readonly string[]): void {
