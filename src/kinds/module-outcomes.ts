@@ -7,7 +7,7 @@ import type { ExecutionContext, KindCalls } from './kind.ts';
  * Checks what a user's module reports. `{ happened: await bank.pay() }` may pass on an error, and an error may quote one of
  * the kind's `credentials`, as `fetch` does for an invalid header.
  */
-export function checkModuleOutcomes(ready: KindCalls, credentials: readonly string[]): KindCalls {
+export function checkModuleOutcomes(ready: Readonly<KindCalls>, credentials: readonly string[]): KindCalls {
   function redact(text: string, context: ExecutionContext): string {
     return createCredentialRedactor(credentials, context).inText(text);
   }

@@ -71,7 +71,7 @@ beforeAll(async () => {
   await until('the worker', () => readOutput().includes('Started your worker'));
   const line = /other terminals +export (.*)/.exec(readOutput())?.[1] ?? '';
   exported = Object.fromEntries(line.split(' ').map((pair) => pair.replaceAll("'", '').split('=')));
-}, 120_000);
+});
 afterAll(async () => {
   dev.kill('SIGKILL');
   await dev.ended();
