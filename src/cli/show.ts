@@ -40,7 +40,9 @@ export function addShowCommand(program: Command): void {
 const VIEWS = {
   run: async (reader: Reader, id: string): Promise<Shown> => {
     const value = await reader.show(id);
-    return { value, text: runText(value) };
+    // Only the report has the agents' answers.
+    const report = value.endedAt === undefined ? undefined : await reader.report(id);
+    return { value, text: runText(value, report?.stages) };
   },
 
   session: async (reader: Reader, id: string): Promise<Shown> => {

@@ -6,6 +6,7 @@ import type { RunState } from '../contract/run/run.ts';
 import { displayNameOfCodingAgent, formatShortSessionId } from '../policy/approval/agent-call-request.ts';
 import { explainUnused, UNUSED_REMEDY } from '../policy/call/unused-approval.ts';
 import { describePausedScope } from '../policy/pause.ts';
+import { getRunStanding } from '../policy/run/standing.ts';
 import { escapeControls } from '../values/plain-text.ts';
 import { countText } from '../policy/review/phrases.ts';
 import type { CoverageGap } from './agent/check/coverage.ts';
@@ -163,9 +164,11 @@ function describeInvalidFile({ file, faults }: ShownStatus['rules']): string | u
 function listActivityRows(status: ShownStatus, names: CallNames): readonly Row[] {
   const { server, requests, sessions, runs, pauses, unknowns, unusedApprovals } = status;
   const isStopped = server === 'stopped';
-  const running = runs
-    .filter(({ isWaiting }) => isWaiting !== true)
-    .map(({ runId, pipeline }) => `run ${runId} of ${pipeline}`);
+  const standings = runs.map((run) => ({ name: `run ${run.runId} of ${run.pipeline}`, ...getRunStanding(run) }));
+  const running = standings.filter(({ kind }) => kind === 'running').map(({ name }) => name);
+  const waiting = standings
+    .filter(({ kind }) => kind !== 'running')
+    .map(({ name, label, reason = label }) => `${name}: ${reason}`);
   const working = [
     ...sessions.map(
       ({ sessionId, folder, lastCallAt }) =>
@@ -190,6 +193,7 @@ function listActivityRows(status: ShownStatus, names: CallNames): readonly Row[]
       'mandate runs, mandate runs --sessions',
     ),
     ...(isStopped && running.length > 0 ? listRows('waiting for Mandate', running, 'mandate runs') : []),
+    ...(waiting.length > 0 ? listRows('waiting', waiting, 'mandate runs') : []),
     ...listRows('paused', paused, 'mandate paused'),
   ];
 }

@@ -27,7 +27,7 @@ import { displayWithFacts } from './request-facts.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
 import { explainSkipping } from './skip.ts';
-import { formatBlocking, formatHeld, formatUnknowns } from './unknown-text.ts';
+import { formatBlocking, formatHeld, formatRunUnknowns, formatUnknowns } from './unknown-text.ts';
 import { resolveId } from '../ids.ts';
 import { readWidth } from '../text-width.ts';
 import { formatMoment } from '../times.ts';
@@ -148,7 +148,7 @@ async function printInbox(filters: InboxFilters, limit: number, json: boolean): 
   const rows = found.slice(0, limit);
   printAnswer(json, rows, () => {
     const table = rows.length === 0 ? '' : formatInbox(rows, readWidth());
-    const parts = [table, formatBlocking(unknowns), formatHeld(unknowns)];
+    const parts = [table, formatBlocking(unknowns), formatRunUnknowns(unknowns), formatHeld(unknowns)];
     return parts.filter((text) => text !== '').join('\n\n') || explainEmptyInbox(filters);
   });
   const teamPage = findTeamPage(readConfig(process.env));

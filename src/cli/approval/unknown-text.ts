@@ -20,6 +20,16 @@ export function formatBlocking(rows: readonly DispatchOutcome[]): string {
     .join('\n\n');
 }
 
+/** Formats the unknown outcomes of actions in runs. Returns an empty text without any. */
+export function formatRunUnknowns(rows: readonly DispatchOutcome[]): string {
+  const actions = rows.filter(({ status, tool }) => status === 'needs_reconciliation' && tool === undefined);
+  if (actions.length === 0) return '';
+  return formatBlock('Needs an operator. Did it happen?', [
+    ...actions.map((row) => [shortenId(row.draftId), `${describeAction(row)} (run ${row.run})`] as const),
+    ['answer', `mandate reconcile ID ${OUTCOMES}`],
+  ]);
+}
+
 /** Formats the approved actions that a restore holds. Returns an empty text without any. */
 export function formatHeld(rows: readonly DispatchOutcome[]): string {
   const held = rows.filter(({ status, blockedAt }) => status === 'approved' && blockedAt === undefined);

@@ -5,24 +5,27 @@ import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { formatTable, formatFields } from '../output.ts';
 import { formatLocalTime, formatAge, localizeTimes } from '../times.ts';
 import { activityText } from './activity-text.ts';
-import { appliedPlanLines } from './progress-text.ts';
-import { omitPlanSteps } from '../../policy/run/step-text.ts';
-import { statusWithWarnings } from '../../policy/run/status-text.ts';
+import { appliedPlanLines, missedWorkLines } from './progress-text.ts';
+import { answerLines, listErrorLines } from './report-text.ts';
+import type { StageResult } from '../../contract/run/run.ts';
+import { getRunStanding, getStageStanding } from '../../policy/run/standing.ts';
+import { findMissedWork } from '../../rules/display/missed-work.ts';
 
-/** Formats a run with its stages, and last the links of its results. */
-export function runText(run: RunView): string {
-  const { runId, pipeline, status, phase, pause, overdue, startedAt, endedAt, stages, effects, plans = [] } = run;
-  const isWaiting = run.isWaiting === true && status === 'running';
-  const isIdle = isWaiting && stages.filter((stage) => stage.status === 'running').length === 1;
-  const result = statusWithWarnings(status, run.warnings, run.hasFailedAction);
-  const waiting = run.waitingForRequests.length > 0 ? 'waiting for a decision' : 'waiting';
+/** Formats a run: its state, what it didn't do, its agents' answers, its plans and stages, and last its links. */
+export function runText(run: RunView, answered: readonly StageResult[] = []): string {
+  const { runId, pipeline, phase, pause, overdue, startedAt, endedAt, stages, effects, plans = [] } = run;
+  const standing = getRunStanding(run);
+  const missed = findMissedWork(run);
+  const toCheck = run.waits?.filter(({ cause }) => cause === 'unknown_outcome' || cause === 'restored') ?? [];
   const summary = formatFields([
     ['run', escapeControls(runId)],
     ['title', run.title && escapeControls(run.title)],
     ['pipeline', escapeControls(pipeline)],
     ['objective', run.objective && escapeControls(run.objective)],
-    ['status', isWaiting ? waiting : phase === undefined ? result : `${status} (${phase})`],
-    ...(run.warnings ?? []).map(({ text }) => ['warning', escapeControls(text)] as const),
+    ['status', standing.kind === 'running' && phase !== undefined ? `${standing.text} (${phase})` : standing.text],
+    ['', standing.reason && escapeControls(standing.reason)],
+    ...listErrorLines(run).map((line) => ['error', escapeControls(line)] as const),
+    ...missed.warnings.map(({ text }) => ['warning', escapeControls(text)] as const),
     [
       'paused',
       pause && `by ${escapeControls(pause.by)} since ${formatLocalTime(pause.since)}: ${escapeControls(pause.reason)}`,
@@ -35,8 +38,13 @@ export function runText(run: RunView): string {
     ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
     ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
     ...run.waitingForRequests.map((id) => ['decide with', `mandate approve ${escapeControls(id)}`] as const),
+    ...toCheck.map(
+      ({ requestId = '' }) =>
+        ['answer with', `mandate reconcile ${escapeControls(requestId)} happened|did-not-happen`] as const,
+    ),
     ...stages.map((stage) => {
-      const activity = stage.status === 'running' && !isIdle ? run.activity?.[stage.name] : undefined;
+      const isAtWork = stage.status === 'running' && getStageStanding(run, stage.name).wait?.requestId === undefined;
+      const activity = isAtWork ? run.activity?.[stage.name] : undefined;
       const text = activity && `${stage.name}: ${activityText({ ...stage, activity })}`;
       return ['working', text && escapeControls(text)] as const;
     }),
@@ -47,24 +55,37 @@ export function runText(run: RunView): string {
     ...[...new Set(effects.map(({ deferred }) => deferred?.reason))].map(
       (reason) => ['delayed', reason && escapeControls(localizeTimes(reason))] as const,
     ),
-    ...omitPlanSteps(effects, plans).map(
-      (effect) =>
-        [
-          'action',
-          `${escapeControls(effect.title ?? effect.kind)}: ${actionStatusText(effect.status, effect)} (mandate show ${effect.draftId})`,
-        ] as const,
-    ),
   ]);
-  const rows = stages.map(({ name, kind, status: stageStatus, note = '', error = note }) => [
-    name,
-    kind,
-    isIdle && stageStatus === 'running' ? 'waiting' : stageStatus,
-    error,
+  const others = formatFields(missed.otherEffects.map((effect) => ['action', escapeControls(describeAction(effect))]));
+  const rows = stages.map((stage) => [
+    stage.name,
+    stage.kind,
+    describeStageStatus(stage, run),
+    stage.error === undefined ? (stage.note ?? '') : '',
   ]);
   const links = effects.flatMap(({ kind, title = kind, receipt: { url } = {} }) =>
     typeof url === 'string' ? [escapeControls(`${title}: ${url}`)] : [],
   );
   const table = formatTable(['stage', 'kind', 'status', 'message'], rows, 'no stages');
-  const steps = plans.map((plan) => appliedPlanLines(plan).join('\n'));
-  return [summary, ...steps, table, links.join('\n')].filter(Boolean).join('\n\n');
+  const parts = [
+    [summary],
+    missedWorkLines(missed, plans, describeAction),
+    answerLines(answered),
+    ...plans.map((plan) => appliedPlanLines(plan, missed)),
+    [others],
+    [table],
+    links,
+  ];
+  return parts
+    .map((lines) => lines.join('\n'))
+    .filter(Boolean)
+    .join('\n\n');
+}
+
+function describeStageStatus({ name, status }: StageResult, run: RunView): string {
+  return status === 'running' ? getStageStanding(run, name).text : status;
+}
+
+function describeAction(effect: RunView['effects'][number]): string {
+  return `${effect.title ?? effect.kind}: ${actionStatusText(effect.status, effect)} (mandate show ${effect.draftId})`;
 }

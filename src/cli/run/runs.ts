@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 import type { RunReport } from '../../client.ts';
-import { statusWithWarnings } from '../../policy/run/status-text.ts';
+import { getRunStanding } from '../../policy/run/standing.ts';
 import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
 import { withReader } from '../access/reader.ts';
 import { resolveId, toIdCell } from '../ids.ts';
@@ -38,16 +38,19 @@ export function addRunsCommand(program: Command): void {
       }));
       const tasks = json ? undefined : await readTaskNames(runs.map(({ runId }) => runId));
       const hasSubjects = runs.some(({ title, objective }) => (title ?? objective) !== undefined);
-      const rows = runs.map(({ runId, pipeline, status, warnings, isWaiting, phase = '', startedAt, ...run }) => [
-        toIdCell(runId),
-        tasks?.get(runId) ?? pipeline,
-        ...(isWaiting === true && status === 'running'
-          ? [statusWithWarnings('waiting', warnings), '']
-          : [statusWithWarnings(status, warnings, run.hasFailedAction), phase]),
-        toTimeCell(startedAt),
-        formatDuration((run.endedAt === undefined ? Date.now() : Date.parse(run.endedAt)) - Date.parse(startedAt)),
-        ...(hasSubjects ? [run.title ?? run.objective ?? ''] : []),
-      ]);
+      const rows = runs.map((run) => {
+        const { runId, pipeline, phase = '', startedAt, endedAt } = run;
+        const { kind, text } = getRunStanding(run);
+        return [
+          toIdCell(runId),
+          tasks?.get(runId) ?? pipeline,
+          text,
+          kind === 'running' ? phase : '',
+          toTimeCell(startedAt),
+          formatDuration((endedAt === undefined ? Date.now() : Date.parse(endedAt)) - Date.parse(startedAt)),
+          ...(hasSubjects ? [run.title ?? run.objective ?? ''] : []),
+        ];
+      });
       printAnswer(json, runs, () => {
         const runsTable = formatTable(
           [

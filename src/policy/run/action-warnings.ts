@@ -102,8 +102,10 @@ function createWarning(stage: AgentStage, action: ProposedAction, [code, words]:
   const { actionId, positions } = action;
   const kind = findDeclaredKind(stage, action);
   const subject = kind === undefined ? 'An action' : `The ${kind} action`;
-  const step = action.status === 'dropped' ? `step ${action.number} of request ${action.planId}` : undefined;
-  const reference = actionId ?? step ?? `ledger entry ${positions.proposed}`;
+  const { planId, number } = action;
+  const isDropped = action.status === 'dropped' && planId !== undefined && number !== undefined;
+  const step = isDropped ? { planId, number } : undefined;
+  const reference = actionId ?? (step ? `step ${number} of request ${planId}` : `ledger entry ${positions.proposed}`);
   const text = `${subject} in stage ${action.stage} (${reference}) ${words}.`;
-  return { code, stage: action.stage, ...omitUndefined({ kind, actionId }), text };
+  return { code, stage: action.stage, ...omitUndefined({ kind, actionId, step }), text };
 }

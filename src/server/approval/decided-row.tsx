@@ -5,6 +5,7 @@ import { shortenValue } from '../../judge/display/shown-values.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import { countTickedText, readRequestedPlan } from '../../policy/plan/requested-plan.ts';
+import type { PlanStop } from '../../policy/plan/state.ts';
 import { findAllowedProject } from '../../policy/request-row.ts';
 import { listVoters, rowAmountText } from '../../policy/request-row-text.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
@@ -22,18 +23,20 @@ import { Age, Origin, TaskLine } from './row.tsx';
 interface RowProps {
   readonly decided: ListedRequest;
   readonly call: ShownCall | undefined;
+  /** Set for a plan that has stopped. */
+  readonly stop?: PlanStop | undefined;
   readonly run: RunName | undefined;
   readonly viewer: Viewer;
 }
 
 /** Shows who decided, when, and the result. An action under a standing approval links to the request that gave it. */
-export function DecidedRow({ decided: { row, state }, call, run, viewer }: RowProps): Html {
+export function DecidedRow({ decided: { row, state }, call, stop, run, viewer }: RowProps): Html {
   const item = state.question && toInboxItem(state, state.question);
   const title = item ? summarizeRequest({ ...item, call }).sentence : row.title;
   const plan = item && readRequestedPlan(item);
   const step = state.draft?.step;
   const notes = [
-    describeApprovers(row),
+    describeApprovers(row, stop !== undefined),
     plan === undefined ? '' : countTickedText(plan.steps.length, plan.skip.length),
     step === undefined ? '' : `step ${step.number} of a plan`,
     describeAllowedAmount(row, call?.name ?? title),
@@ -42,7 +45,7 @@ export function DecidedRow({ decided: { row, state }, call, run, viewer }: RowPr
   ].filter((note) => note !== '');
   return (
     <li class="row request-row">
-      <ResultIcon kind={getRequestOutcome(state).group} />
+      <ResultIcon kind={stop === undefined ? getRequestOutcome(state).group : 'idle'} />
       <p class="row-title">
         <a href={findRowPath({ row, state })}>
           {call ? <CallTitle call={call} /> : <span class="title-text">{escapeMisleadingCharacters(title)}</span>}
@@ -57,7 +60,11 @@ export function DecidedRow({ decided: { row, state }, call, run, viewer }: RowPr
       <Age since={row.time} clock={viewer.clock} />
       <TaskLine run={run} title={row.title} />
       <p class="row-result small">
-        <Result state={state} viewer={viewer} hasIcon={false} />
+        {stop === undefined ? (
+          <Result state={state} viewer={viewer} hasIcon={false} />
+        ) : (
+          <b class="verdict is-idle">Stopped at step {stop.step}</b>
+        )}
         {notes.map((note) => (
           <> · {escapeMisleadingCharacters(note)}</>
         ))}
@@ -85,13 +92,14 @@ function describeAllowedAmount({ answer, amount, currency }: RequestRow, name: s
 }
 
 /** The result of a rejection already names its people. */
-function describeApprovers(row: RequestRow): string {
+function describeApprovers(row: RequestRow, hasStopped: boolean): string {
   if (row.answer === 'allowed') return 'allowed automatically';
   const people = listVoters(row, 'approve').join(', ');
   if (people === '') return row.answer === 'approved_by_timeout' && row.outcome !== 'none' ? 'approved by timeout' : '';
   if (row.answer === 'standing_approval') return `standing approval by ${people}`;
   if (row.answer === 'earlier_approval') return `approved earlier by ${people}`;
   if (row.answer !== 'approved' && row.answer !== 'edited') return `only ${people} approved`;
+  if (hasStopped) return `approved by ${people}`;
   // In these cases, the result already says "Approved".
   return row.outcome === 'none' || row.outcome === 'waiting' ? `by ${people}` : `approved by ${people}`;
 }

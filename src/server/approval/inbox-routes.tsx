@@ -147,6 +147,7 @@ export function addInboxRoutes(app: Page, options: ServerOptions): void {
           store,
           toAudience(viewer.clock),
         )}
+        stops={await store.runs.mapPlanStops(decided.flatMap((each) => findRunId(each) ?? []))}
         blocking={blocking.filter(({ draft }) => agent === undefined || draft.request.agent === agent)}
         otherUnknowns={agent === undefined ? Math.max(unknowns - blocking.length, 0) : 0}
         hasDecidedTab={hasDecided || tab === 'decided' || (await store.requestPages.hasUnasked())}

@@ -2,6 +2,7 @@ import type { RunContext } from '../../activities/approval/run-context.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { ShownCall } from '../../contract/call/shown-call.ts';
 import type { RunName } from '../../policy/display-names.ts';
+import type { PlanStop } from '../../policy/plan/state.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
 import { Empty, type CommandHint } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -23,6 +24,8 @@ export interface InboxProps {
   readonly decided: readonly ListedRequest[];
   /** The calls among the decided requests, by ID. */
   readonly calls: ReadonlyMap<string, ShownCall>;
+  /** Where the plans among them have stopped, by ID. */
+  readonly stops: ReadonlyMap<string, PlanStop>;
   /** Calls whose unknown outcome blocks their agent. */
   readonly blocking: readonly BlockedCall[];
   /** The number of further unknown outcomes to point to. */
@@ -95,7 +98,7 @@ export function InboxPage(props: InboxProps): Html {
       <div data-live="rows">
         {tab === 'decided' && <DecidedNotes selection={selection} decided={decided} isComplete={isComplete} />}
         <BlockingCalls calls={props.blocking} others={props.otherUnknowns} viewer={viewer} back="inbox" />
-        {rows.length + decided.length + props.blocking.length === 0 ? (
+        {rows.length + decided.length + props.blocking.length + props.otherUnknowns === 0 ? (
           <NoRequests {...props} />
         ) : tab === 'decided' ? (
           <ul class="rows">
@@ -103,6 +106,7 @@ export function InboxPage(props: InboxProps): Html {
               <DecidedRow
                 decided={each}
                 call={props.calls.get(each.row.requestId)}
+                stop={props.stops.get(each.row.requestId)}
                 run={runs.get(findRunId(each) ?? '')}
                 viewer={viewer}
               />

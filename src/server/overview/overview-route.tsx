@@ -3,7 +3,7 @@ import { loadItems } from '../approval/requests.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { listFirstSteps } from '../frame/first-steps.ts';
 import type { Readiness } from '../health.ts';
-import { listRunIds, listWaitingIds } from '../record/agents.tsx';
+import { listWaitingIds, loadAgentRuns } from '../record/agents.tsx';
 import { parsePeriodQuery } from '../record/period.tsx';
 import { showCallsById } from '../record/recorded-calls.ts';
 import type { Page, ServerOptions } from '../routes.ts';
@@ -38,10 +38,11 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
       createVisitNotice(context, store, 'overview'),
     ]);
     const items = await loadItems(store, waiting, context.get('viewer').clock);
-    const runs = await store.runs.readNames([
-      ...waiting.flatMap(({ runId }) => runId ?? []),
-      ...listRunIds(working.rows),
-    ]);
+    const runs = await loadAgentRuns(
+      working.rows,
+      store,
+      waiting.flatMap(({ runId }) => runId ?? []),
+    );
     const waitingCalls = await showCallsById(listWaitingIds(working.rows), store, clock);
     return context.html(
       <OverviewPage

@@ -1,6 +1,5 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import type { RunName } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
 import { AlarmList, countAlarms, type Alarms } from '../approval/alarms.tsx';
@@ -10,7 +9,7 @@ import { Empty, type CommandHint } from '../frame/empty.tsx';
 import { Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { AgentRows } from '../record/agents.tsx';
+import { type RunNames, AgentRows } from '../record/agents.tsx';
 import { PeriodTabs, type ShownPeriod } from '../record/period.tsx';
 import type { CallsById } from '../record/recorded-calls.ts';
 import { UnknownOutcomesHint } from '../run/unknown-calls.tsx';
@@ -29,7 +28,7 @@ interface OverviewProps {
   /** The viewer's most urgent requests, or else those of other people. */
   readonly waiting: readonly InboxRow[];
   readonly items: ReadonlyMap<string, ShownItem>;
-  readonly runs: ReadonlyMap<string, RunName>;
+  readonly runs: RunNames;
   readonly working: { readonly rows: readonly RosterRow[]; readonly total: number };
   readonly waitingCalls: CallsById;
   readonly shown: ShownPeriod;

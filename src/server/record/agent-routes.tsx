@@ -7,7 +7,7 @@ import { ordersOf } from '../orders.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { CSV_HEAD, listActionCsvRows } from './agent-actions.ts';
 import { AgentPage, toPeriodQuery } from './agent.tsx';
-import { agentPath, AgentsPage, listRunIds, listWaitingIds } from './agents.tsx';
+import { agentPath, AgentsPage, loadAgentRuns, listWaitingIds } from './agents.tsx';
 import { streamCsvFile } from './csv.ts';
 import { compareRules } from './laptop-state.ts';
 import { LaptopsPage } from './laptops.tsx';
@@ -31,7 +31,7 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
       store.laptops.hasAny(),
     ]);
     const next = hasMore ? `/agents?after=${encodeURIComponent(rows.at(-1)?.agent ?? '')}` : undefined;
-    const runs = await store.runs.readNames(listRunIds(rows));
+    const runs = await loadAgentRuns(rows, store);
     const waitingCalls = await showCallsById(listWaitingIds(rows), store, viewer.clock);
     return context.html(
       <AgentsPage
@@ -92,7 +92,11 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
     ]);
     const events = await readTimelineEvents(items.slice(0, PAGE), store, viewer.clock);
     const waitingCalls = await showCallsById(listWaitingIds([row]), store, viewer.clock);
-    const runs = await store.runs.readNames([...listRunIds([row]), ...events.flatMap(({ runId }) => runId ?? [])]);
+    const runs = await loadAgentRuns(
+      [row],
+      store,
+      events.flatMap(({ runId }) => runId ?? []),
+    );
     const last = items.length > PAGE ? items[PAGE - 1] : undefined;
     const more = last && new URLSearchParams({ ...toPeriodQuery(shown), after: createCursor(last, TIMELINE_ORDER) });
     const next = more && `${agentPath(agent)}?${more.toString()}`;

@@ -2,6 +2,9 @@ import type { AgentActivity } from '../../contract/agent/roster.ts';
 import { sortsText } from '../../policy/agent/activity-text.ts';
 import { watchText } from '../../policy/call/watch-text.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
+import type { RunState } from '../../contract/run/run.ts';
+import { getStageStanding, type RunStanding } from '../../policy/run/standing.ts';
+import type { Store } from '../../store/open.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
 import { requestPath } from '../approval/request-summary.ts';
@@ -17,7 +20,8 @@ import { findSessionPlace } from '../session/session-name.ts';
 import type { CallsById } from './recorded-calls.ts';
 import { listCallCounts, ResultCounts } from './result-counts.tsx';
 
-type RunNames = ReadonlyMap<string, RunName>;
+/** `state` is set for the runs in which agents are working. */
+export type RunNames = ReadonlyMap<string, RunName & { readonly state?: RunState }>;
 
 interface AgentsProps {
   readonly viewer: Viewer;
@@ -102,7 +106,7 @@ function AgentRow({ row, runs, waitingCalls, viewer }: RowProps): Html {
   const { sorts, stages, calls, lastActiveAt } = row.activity;
   return (
     <li class="row agent-row">
-      <ResultIcon kind={getAgentState({ row, viewer })} />
+      <ResultIcon kind={getAgentState({ row, runs, viewer })} />
       <p class="row-title">
         <a href={agentPath(row.agent)}>{escapeNonAscii(nameAgent(row.agent))}</a> <small>{sortsText(sorts)}</small>
       </p>
@@ -146,6 +150,7 @@ export function CurrentWork({ row: { activity, revocation }, runs, waitingCalls,
   const call = waitingCalls.get(request?.requestId ?? '');
   // Only the page of the global stop knows whether a program has halted.
   const [look, label] = viewer.isStopped ? ['is-open', 'Told to stop'] : ['is-running', 'Working'];
+  const held = findHeldStage(activity, runs);
   return (
     <>
       {request && (
@@ -157,8 +162,8 @@ export function CurrentWork({ row: { activity, revocation }, runs, waitingCalls,
         </p>
       )}
       {stage && (
-        <p class={look}>
-          <b>{label}</b>{' '}
+        <p class={held ? `is-${held.kind}` : look}>
+          <b>{held?.label ?? label}</b>{' '}
           <a href={runPath(stage.runId)}>
             {escapeMisleadingCharacters(
               run?.isTask === true ? run.title : `${run?.title ?? stage.pipeline}: ${stage.name}`,
@@ -184,20 +189,38 @@ export function CurrentWork({ row: { activity, revocation }, runs, waitingCalls,
   );
 }
 
-function getAgentState({ row: { activity, revocation }, viewer }: Pick<RowProps, 'row' | 'viewer'>): ResultKind {
+function getAgentState({ row: { activity, revocation }, runs, viewer }: Omit<RowProps, 'waitingCalls'>): ResultKind {
   if (revocation !== undefined) return 'failed';
   if (activity.request !== undefined) return 'open';
   if (!isWorking(activity)) return 'idle';
-  return viewer.isStopped ? 'open' : 'running';
+  return findHeldStage(activity, runs)?.kind ?? (viewer.isStopped ? 'open' : 'running');
+}
+
+/** Returns undefined unless the agent's stage waits for something. */
+function findHeldStage({ stage }: AgentActivity, runs: RunNames): RunStanding | undefined {
+  const state = runs.get(stage?.runId ?? '')?.state;
+  const standing = stage && state && getStageStanding(state, stage.name);
+  return standing?.kind === 'running' ? undefined : standing;
 }
 
 function isWorking({ stage, session }: AgentActivity): boolean {
   return (stage ?? session) !== undefined;
 }
 
-/** Returns the runs in which agents are working. */
-export function listRunIds(rows: readonly RosterRow[]): string[] {
-  return rows.flatMap(({ activity }) => activity.stage?.runId ?? []);
+/** Returns the runs in which these agents are working, and the names of `otherIds`. */
+export async function loadAgentRuns(
+  rows: readonly RosterRow[],
+  { runs }: Store,
+  otherIds: readonly string[] = [],
+): Promise<RunNames> {
+  const ids = rows.flatMap(({ activity }) => activity.stage?.runId ?? []);
+  const [names, states] = await Promise.all([runs.readNames([...ids, ...otherIds]), runs.listStates(ids)]);
+  return new Map(
+    [...names].map(([id, name]) => {
+      const state = states.find(({ runId }) => runId === id);
+      return [id, { ...name, ...(state && { state }) }];
+    }),
+  );
 }
 
 /** Returns the requests that agents are waiting for. */

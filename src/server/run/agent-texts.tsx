@@ -89,6 +89,6 @@ export function AgentTexts({ heading, texts }: { heading: string; texts: readonl
 }
 
 function captionText({ stage: { agentId = '', name }, approvers = [] }: AgentText): string {
-  const author = `Written by ${nameAgent(agentId)} in the “${name}” stage`;
+  const author = `Written by the agent ${nameAgent(agentId)} in the “${name}” stage`;
   return approvers.length === 0 ? author : `${author}, approved by ${approvers.join(', ')}`;
 }

@@ -1,10 +1,10 @@
 import type { RunState, RunView, StageResult } from '../../contract/run/run.ts';
 import { isTopLevelStage } from '../../policy/run/stage-paths.ts';
+import { summarizePlanStop } from '../../rules/display/missed-work.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { FoldIf } from '../frame/fold.tsx';
 import { type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import type { RunResult } from './run-result.ts';
 import { runPath, stagePagePath } from './run-text.ts';
 import { summarizeStageError, splitStageError } from './stage-error.tsx';
 
@@ -17,18 +17,24 @@ interface FailureProps {
   readonly newRunId: string;
 }
 
-/** Shows why a run did not complete, and offers to start it again from the failed stage. */
+export function hasFailureNotice({ status, endedAt }: RunState): boolean {
+  return endedAt !== undefined && status !== 'completed';
+}
+
+/** Shows why a run did not complete. */
 export function RunFailureNotice({
   run,
   isTask,
   viewer,
-  newRunId,
   label,
-}: FailureProps & Pick<RunResult, 'label'>): Html {
-  const { status, endedAt } = run;
-  if (endedAt === undefined || status === 'completed') return <></>;
+}: Omit<FailureProps, 'newRunId'> & { label: string }): Html {
+  if (!hasFailureNotice(run)) return <></>;
+  const explain = (failed: StageResult): ReturnType<typeof splitFailureReason> => {
+    const stop = summarizePlanStop(failed, run.plans);
+    return stop === undefined ? splitFailureReason(failed, viewer) : { reason: stop, details: '' };
+  };
   const [stage, ...others] = listInnermostFailedStages(run);
-  const { reason, details } = stage === undefined ? { reason: '', details: '' } : splitFailureReason(stage, viewer);
+  const { reason, details } = stage === undefined ? { reason: '', details: '' } : explain(stage);
   return (
     <section class="failure" aria-labelledby="failure">
       <h2 id="failure">
@@ -45,20 +51,23 @@ export function RunFailureNotice({
           {others.map((other) => (
             <li>
               {other.agentId === undefined ? other.name : <a href={stageLogPagePath(run, other)}>{other.name}</a>}:{' '}
-              {escapeMisleadingCharacters(splitFailureReason(other, viewer).reason)}
+              {escapeMisleadingCharacters(explain(other).reason)}
             </li>
           ))}
         </ul>
       )}
-      {viewer.isOperator ? (
-        <RerunFromIncompleteStageForm
-          {...{ run, isTask, viewer, newRunId }}
-          log={stage && <LogButton run={run} stage={stage} />}
-        />
-      ) : (
-        stage && <LogButton run={run} stage={stage} />
-      )}
     </section>
+  );
+}
+
+/** Offers the log of the failed stage, and to start the run again from there. */
+export function FailureButtons(props: FailureProps): Html {
+  const { run, viewer } = props;
+  if (!hasFailureNotice(run)) return <></>;
+  const [stage] = listInnermostFailedStages(run);
+  const log = stage && <LogButton run={run} stage={stage} />;
+  return (
+    <div class="failure-buttons">{viewer.isOperator ? <RerunFromIncompleteStageForm {...props} log={log} /> : log}</div>
   );
 }
 

@@ -4,6 +4,7 @@ import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { createReportTables, formatEffectApprovers, OTHER_STEPS } from '../../policy/run/report-tables.ts';
+import { getRunStanding } from '../../policy/run/standing.ts';
 import { Values } from '../approval/values.tsx';
 import { requestPath } from '../approval/request-summary.ts';
 import { formatRoughDuration, type Clock } from '../frame/clock.ts';
@@ -20,8 +21,7 @@ import {
   type ShownOutcome,
 } from '../record/outcome.ts';
 import { ActionErrorDetail } from './action-error.tsx';
-import { getRunResult, STAGE_KINDS } from './run-result.ts';
-import { runPath } from './run-text.ts';
+import { runPath, STAGE_KINDS } from './run-text.ts';
 import { StageError } from './stage-error.tsx';
 import { RunWarnings } from './warnings.tsx';
 
@@ -38,7 +38,7 @@ interface ReportProps {
 export function ReportPage({ viewer, report, hasFailedAction, name, titles }: ReportProps): Html {
   const { runId, requester, startedAt, endedAt, inputs, ledgerHead } = report;
   const { clock } = viewer;
-  const result = getRunResult(
+  const result = getRunStanding(
     { ...report, ...(hasFailedAction && { hasFailedAction }) },
     report.effects.map((effect) => effect.status),
   );

@@ -1,18 +1,13 @@
-import type { RunStatus } from '../../contract/run/run.ts';
+import type { StageStatus } from '../../contract/run/run.ts';
+import type { ResultKind } from '../frame/result.tsx';
 
-const STATUSES: Readonly<Record<RunStatus, string>> = {
-  running: 'Running',
-  paused: 'Paused',
-  completed: 'Completed',
-  failed: 'Failed',
-  rejected: 'Rejected',
-  revoked: 'Revoked',
-  cancelled: 'Cancelled',
+export const STAGE_KINDS: Readonly<Record<StageStatus, ResultKind>> = {
+  pending: 'idle',
+  running: 'running',
+  completed: 'done',
+  failed: 'failed',
+  skipped: 'idle',
 };
-
-export function runStatusText(status: RunStatus): string {
-  return STATUSES[status];
-}
 
 export function runPath(runId: string): string {
   return `/runs/${encodeURIComponent(runId)}`;

@@ -4,6 +4,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RunState, StageResult } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import { getStageStanding } from '../../policy/run/standing.ts';
 import type { Store } from '../../store/open.ts';
 import { Values } from '../approval/values.tsx';
 import { FoldIf } from '../frame/fold.tsx';
@@ -12,8 +13,7 @@ import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultBadge } from '../frame/result.tsx';
 import type { EntryNames } from '../record/entry-sentence.tsx';
 import { LedgerRows } from '../record/ledger.tsx';
-import { STAGE_KINDS } from './run-result.ts';
-import { runPath } from './run-text.ts';
+import { runPath, STAGE_KINDS } from './run-text.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { StageError } from './stage-error.tsx';
 
@@ -35,6 +35,10 @@ interface StageProps {
 /** Shows the results, the log and the events of a stage. */
 export function StagePage({ viewer, run, runName, stage, outputs, events, names, log }: StageProps): Html {
   const { name, agentId = '', status } = stage;
+  const { kind, label } =
+    status === 'running'
+      ? getStageStanding(run, name)
+      : { kind: STAGE_KINDS[status], label: capitalizeFirstLetter(status) };
   const all = new URLSearchParams({ run: run.runId, agent: agentId });
   return (
     <Frame
@@ -53,7 +57,7 @@ export function StagePage({ viewer, run, runName, stage, outputs, events, names,
           <p class="run-objective">{escapeMisleadingCharacters(runName.objective ?? runName.title)}</p>
         )}
         <p class="byline">
-          <ResultBadge kind={STAGE_KINDS[status]}>{capitalizeFirstLetter(status)}</ResultBadge>{' '}
+          <ResultBadge kind={kind}>{label}</ResultBadge>{' '}
           {agentId !== '' && (
             <>
               Agent <a href={`/agents/${encodeURIComponent(agentId)}`}>{escapeNonAscii(nameAgent(agentId))}</a>

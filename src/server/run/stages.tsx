@@ -4,14 +4,15 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { doingText, progressText } from '../../policy/review/phrases.ts';
+import { getStageStanding } from '../../policy/run/standing.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { formatRoughDuration } from '../frame/clock.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { STAGE_KINDS } from './run-result.ts';
-import { stagePagePath } from './run-text.ts';
+import { hasFailureNotice } from './failure.tsx';
+import { STAGE_KINDS, stagePagePath } from './run-text.ts';
 import { StageError } from './stage-error.tsx';
 
 interface StagesProps {
@@ -56,7 +57,9 @@ function Stage({ stage, run, waits, startMs, endMs, viewer }: StagesProps & { st
   const { name, kind, agentId, status, startedAt, endedAt, note } = stage;
   const phase = isOnlyApprover(viewer) ? undefined : stage.phase;
   const wait = status === 'running' ? waits.find((item) => item.stage === name && isOpen(item)) : undefined;
-  const result = wait === undefined ? STAGE_KINDS[status] : 'open';
+  const standing = status === 'running' ? getStageStanding(run, name) : undefined;
+  const result = standing?.kind ?? STAGE_KINDS[status];
+  const showsError = !hasFailureNotice(run);
   const activity = run.activity?.[name] ?? {};
   const progress = progressText(activity);
   const from = startedAt === undefined ? endMs : Date.parse(startedAt);
@@ -69,17 +72,17 @@ function Stage({ stage, run, waits, startMs, endMs, viewer }: StagesProps & { st
   const toTimelinePercentage = (durationMs: number): string =>
     `${Math.round((1_000 * durationMs) / Math.max(endMs - startMs, 1)) / 10}%`;
   return (
-    <details class="stage" open={status === 'running' || status === 'failed'}>
+    <details class="stage" open={status === 'running' || (status === 'failed' && showsError)}>
       <summary>
         <span class="stage-name">
           <ResultIcon kind={result} /> {name}{' '}
           <small>{escapeNonAscii(agentId === undefined ? kind : nameAgent(agentId))}</small>
         </span>
         <span class={`stage-status is-${result}`}>
-          {wait !== undefined ? (
-            'Needs a decision'
-          ) : status === 'running' ? (
-            <>Running {phase !== undefined && `(${phase.toLowerCase()})`}</>
+          {standing !== undefined ? (
+            <>
+              {standing.label} {result === 'running' && phase !== undefined && `(${phase.toLowerCase()})`}
+            </>
           ) : status === 'pending' ? (
             'Not started'
           ) : (
@@ -100,7 +103,7 @@ function Stage({ stage, run, waits, startMs, endMs, viewer }: StagesProps & { st
           {startedAt !== undefined && formatRoughDuration(to - from)} <Icon name="right" tone="arrow" />
         </span>
       </summary>
-      <StageError stage={stage} viewer={viewer} />
+      {showsError && <StageError stage={stage} viewer={viewer} />}
       {note !== undefined && <p>{escapeMisleadingCharacters(note)}</p>}
       {wait !== undefined && (
         <p>
@@ -108,7 +111,7 @@ function Stage({ stage, run, waits, startMs, endMs, viewer }: StagesProps & { st
           <a href={requestPath(wait.requestId)}>Open the request</a>
         </p>
       )}
-      {status === 'running' && wait === undefined && activity.doing !== undefined && (
+      {status === 'running' && standing?.wait?.requestId === undefined && activity.doing !== undefined && (
         <p class="doing">{escapeMisleadingCharacters(doingText(activity, (iso) => clock.formatDateTime(iso)))}</p>
       )}
       {progress !== '' && <p class="small">{capitalizeFirstLetter(progress)}</p>}

@@ -4,12 +4,15 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunFilter, RunsQuery } from '../../contract/read-activities.ts';
 import { StageResult, type RunState } from '../../contract/run/run.ts';
 import type { RunName } from '../../policy/display-names.ts';
+import type { PlanStop } from '../../policy/plan/state.ts';
 import { listRunWarnings, type RunRecord } from '../../policy/run/record.ts';
 import type { Database } from '../database/database.ts';
+import { readStateField } from '../database/state-field.ts';
 import type { Tables } from '../database/tables.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import { readRunNames, sqlLabelContains, sqlObjectiveOfTask } from './run-names.ts';
-import { readPlanningAgents, type PlanningAgent } from './run-plans.ts';
+import { readPlanningAgents, readPlanStops, type PlanningAgent } from './run-plans.ts';
+import { LACKS_WORKER, readRunWaits } from './run-waits.ts';
 import { findBlockingRequests, WITH_FINDING } from './stops.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
@@ -17,24 +20,34 @@ export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
 // Literal conditions, because databases do not use a partial index for parameters.
 const AT_WORK = sql<boolean>`runs.ended_at is null`;
 const WAITS = sql<boolean>`exists (select 1 from requests where requests.run = runs.id and requests.ended = 0
-  and requests.status in ('pending', 'suspended', 'needs_reconciliation'))`;
+  and (requests.status in ('pending', 'suspended', 'needs_reconciliation')
+    or (requests.status = 'approved' and requests.restored_from is not null)))`;
+const IS_PAUSED = sql<boolean>`exists (select 1 from pauses where pauses.what = 'run/' || runs.id)`;
 
 // A run's state has to fit into one of Temporal's payloads.
 const MAX_WARNINGS = 200;
 
-const FILTERS: Readonly<Record<RunFilter, RawBuilder<boolean>>> = {
-  running: sql`${AT_WORK} and not ${WAITS}`,
-  waiting: sql`${AT_WORK} and ${WAITS}`,
-  failed: sql`(runs.status = 'failed' or runs.has_failed_action = 1)`,
-};
+/** `waiting` selects the open runs that `getRunStanding` doesn't call running. */
+function createFilters({ kind }: Database): Readonly<Record<RunFilter, RawBuilder<boolean>>> {
+  const isDelayed = sql`exists (select 1 from requests where requests.run = runs.id and requests.ended = 0
+    and requests.status = 'approved' and ${readStateField(kind, ['draft', 'deferred', 'result'])} is not null)`;
+  const lacksWorker = sql`exists (select 1 from agents where agents.run = runs.id and ${LACKS_WORKER})`;
+  const isHeldUp = sql`(${WAITS} or ${IS_PAUSED} or ${isDelayed} or ${lacksWorker})`;
+  return {
+    running: sql`${AT_WORK} and not ${isHeldUp}`,
+    waiting: sql`${AT_WORK} and ${isHeldUp}`,
+    failed: sql`(runs.status = 'failed' or runs.has_failed_action = 1)`,
+  };
+}
 
 export function createRunStateQueries(database: Database) {
+  const filters = createFilters(database);
   return {
     /** Lists runs, the newest first. */
     listRuns: ({ limit, after, only, search }: RunsQuery): Promise<RunState[]> =>
       database.read(async (db) => {
         const rows = await selectRuns(db)
-          .where(only === undefined ? ALL : FILTERS[only])
+          .where(only === undefined ? ALL : filters[only])
           .where(search === undefined ? ALL : matchesSearch(database, search))
           .$if(after !== undefined, (query) =>
             query.where((eb) =>
@@ -54,22 +67,22 @@ export function createRunStateQueries(database: Database) {
         // PostgreSQL returns counts as text.
         sql<Record<keyof RunCounts, number | string>>`
           select count(*) as "all",
-            count(*) filter (where ${FILTERS.running}) as running,
-            count(*) filter (where ${FILTERS.waiting}) as waiting,
-            count(*) filter (where ${FILTERS.failed}) as failed
+            count(*) filter (where ${filters.running}) as running,
+            count(*) filter (where ${filters.waiting}) as waiting,
+            count(*) filter (where ${filters.failed}) as failed
           from runs where ${search === undefined ? ALL : matchesSearch(database, search)}`.execute(db),
       );
       const { all, running, waiting, failed } = rows[0] ?? { all: 0, running: 0, waiting: 0, failed: 0 };
       return { all: Number(all), running: Number(running), waiting: Number(waiting), failed: Number(failed) };
     },
 
-    async findWaitingRunIds(ids: readonly string[]): Promise<ReadonlySet<string>> {
-      if (ids.length === 0) return new Set();
-      const rows = await database.read((db) =>
-        db.selectFrom('runs').select('id').where('id', 'in', ids).where(FILTERS.waiting).execute(),
-      );
-      return new Set(rows.map(({ id }) => id));
+    async listStates(ids: readonly string[]): Promise<RunState[]> {
+      if (ids.length === 0) return [];
+      return database.read(async (db) => toRunStates(db, await selectRuns(db).where('runs.id', 'in', ids).execute()));
     },
+
+    mapPlanStops: (ids: readonly string[]): Promise<ReadonlyMap<string, PlanStop>> =>
+      database.read((db) => readPlanStops(db, ids)),
 
     /** Returns the different statuses of each run's actions. */
     async mapActionStatuses(ids: readonly string[]): Promise<ReadonlyMap<string, readonly DraftStatus[]>> {
@@ -114,7 +127,7 @@ function selectRuns(db: Kysely<Tables>) {
     .leftJoin('pauses', (join) => join.on((eb) => eb('pauses.what', '=', eb(eb.val('run/'), '||', eb.ref('runs.id')))))
     .select(['runs.id', 'runs.pipeline', 'runs.status', 'runs.startedAt', 'runs.endedAt', 'runs.state'])
     .select(['pauses.by', 'pauses.reason', 'pauses.since'])
-    .select(sql<number>`case when ${FILTERS.waiting} then 1 else 0 end`.as('waits'))
+    .select(sql<number>`case when ${AT_WORK} and ${WAITS} then 1 else 0 end`.as('waits'))
     .select('runs.hasFailedAction')
     .select((db) =>
       db
@@ -133,13 +146,12 @@ async function toRunStates(db: Kysely<Tables>, rows: readonly Row[]): Promise<Ru
   const ids = rows.map(({ id }) => id);
   const agents = await db.selectFrom('agents').select(['run', 'stage', 'phase']).where('run', 'in', ids).execute();
   const overdue = await findBlockingRequests(db, ids);
-  return rows.map((row) =>
-    toRunState(
-      row,
-      new Map(agents.flatMap((agent) => (agent.run === row.id ? [[agent.stage, agent.phase]] : []))),
-      overdue.get(row.id),
-    ),
-  );
+  const openIds = rows.filter(({ endedAt }) => endedAt === null).map(({ id }) => id);
+  const waits = await readRunWaits(db, openIds);
+  return rows.map((row) => {
+    const phases = new Map(agents.filter(({ run }) => run === row.id).map(({ stage, phase }) => [stage, phase]));
+    return { ...toRunState(row, phases, overdue.get(row.id)), ...omitUndefined({ waits: waits.get(row.id) }) };
+  });
 }
 
 function toRunState(row: Row, phases: ReadonlyMap<string, string>, overdue: string | undefined): RunState {

@@ -126,7 +126,10 @@ it('names a dropped step by its plan, unless an approver has unticked it', async
   await stage.carryOut([pay('A', 14), pay('B', 20)], [2]);
 
   const text = `The pay_invoice action in stage pay (step 3 of request ${stage.run.planId}) was approved, but its plan stopped first and no later plan included it, so it didn't run.`;
-  expect(await stage.readWarnings()).toEqual([{ code: 'action_not_run', stage: 'pay', kind: 'pay_invoice', text }]);
+  const step = { planId: stage.run.planId, number: 3 };
+  expect(await stage.readWarnings()).toEqual([
+    { code: 'action_not_run', stage: 'pay', kind: 'pay_invoice', step, text },
+  ]);
 });
 
 it.each<[string, number[], Action[][], string[]]>([

@@ -68,7 +68,7 @@ describe.concurrent('the progress of an exact plan', () => {
       [3, undefined, ['fay']],
     ]);
     expect(JSON.stringify(report)).not.toContain('DE02');
-    expect(summaryText(report).match(/Slack|Payroll/g)).toEqual(['Slack', 'Payroll']);
+    expect(summaryText(report).match(/Slack|Payroll/g)).toEqual(['Payroll', 'Slack', 'Payroll']);
     for (const shown of [reportText(report), await readPage(run, '/report')])
       expect(shown).toMatch(/Slack.*ana, as step 1 of the plan.*Payroll +work +Skipped/s);
     expect(await follow(run)).toMatch(/skipped.*step 2 of 3[^]*step 1 of 3, .*Slack: running[^]*Slack: completed/);
@@ -84,7 +84,7 @@ describe.concurrent('the progress of an exact plan', () => {
 
     expect(await readStatuses(run)).toEqual(['failed', 'done', 'not_started']);
     const text = await readPage(run);
-    expect(text).toContain('The plan stopped at step 1. It failed: The system is read-only.');
+    expect(text).toMatch(/The plan stopped at step 1\. Not done .*Broken Failed: The system is read-only/);
     expect(text).not.toContain('Warning');
     expect(text.match(/Jira.{28}/g)).toEqual(['Jira Done after the plan stopped']);
     expect(await follow(run)).toContain('The plan stopped at step 1');
@@ -120,7 +120,7 @@ describe.concurrent('the progress of an exact plan', () => {
     await run.result();
 
     expect(await readStatuses(run)).toEqual(['not_run', 'not_started']);
-    expect(await readPage(run)).toContain('The plan stopped at step 1.');
+    expect(await readPage(run)).toContain('0 of 2 done, stopped at step 1');
   });
 });
 

@@ -5,7 +5,15 @@ import { createOneTimeSignInToken } from '../../../src/server/sign-in/session.ts
 import { DESK, PHONE } from '../../support/page-browser.ts';
 import { findPageFaults } from '../../support/page-faults.ts';
 import { PageWorld } from '../../support/page-world.ts';
-import { deleteMailbox, Offboarding, payExpenses, revoke, transfer } from '../../workflows/plan/offboarding.ts';
+import {
+  deleteMailbox,
+  fourteenActions,
+  Offboarding,
+  payExpenses,
+  REPLAN,
+  revoke,
+  transfer,
+} from '../../workflows/plan/offboarding.ts';
 
 describe.skipIf(inject('chromium') === '')("a run's page in a browser", () => {
   const world = new Offboarding();
@@ -41,9 +49,44 @@ describe.skipIf(inject('chromium') === '')("a run's page in a browser", () => {
     await page.locator(`.notices a[href="/requests/${await run.request(planId)}"]`).waitFor();
     await page.getByRole('heading', { name: '1 of 4 done' }).waitFor();
     await run.decide('approve', { by: 'fay' });
-    await page.getByText('The plan stopped at step 4.').waitFor();
+    await page.getByRole('heading', { name: 'stopped at step 4' }).waitFor();
 
     expect(await findPageFaults(page)).toEqual([]);
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(screen.viewport?.width);
+  });
+
+  it.each([PHONE, DESK])('starts a finished run with what matters at $viewport.width pixels', async (screen) => {
+    const systems = ['Slack', 'Payroll', 'Broken', 'Jira', 'Figma', 'Zoom', 'Okta'];
+    const { run } = await world.plan([transfer(), ...systems.map((system) => revoke(system))], REPLAN);
+    await run.decide('approve', { edits: { skip: [3] } });
+    (await (await run.next()).step(...['Repaired', ...systems.slice(3)].map((system) => revoke(system)))).finish();
+    await run.decide('approve');
+    (await run.next()).finish('Jonas has lost his access, except to Payroll.');
+    await run.result();
+    const page = await openPage(screen, `/runs/${run.id}`);
+
+    const missed = page.locator('.missed');
+    for (const part of [page.locator('.byline .badge'), missed, page.getByText('except to Payroll')]) {
+      const { y, height } = (await part.boundingBox())!;
+      expect(y + height).toBeLessThan(screen.viewport!.height);
+    }
+    expect(await missed.innerText()).toMatch(/Broken.*read-only.*Payroll.*Skipped/s);
+    expect(await page.locator('main .danger, main .is-failed').count()).toBe(0);
+    expect(await findPageFaults(page)).toEqual([]);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(screen.viewport?.width);
+  });
+
+  it.each([PHONE, DESK])('counts the many steps that a failed run left at $viewport.width pixels', async (screen) => {
+    const { run } = await world.plan([revoke('Broken'), ...fourteenActions()]);
+    await run.decide('approve');
+    (await run.next()).finish('I could not revoke the first access.');
+    await run.result();
+    const page = await openPage(screen, `/runs/${run.id}`);
+
+    const { y, height } = (await page.locator('.missed').boundingBox())!;
+    expect(y + height).toBeLessThan(screen.viewport!.height);
+    await page.getByText('14 more').click();
+    await page.locator('.missed').getByText('Okta').waitFor();
+    expect(await findPageFaults(page)).toEqual([]);
   });
 });

@@ -54,7 +54,7 @@ describe.skipIf(inject('chromium') === '')('runs and records in a browser', () =
       const page = await show(`/runs/${runId}`, look);
       const failure = page.getByRole('region', { name: 'Failed in the “refund” stage' });
       const text = await failure.locator('p').first().innerText();
-      await failure.getByRole('link', { name: 'Open log' }).click();
+      await page.getByRole('link', { name: 'Open log' }).click();
       await page.waitForURL(/\/stages\/refund/);
       await page.getByRole('heading', { name: 'refund' }).waitFor();
       await page.goBack();

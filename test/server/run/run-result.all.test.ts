@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { getRunResult } from '../../../src/server/run/run-result.ts';
+import { getRunStanding } from '../../../src/policy/run/standing.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
@@ -17,7 +17,7 @@ it.each([
   ['running', ['rejected'], 'running'],
   ['failed', ['completed'], 'failed'],
 ] as const)('a %s run with the actions %j is shown as %s', (status, actions, kind) => {
-  expect(getRunResult({ status, stages: [] }, actions).kind).toBe(kind);
+  expect(getRunStanding({ status, stages: [] }, actions).kind).toBe(kind);
 });
 
 it.each([
@@ -29,13 +29,30 @@ it.each([
 ] as const)('a run that was not approved at its %s with %j and the actions %j is %s', (kind, stage, actions, label) => {
   const stages = [{ path: 'stages[0]', name: 'pay', kind, status: 'failed', ...stage }] as const;
 
-  expect(getRunResult({ status: 'rejected', stages }, actions).label).toBe(label);
+  expect(getRunStanding({ status: 'rejected', stages }, actions).label).toBe(label);
+});
+
+it.each([
+  [{}, [], 'Running', undefined],
+  [{}, ['decision'], 'Needs a decision', 'Waiting for a decision'],
+  [{}, ['worker', 'decision', 'unknown_outcome'], 'Needs an operator', 'an operator to check whether it happened'],
+  [{ isWaiting: true }, ['restored'], 'Needs an operator', 'before a backup was restored'],
+  [{}, ['worker'], 'Waiting', 'the service that runs it'],
+  [{ isWaiting: true }, ['rules'], 'Waiting', 'the rules or its facts'],
+  [{ isWaiting: true }, [], 'Waiting', undefined],
+  [{ status: 'paused' }, ['decision'], 'Paused', 'Waiting for a decision'],
+  [{ status: 'paused', pause: { by: 'gus', reason: '', since: '' } }, ['decision'], 'Paused', 'an operator to resume'],
+] as const)('an open run with %j that waits for %j is labelled %s', (fields, causes, label, reason) => {
+  const waits = causes.map((cause) => ({ cause, requestId: cause }));
+  const standing = getRunStanding({ status: 'running', stages: [], waits, ...fields });
+
+  expect([standing.label, standing.reason]).toEqual([label, reason && expect.stringContaining(reason)]);
 });
 
 it('a completed run with a warning has no tick', () => {
   const warnings = [{ code: 'agent_interrupted', stage: 'work', text: '' }] as const;
 
-  expect(getRunResult({ status: 'completed', stages: [], warnings }, ['completed']).kind).toBe('unknown');
+  expect(getRunStanding({ status: 'completed', stages: [], warnings }, ['completed']).kind).toBe('unknown');
 });
 
 describeOnEachDatabase('a run whose only action was rejected', (fresh) => {
@@ -58,7 +75,7 @@ describeOnEachDatabase('a run whose only action was rejected', (fresh) => {
     const ledger = (await read('/ledger?run=refused')).replaceAll(/<[^>]*>/g, '');
 
     expect([iconOf('plain'), iconOf('refused')]).toEqual(['yes', 'ban']);
-    expect(await read('/runs/refused')).toContain('class="badge is-rejected">Action rejected');
+    expect(await read('/runs/refused')).toContain('class="badge is-rejected">Nothing executed');
     expect(ledger).toContain('ana rejected &lt;i&gt;Answer too early');
     expect(ledger).toContain('gus started the run triage');
   });

@@ -25,9 +25,10 @@ describeOnEachDatabase('the list of runs', (fresh) => {
       waiting: 0,
       failed: 1,
     });
-    expect(await store.runs.findWaitingRunIds(['8850017734120906', '5062745219882361'])).toEqual(
-      new Set(['8850017734120906']),
-    );
+    const states = await store.runs.listStates(['8850017734120906', '5062745219882361']);
+    expect(states.flatMap(({ runId, waits = [] }) => waits.map(({ cause }) => [runId, cause]))).toEqual([
+      ['8850017734120906', 'decision'],
+    ]);
   });
 });
 

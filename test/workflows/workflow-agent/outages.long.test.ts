@@ -82,6 +82,8 @@ describe.concurrent('a stuck workflow', () => {
   it('is shown at once, and deploying a worker or a fix rescues it', async () => {
     const run = await world.start({ agent: { workflow: 'deployedLater' } });
     await until('the missing worker', async () => (await show(run)).includes('No worker has picked up'));
+    await until('the wait', async () => /^status +waiting\n +Waiting for the agent's worker/m.test(await show(run)));
+    expect(await world.mandate.store.runs.listRuns({ limit: 1, only: 'waiting', search: run.id })).toHaveLength(1);
     const options = { taskQueue: `${world.taskQueue}-later`, maxCachedWorkflows: 0 };
     const stopBuggy = await world.startWorker(options);
     (await (await run.next()).step(scale())).reply({ end: 'bug', result: 'cart is undefined' });

@@ -48,11 +48,11 @@ async function listSummaries(workflowId: string): Promise<unknown[]> {
   return payloads.map((payload) => defaultPayloadConverter.fromPayload(payload));
 }
 
-it("shows the approved plan, the actions in order and the final answer on the run's page", async () => {
+it("shows the final answer, the approved plan and the actions in order on the run's page", async () => {
   const page = await readPage(`/runs/${run.id}`);
 
   expect(page).toMatch(
-    /approved by ana.*grow &lt;the cluster.*Actions.*scale for.*post_status for.*Final answer.*All &lt;b&gt;good/s,
+    /Final answer.*All &lt;b&gt;good.*approved by ana.*grow &lt;the cluster.*Actions.*scale for.*post_status for/s,
   );
   expect(beforeApproval).not.toContain('the cluster');
 });

@@ -1,0 +1,108 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { formatRunUnknowns } from '../../../src/cli/approval/unknown-text.ts';
+import { summaryText } from '../../../src/cli/run/report-text.ts';
+import { runText } from '../../../src/cli/run/run-text.ts';
+import { labelAction } from '../../../src/policy/run/step-text.ts';
+import { getDraftOutcome, outcomeText } from '../../../src/server/record/outcome.ts';
+import { PageWorld } from '../../support/page-world.ts';
+import { readUnfoldedText } from '../../support/unfolded-text.ts';
+import { deleteMailbox, fourteenActions, Offboarding, REPLAN, revoke } from '../../workflows/plan/offboarding.ts';
+import type { Run } from '../../workflows/workflow-agent/world.ts';
+
+const world = new Offboarding();
+let page: PageWorld;
+const cookies = new Map<string, string>();
+beforeAll(async () => {
+  await world.open();
+  await world.startWorker();
+  page = new PageWorld(world.mandate.store);
+  await page.people('ana', 'gus');
+  for (const person of ['ana', 'gus']) cookies.set(person, await page.signIn(person));
+});
+afterAll(() => world.close());
+
+const readHtml = async (path: string, person = 'ana') => (await page.get(path, cookies.get(person))).text();
+const readPage = async (path: string, person?: string) => readUnfoldedText(await readHtml(path, person));
+
+/** Ends the agent's turn, and returns the run's page, `mandate show` and the end of `mandate run`. */
+async function finishAndShow(run: Run): Promise<string[]> {
+  (await run.next()).finish('That is all I could do.');
+  const report = await world.client.result(run.id);
+  const shown = runText(await world.client.show(run.id), report.stages);
+  return [await readPage(`/runs/${run.id}`, 'gus'), shown, summaryText(report)];
+}
+
+describe('an open run', () => {
+  it('needs an operator everywhere while an unknown outcome blocks it', async () => {
+    const { run } = await world.plan([revoke('Unreachable'), revoke('Jira')]);
+    await run.decide('approve');
+    await run.action('needs_reconciliation');
+
+    const views = [
+      ...(await Promise.all([`/runs/${run.id}`, '/runs?tab=waiting', '/overview'].map((path) => readPage(path)))),
+      runText(await world.client.show(run.id)),
+      formatRunUnknowns(await world.client.unknowns()),
+    ];
+    for (const view of views) {
+      expect(view).toMatch(/needs an operator/i);
+      expect(view).not.toMatch(/Running|Working|Needs a decision/);
+    }
+    expect(await readPage('/inbox', 'gus')).toContain('Did it happen?');
+    expect(await readPage('/inbox', 'gus')).not.toContain('Nothing needs your decision');
+    expect(await world.client.show(run.id)).toMatchObject({ status: 'running', isWaiting: true });
+  });
+
+  it('names who can decide, and is listed as waiting while it is paused', async () => {
+    const { run } = await world.plan([revoke('Slack')]);
+    expect(await readPage(`/runs?q=${run.id}`)).toMatch(/Needs a decision.*Waiting for a decision from ana/);
+
+    await run.decide('approve');
+    await run.next();
+    await world.client.operate(run.id, { order: 'pause', by: 'gus', reason: 'wait' });
+    expect(await readPage(`/runs?tab=waiting&q=${run.id}`)).toMatch(/Paused.*an operator to resume it/);
+  });
+});
+
+describe.concurrent('a finished run', () => {
+  it("gives its error once, then what wasn't done, the agent's answer and the plan", async () => {
+    const { run } = await world.plan([revoke('Slack'), revoke('Payroll'), revoke('Broken'), deleteMailbox()]);
+    await run.decide('approve', { edits: { skip: [2] } });
+
+    for (const view of await finishAndShow(run)) {
+      expect(view.match(/read-only/g)).toHaveLength(1);
+      expect(view).toMatch(/failed.*Not done.*Broken.*Payroll.*mailbox.*That is all I could do.*1\. .*Slack/is);
+    }
+    expect(await readPage('/inbox?tab=decided')).toContain('Stopped at step 3 · approved by ana');
+  });
+
+  it('counts many steps by kind, and still names the one that failed', async () => {
+    const { run } = await world.plan([revoke('Broken'), ...fourteenActions()]);
+    await run.decide('approve');
+
+    const [, ...printed] = await finishAndShow(run);
+    for (const view of [await readHtml(`/runs/${run.id}`), ...printed])
+      expect(view).toMatch(/Broken.*14 more: Transfer files \(1\), Revoke access \(12\), Delete mailbox \(1\)/s);
+  });
+
+  it('names a step that the next plan dropped, but not one that it ran', async () => {
+    const { run } = await world.plan([revoke('Broken'), revoke('Jira'), deleteMailbox()], REPLAN);
+    await run.decide('approve');
+    (await (await run.next()).step(revoke('Repaired'), revoke('Jira'))).finish();
+    await run.decide('approve');
+
+    for (const view of await finishAndShow(run)) {
+      const [summary] = view.split('That is all');
+      expect(summary).toMatch(/Broken.*continued with plan 2.*mailbox/s);
+      expect(summary).not.toMatch(/Jira|Warning:|^warning/m);
+    }
+    expect(await readHtml(`/runs/${run.id}`)).not.toMatch(/class="danger"|is-failed/);
+  });
+});
+
+it("doesn't call an action that Mandate refused rejected, or show the error's type", () => {
+  const error = 'UnsatisfiableQuorum: rule.quorum: 2 approvals are needed, but only ana can decide.';
+  const action = { status: 'rejected', error, errorCause: { code: 'other' } } as const;
+
+  expect([labelAction(action), outcomeText(getDraftOutcome(action))]).toEqual(['Refused', 'Refused']);
+  expect(getDraftOutcome(action).detail).toBe(error);
+});
