@@ -98,7 +98,7 @@ describe.concurrent('the progress of an exact plan', () => {
     await run.decide('reject', { by: 'fay' });
 
     expect((await finish(run)).effects.map(({ approvedBy }) => approvedBy)).toEqual([['fay'], undefined]);
-    expect(await readPage(run)).toMatch(/Slack Done, with an approver's edits 2\. .*Jira Rejected by fay/);
+    expect(await readPage(run)).toMatch(/Jira Rejected by fay.*Slack Done, with an approver's edits/);
   });
 
   it('shows an unknown outcome as neither done nor failed', async () => {

@@ -46,7 +46,8 @@ it.each([
   const waits = causes.map((cause) => ({ cause, requestId: cause }));
   const standing = getRunStanding({ status: 'running', stages: [], waits, ...fields });
 
-  expect([standing.label, standing.reason]).toEqual([label, reason && expect.stringContaining(reason)]);
+  expect(standing.label).toBe(label);
+  expect(standing.reason ?? 'none').toContain(reason ?? 'none');
 });
 
 it('a completed run with a warning has no tick', () => {
