@@ -1,4 +1,6 @@
 import type { ActivityKindSource } from '../activity-kinds/define.ts';
+import { listServerCredentials } from '../contract/dispatch/mcp-server.ts';
+import type { McpKindSource } from '../integrations/mcp/kinds/define.ts';
 import { loadKind, type KindSource, type LoadedKind } from '../kinds/load-kind.ts';
 import { replaceConfiguredKinds } from '../kinds/table.ts';
 import { errorMessage } from '../contract/text.ts';
@@ -10,21 +12,26 @@ import { readSecretFile } from './secret-files.ts';
  * Loads the modules of the configured kinds, which workers of all roles need. Returns the names of the environment
  * variables with their credentials. Throws {@link BadConfiguration}.
  */
-export async function loadConfiguredKinds({ kinds }: Pick<Config, 'kinds'>): Promise<readonly string[]> {
+export async function loadConfiguredKinds({
+  kinds,
+  mcpServers = [],
+}: Pick<Config, 'kinds'> & Partial<Pick<Config, 'mcpServers'>>): Promise<readonly string[]> {
   try {
     const loaded = await Promise.all(kinds.map(loadConfiguredKind));
     replaceConfiguredKinds(loaded);
-    return [...new Set(loaded.flatMap(({ definition }) => definition.credentials ?? []))];
+    const ofKinds = loaded.flatMap(({ definition }) => definition.credentials ?? []);
+    return [...new Set([...ofKinds, ...mcpServers.flatMap(listServerCredentials)])];
   } catch (error) {
     throw new BadConfiguration(errorMessage(error), { cause: error });
   }
 }
 
-export type ConfiguredKindSource = KindSource | ActivityKindSource;
+export type ConfiguredKindSource = KindSource | ActivityKindSource | McpKindSource;
 
 export async function loadConfiguredKind(source: ConfiguredKindSource): Promise<LoadedKind> {
   if ('module' in source) return loadKind(source);
-  // Imported here, because its libraries would delay every command.
+  // Imported here, because their libraries would delay every command.
+  if ('server' in source) return (await import('../integrations/mcp/kinds/define.ts')).loadMcpKind(source);
   const { loadActivityKind } = await import('../activity-kinds/define.ts');
   return loadActivityKind(source);
 }

@@ -154,4 +154,8 @@ export interface ServerTool {
   readonly dataFolder?: string;
   /** The variables of that machine which move the settings of coding clients, such as CODEX_HOME. */
   readonly variables?: Texts;
+  /** Further files of Mandate on that machine, such as its configuration. */
+  readonly ownFiles?: readonly string[];
+  /** The folders against which the server may resolve a relative path, besides `folder`. */
+  readonly roots?: readonly string[];
 }

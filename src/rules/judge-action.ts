@@ -20,6 +20,7 @@ import type { Charge } from '../store/call/budgets.ts';
 import type { Store } from '../store/open.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { ensureEndPunctuation } from '../values/plain-text.ts';
+import type { ActionRules } from './action-rules.ts';
 
 export interface ActionJudgement extends ToolJudgement {
   readonly verdict: ActionRuling['verdict'];
@@ -43,10 +44,11 @@ export async function judgeAction(
   { requestId, kind: tool, input, converted, context }: ActionToJudge,
   loaded: LoadedRules,
   { budgets }: Pick<Store, 'budgets'>,
+  { judgeServerTool }: Pick<ActionRules, 'judgeServerTool'>,
 ): Promise<ActionJudgement> {
   const { rules, version: rulesVersion } = loaded;
   const call = { tool, input, context };
-  const { title, ...untitled } = judgeTool(call, loaded);
+  const { title, ...untitled } = judgeServerTool?.(tool, input, loaded) ?? judgeTool(call, loaded);
   // A kind's summary says more than its name and an amount.
   const judged = title !== undefined && hasRuleTitle(call, rules) ? { ...untitled, title } : untitled;
   const { rule, line, lines, budget = [] } = judged;

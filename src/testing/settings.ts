@@ -78,7 +78,7 @@ function readConfigOption({ config = {}, kinds = {} }: TestMandateOptions, worki
 
 /** Ends the calls of a kind when the test closes its Mandate, because an executor would wait for them. */
 function endCallsOnClose(
-  { name, definition, activity }: LoadedKind,
+  { name, definition, activity, mcp }: LoadedKind,
   closing: AbortSignal,
   closed: Promise<unknown>,
 ): ConfiguredKindSource {
@@ -92,7 +92,7 @@ function endCallsOnClose(
       return Promise.race([result, closed.then(() => closing.throwIfAborted())]);
     };
   }
-  return { ...(activity ?? { name, module: KINDS_OPTION }), definition: wrapped };
+  return { ...(activity ?? mcp?.kind ?? { name, module: KINDS_OPTION }), definition: wrapped };
 }
 
 function listChannels({ notifications }: Config, further: readonly string[]): string[] {

@@ -162,7 +162,8 @@ function restrictByRules(request: ApprovalRequest, { isIrreversible }: ActionJud
   const { action, context } = request;
   // Rules don't tell the target's fields from the payload's.
   const editable = request.editable.filter((name) => !coversPath(Object.keys(action.target), name));
-  if (isIrreversible !== true || getReversibility(action.kind)?.possible === 'no') return { ...request, editable };
+  const undo = getReversibility(action.kind);
+  if (isIrreversible !== true || (undo?.possible === 'no' && !undo.isUnknown)) return { ...request, editable };
   return { ...request, editable, irreversible: true, context: { ...context, undo: 'no' } };
 }
 

@@ -1,3 +1,4 @@
+import { getReversibility } from '../../contract/dispatch/kinds.ts';
 import { digestOf, canCanonicalize } from '../../contract/canonical.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import { createFailure } from '../../failures.ts';
@@ -136,7 +137,7 @@ const HOW_TO_PROVE =
 
 /** Returns why an irreversible action is refused: its unproven requester could approve it under another name. */
 export function explainMissingProof({ requester, action }: Pick<DispatchInput, 'requester' | 'action'>): string {
-  return `${action.kind} cannot be undone, but nothing proves that ${requester} requested it. ${HOW_TO_PROVE} For another Temporal client, sign the start with: mandate prove start`;
+  return `${action.kind} ${getReversibility(action.kind)?.isUnknown ? 'may be permanent' : 'cannot be undone'}, but nothing proves that ${requester} requested it. ${HOW_TO_PROVE} For another Temporal client, sign the start with: mandate prove start`;
 }
 
 /** Returns why an unproven request for a standing approval or a promotion is refused. */

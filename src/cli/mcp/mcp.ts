@@ -58,6 +58,15 @@ export function addMcpCommands(program: Command): void {
     )
     .action(async (options: WrapOptions) => (await import('./wrap.ts')).wrapProject(options));
   mcp
+    .command('pin')
+    .description('save the definitions of the MCP tools that runs use, from the servers in mandate.yaml')
+    .option('--json', 'print one JSON document')
+    .addHelpText(
+      'after',
+      '\nReview and commit mandate.mcp.json, and then restart Mandate.\n\nExamples:\n  mandate mcp pin',
+    )
+    .action(async (options: { json?: boolean }) => (await import('./pin.ts')).pinTools(options));
+  mcp
     .command('login')
     .description('sign in to a remote MCP server')
     .argument('<name>', 'the name of the server')

@@ -87,9 +87,9 @@ export async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv
       )),
       ...(await Promise.all(
         config.kinds.flatMap((kind) =>
-          'module' in kind
-            ? []
-            : runInNamespace(`kind ${kind.name}`, () => checkUserWorker(environment, kind.taskQueue, 'activity')),
+          'activity' in kind
+            ? runInNamespace(`kind ${kind.name}`, () => checkUserWorker(environment, kind.taskQueue, 'activity'))
+            : [],
         ),
       )),
     ];

@@ -15,7 +15,9 @@ export const Adjustments = z.strictObject({
   dropped: z.array(z.array(z.string())),
   /** The digest of the schemas' whole output, if they've added anything. */
   outputDigest: z.string().exactOptional(),
-  /** The run's inputs that an activity kind adds. They bypass the schemas, so that no value of the agent affects them. */
+  /** The run's inputs that an activity kind or an MCP tool adds. They bypass the schemas, so that no value of the agent affects them. */
   inputs: JsonObject.exactOptional(),
+  /** For an MCP tool: the digest of its pinned definition, which is part of what approvers agree to. */
+  pinDigest: z.string().exactOptional(),
 });
 export type Adjustments = z.infer<typeof Adjustments>;

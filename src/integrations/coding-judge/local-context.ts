@@ -62,7 +62,7 @@ function findPosixRepository(path: string): Repository | undefined {
   return found && { ...found, root: toPosixPath(found.root), main: toPosixPath(found.main) };
 }
 
-function resolveLinks(path: string): string {
+export function resolveLinks(path: string): string {
   if (isOfOtherSystem(path)) return path;
   try {
     return toPosixPath(realpathSync.native(path));

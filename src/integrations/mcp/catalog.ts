@@ -56,19 +56,8 @@ export class ToolCatalog {
   }
 
   private async readPages(params: RpcFields): Promise<readonly Tool[] | NoAnswer> {
-    const tools = new Map<string, Tool>();
-    // Some servers repeat their last page.
-    const cursors = new Set<unknown>();
-    for (let cursor: unknown; cursors.size < MAX_PAGES && !cursors.has(cursor);) {
-      cursors.add(cursor);
-      const page = await this.upstream.ask('tools/list', { ...params, cursor });
-      if ('why' in page) return { ...page, isSent: false };
-      const { result, error } = page.rpc;
-      if (!isRecord(result)) return { why: `does not list its tools: ${error?.message}`, isSent: false };
-      for (const tool of readTools(result)) tools.set(tool.name, tool);
-      cursor = result['nextCursor'] || undefined;
-    }
-    return this.accept([...tools.values()]);
+    const tools = await readToolPages(this.upstream, params);
+    return 'why' in tools ? tools : this.accept(tools);
   }
 
   private accept(tools: readonly Tool[]): readonly Tool[] {
@@ -85,6 +74,22 @@ export class ToolCatalog {
     }
     return tools;
   }
+}
+
+export async function readToolPages(upstream: Upstream, params: RpcFields = {}): Promise<readonly Tool[] | NoAnswer> {
+  const tools = new Map<string, Tool>();
+  // Some servers repeat their last page.
+  const cursors = new Set<unknown>();
+  for (let cursor: unknown; cursors.size < MAX_PAGES && !cursors.has(cursor);) {
+    cursors.add(cursor);
+    const page = await upstream.ask('tools/list', { ...params, cursor });
+    if ('why' in page) return { ...page, isSent: false };
+    const { result, error } = page.rpc;
+    if (!isRecord(result)) return { why: `does not list its tools: ${error?.message}`, isSent: false };
+    for (const tool of readTools(result)) tools.set(tool.name, tool);
+    cursor = result['nextCursor'] || undefined;
+  }
+  return [...tools.values()];
 }
 
 export function readTools({ tools }: RpcFields): Tool[] {

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { findVariant } from '../../values/misspelled-argument.ts';
 import { isRecord } from '../../values/own-value.ts';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
 import { findDuplicateKey, rewriteJson } from './json.ts';
@@ -73,22 +74,6 @@ function findAmbiguity({ text, rpc }: Packet): string | undefined {
   if (rpc.method !== undefined && typeof rpc.method !== 'string') return 'has a method that is not a text';
   if (isCall && !['string', 'number'].includes(typeof rpc.id)) return 'calls a tool without an id';
   return isCall && typeof rpc.params?.['name'] !== 'string' ? 'calls a tool without a name' : undefined;
-}
-
-/** Go's parser ignores the case of keys. */
-function findVariant(object: object, names: readonly string[]): string | undefined {
-  const folded = names.map((name) => name.toUpperCase());
-  return Object.keys(object).find((key) => !names.includes(key) && folded.includes(key.toUpperCase()));
-}
-
-/** Returns an argument that a server could take for a declared one, while rules do not. */
-export function findMisspelledArgument(value: unknown, schema: unknown): string | undefined {
-  if (!isRecord(schema)) return undefined;
-  const { properties, items } = schema;
-  if (Array.isArray(value)) return value.map((each) => findMisspelledArgument(each, items)).find(Boolean);
-  if (!isRecord(value) || !isRecord(properties)) return undefined;
-  const nested = Object.entries(properties).map(([name, each]) => findMisspelledArgument(value[name], each));
-  return findVariant(value, Object.keys(properties)) ?? nested.find(Boolean);
 }
 
 export function isRequest({ rpc }: Packet): boolean {

@@ -1,3 +1,4 @@
+import { findMisspelledArgument } from '../../values/misspelled-argument.ts';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -10,15 +11,7 @@ import { findHeaderMismatch } from './headers.ts';
 import { parseExactly, parseMarked, rewriteJson } from './json.ts';
 import { isReadingTool } from './judgement.ts';
 import type { NoAnswer } from './link.ts';
-import {
-  answerWith,
-  changePacket,
-  failWith,
-  findMisspelledArgument,
-  type Packet,
-  type Rpc,
-  type RpcFields,
-} from './message.ts';
+import { answerWith, changePacket, failWith, type Packet, type Rpc, type RpcFields } from './message.ts';
 import { needsInput, readError, readOutcome } from './outcome.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, refuseUndecided, say } from './results.ts';
 import type { Sending, Upstream } from './upstream.ts';

@@ -231,7 +231,7 @@ function artifactCommandsText(action: InboxItem['action']): string | undefined {
 
 function reversibleText(item: InboxItem): string | undefined {
   const undo = findActionReversibility(item);
-  if (undo?.possible === 'partly') return escapeControls(formatReversibility(undo));
+  if (undo?.possible === 'partly' || undo?.isUnknown) return escapeControls(formatReversibility(undo));
   return undo?.possible === 'no' ? 'no: the action cannot be undone' : undo?.possible;
 }
 

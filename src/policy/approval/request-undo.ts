@@ -27,7 +27,7 @@ export function findActionReversibility({
   const recorded =
     workflowId === actionWorkflowId(requestId) && typeof undo === 'string' ? parseReversibility(undo) : undefined;
   // A rule can declare an action irreversible although its kind isn't.
-  if (recorded?.possible === 'no' && known?.possible !== 'no') return recorded;
+  if (recorded?.possible === 'no' && (known?.possible !== 'no' || known.isUnknown)) return recorded;
   return known ?? recorded ?? (irreversible ? { possible: 'no', how: '' } : undefined);
 }
 
@@ -41,4 +41,11 @@ function skipsAllIrreversible(action: Asked['action']): boolean {
 export function mayBeIrreversible(item: Asked): boolean {
   const isOfTool = item.action.kind === TOOL_CALL && !isHookCall(item.action);
   return item.irreversible || (isOfTool && findActionReversibility(item)?.possible !== 'yes');
+}
+
+export const UNDO_UNKNOWN = "Mandate doesn't know whether this can be undone.";
+
+/** Returns the badge of an action that is treated as irreversible. */
+export function labelFinality(undo: Reversibility | undefined): string {
+  return undo?.isUnknown ? 'May be permanent' : 'Cannot be undone';
 }

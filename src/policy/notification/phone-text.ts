@@ -3,6 +3,7 @@ import { toLabel } from '../../values/label.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { truncateBeforeNumber } from '../../values/truncate.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
+import { findActionReversibility, UNDO_UNKNOWN } from '../approval/request-undo.ts';
 import { formatKindCount, summarizeDisplayedPlan } from '../plan/list-text.ts';
 import { appendSelection } from '../plan/skip.ts';
 import { countText } from '../review/phrases.ts';
@@ -74,14 +75,19 @@ export function phoneText(
 function listKindLines(request: MessageRequest): (string | undefined)[] {
   const { shownPlan, shownCall, kind } = request;
   if (shownPlan === undefined) return [formatLine('Action: ', shownCall?.toolName ?? toLabel(kind), MAX_NAME)];
-  const { kinds } = summarizeDisplayedPlan(shownPlan, request);
+  const { kinds, undoNote } = summarizeDisplayedPlan(shownPlan, request);
   const more = kinds.length > MAX_KINDS ? `- ${countText(kinds.length - MAX_KINDS, 'more kind')} of action` : undefined;
-  return [...kinds.slice(0, MAX_KINDS).map((each) => formatLine('- ', formatKindCount(each), MAX_KIND_LINE)), more];
+  return [
+    ...kinds.slice(0, MAX_KINDS).map((each) => formatLine('- ', formatKindCount(each), MAX_KIND_LINE)),
+    more,
+    undoNote,
+  ];
 }
 
 function describeUndo(request: MessageRequest): string | undefined {
   // Its summary says what can't be undone.
   if (request.shownPlan !== undefined) return undefined;
+  if (findActionReversibility(request)?.isUnknown) return UNDO_UNKNOWN;
   // Every call of a coding agent is declared irreversible.
   return request.irreversible && readCodingAgentCall(request)?.isFromHook !== true
     ? "This can't be undone."

@@ -5,7 +5,7 @@ import { asText } from '../../values/own-value.ts';
 import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
 import { isOpen, voteText } from '../approval/request-state.ts';
-import { findActionReversibility } from '../approval/request-undo.ts';
+import { findActionReversibility, UNDO_UNKNOWN } from '../approval/request-undo.ts';
 import { omitRuleFields, readAgentTitle } from '../approval/ruled-request.ts';
 import { quoteLines } from '../review/values-text.ts';
 import { listActionLines, quoteValuesUnder } from './action-lines.ts';
@@ -110,6 +110,7 @@ export function nameCaller(item: InboxItem): string {
 function describeUndo(item: InboxItem): string | undefined {
   const undo = findActionReversibility(item);
   if (undo === undefined) return undefined;
+  if (undo.isUnknown) return UNDO_UNKNOWN;
   if (undo.possible === 'partly') return `This can only be partly undone. ${escapeControls(undo.how)}`.trim();
   return undo.possible === 'no' ? "This can't be undone." : 'This can be undone.';
 }

@@ -15,6 +15,8 @@ export interface CountedStep {
 export interface SummarizedPlan {
   readonly kinds: readonly KindSummary[];
   readonly flags: readonly FlaggedSteps[];
+  /** Says once for which steps it's unknown whether they can be undone. */
+  readonly undoNote: string | undefined;
 }
 
 export interface KindSummary {
@@ -51,8 +53,18 @@ export function summarizePlan(steps: readonly CountedStep[], skip: readonly numb
   }));
   return {
     kinds: kinds.map((own) => summarizeKind(own, own.filter(isTicked))),
+    undoNote: describeUnknownUndo(steps.filter(isTicked)),
     flags: flags.toSorted((a, b) => Number(b.label === WARNING_FLAG) - Number(a.label === WARNING_FLAG)),
   };
+}
+
+function describeUnknownUndo(ticked: readonly CountedStep[]): string | undefined {
+  const unknown = ticked.filter(({ traits }) => traits.isUndoUnknown);
+  if (unknown.length === 0) return undefined;
+  const labels = [...new Set(unknown.map(({ traits }) => `“${traits.kindLabel}”`))];
+  const all = ticked.length === 1 ? 'this step' : 'these steps';
+  const subject = unknown.length === ticked.length ? all : new Intl.ListFormat('en-GB').format(labels);
+  return `Mandate doesn't know whether ${subject} can be undone.`;
 }
 
 type Group<Item> = readonly [Item, ...Item[]];

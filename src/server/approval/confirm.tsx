@@ -5,6 +5,7 @@ import type { Json } from '../../contract/json.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { readCodingAgentCall, createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
 import { previewEditedAction } from '../../policy/approval/decide.ts';
+import { UNDO_UNKNOWN } from '../../policy/approval/request-undo.ts';
 import type { RunContext } from '../../activities/approval/run-context.ts';
 import type { ShownPlan } from '../../rules/display/show-plan.ts';
 import { toLabel } from '../../values/label.ts';
@@ -112,7 +113,7 @@ export function ConfirmIrreversibleActionPage({
               ? approvalEffectText(item, paused)
               : 'Once the plan is approved, its actions run in order.',
           )}{' '}
-          <b class="danger">{plan === undefined ? 'This' : 'The following'} cannot be undone.</b>{' '}
+          <b class="danger">{warnOfFinality(summary, plan)}</b>{' '}
           {because === undefined
             ? summary.undo?.how
             : escapeMisleadingCharacters(ensureEndPunctuation(capitalizeFirstLetter(because)))}
@@ -144,6 +145,12 @@ export function ConfirmIrreversibleActionPage({
       </form>
     </Frame>
   );
+}
+
+function warnOfFinality({ undo }: RequestSummary, plan: ShownPlan | undefined): string {
+  if (plan === undefined) return undo?.isUnknown ? UNDO_UNKNOWN : 'This cannot be undone.';
+  const isUnknown = plan.steps.some(({ isTicked, traits }) => isTicked && traits.isUndoUnknown);
+  return isUnknown ? 'The following may be permanent.' : 'The following cannot be undone.';
 }
 
 function approvalEffectText(item: InboxItem, paused: string | undefined): string {

@@ -10,6 +10,7 @@ import { getRequestOutcome } from '../record/outcome.ts';
 import { DeadlineWithEffect } from './deadline.tsx';
 import { summarizeNames } from './decision-state.ts';
 import { countMissingApprovals, type RequestSummary } from './request-summary.ts';
+import { UNDO_UNKNOWN } from '../../policy/approval/request-undo.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
@@ -34,7 +35,13 @@ export function RequestFacts({ item, state, summary, viewer }: FactsProps): Html
         <>
           <dt>Undo</dt>
           <dd>
-            <b class={undo.possible === 'no' ? 'danger' : ''}>{UNDO[undo.possible]}</b> {undo.how}
+            {undo.isUnknown ? (
+              UNDO_UNKNOWN
+            ) : (
+              <>
+                <b class={undo.possible === 'no' ? 'danger' : ''}>{UNDO[undo.possible]}</b> {undo.how}
+              </>
+            )}
           </dd>
         </>
       )}

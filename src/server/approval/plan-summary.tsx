@@ -10,7 +10,7 @@ interface SummaryProps extends Pick<ShownPlan, 'steps' | 'skip'> {
 
 /** Shows what the ticked steps add up to. A script loads it again whenever a tick changes. */
 export function PlanSummary({ steps, skip, hasFlags }: SummaryProps): Html {
-  const { kinds, flags } = summarizePlan(steps, skip);
+  const { kinds, flags, undoNote } = summarizePlan(steps, skip);
   return (
     <ul class="plan-summary">
       {kinds.map(({ count, undoMark, totals }) => (
@@ -24,6 +24,7 @@ export function PlanSummary({ steps, skip, hasFlags }: SummaryProps): Html {
           ))}
         </li>
       ))}
+      {undoNote !== undefined && <li class="plan-flag">{escapeMisleadingCharacters(undoNote)}</li>}
       {hasFlags && flags.map((flag) => <Flag {...flag} />)}
     </ul>
   );

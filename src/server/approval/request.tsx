@@ -1,5 +1,6 @@
 import { findPatchProblem } from '../../activities/review/read-patches.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
+import { labelFinality } from '../../policy/approval/request-undo.ts';
 import { offersChanges } from '../../policy/review/requested-changes.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -73,7 +74,9 @@ export function RequestPage(props: RequestProps): Html {
           </h1>
           <p class="byline">
             {isOpen(item) && item.priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
-            {isOpen(item) && summary.undo?.possible === 'no' && <span class="badge badge-final">Cannot be undone</span>}{' '}
+            {isOpen(item) && summary.undo?.possible === 'no' && (
+              <span class={summary.undo.isUnknown ? 'badge' : 'badge badge-final'}>{labelFinality(summary.undo)}</span>
+            )}{' '}
             <Byline item={item} author={author} run={run} clock={clock} />{' '}
             {summary.effect !== undefined && <>{escapeMisleadingCharacters(summary.effect)}.</>}
           </p>

@@ -1,10 +1,10 @@
 import { selectTicked, type ExactPlan } from '../../contract/agent/exact-plan.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { labelWarning } from '../../judge/display/show-warning.ts';
-import { findActionReversibility } from '../../policy/approval/request-undo.ts';
+import { findActionReversibility, labelFinality } from '../../policy/approval/request-undo.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { countTickedText, readRequestedPlan } from '../../policy/plan/requested-plan.ts';
-import { cannotBeUndone } from '../../policy/plan/step-undo.ts';
+import { cannotBeUndone, findStepUndo } from '../../policy/plan/step-undo.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -45,7 +45,7 @@ export function OpenRequestRow({ row, item, run, clock }: RowProps): Html {
         <Origin row={row} run={run} /> {priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
         {warning !== undefined && <ResultBadge kind="unknown">{labelWarning(row)}</ResultBadge>}{' '}
         {plan !== undefined && <PlanBadges plan={plan} />}
-        {isFinal && <span class="badge">Cannot be undone</span>}{' '}
+        {isFinal && <span class="badge">{labelFinality(findActionReversibility(item))}</span>}{' '}
         {onTimeout !== undefined && <span class="badge">{onTimeout}</span>} <ApprovalProgress row={row} />{' '}
         {isDueSoon(row, clock) && <Deadline {...row} clock={clock} />}
       </p>
@@ -65,7 +65,7 @@ function FirstStep({ plan: { steps, skip } }: { plan: ExactPlan }): Html {
 
 function PlanBadges({ plan: { steps, skip, removed } }: { plan: ExactPlan }): Html {
   const ticked = selectTicked(steps, skip);
-  const irreversible = ticked.filter(cannotBeUndone).length;
+  const irreversible = ticked.filter((step) => cannotBeUndone(step) && !findStepUndo(step)?.isUnknown).length;
   return (
     <>
       {ticked.some(({ warnings }) => warnings.length > 0) && <ResultBadge kind="unknown">Warning</ResultBadge>}{' '}

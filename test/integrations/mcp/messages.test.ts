@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { createRedactor, LONG_SECRET } from '../../../src/integrations/mcp/credentials.ts';
 import { findHeaderMismatch, mirrorHeaders } from '../../../src/integrations/mcp/headers.ts';
 import { findDuplicateKey, parseExactly, rewriteJson } from '../../../src/integrations/mcp/json.ts';
-import { admitPacket, createPacket, findMisspelledArgument, type Rpc } from '../../../src/integrations/mcp/message.ts';
+import { admitPacket, createPacket, type Rpc } from '../../../src/integrations/mcp/message.ts';
+import { findMisspelledArgument } from '../../../src/values/misspelled-argument.ts';
 import { readOutcome } from '../../../src/integrations/mcp/outcome.ts';
 import { readJsonMessages } from '../../../src/integrations/mcp/response-body.ts';
 

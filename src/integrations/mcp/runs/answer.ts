@@ -1,0 +1,85 @@
+import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.ts';
+import type { Json, JsonObject } from '../../../contract/json.ts';
+import type { ExecutionResult } from '../../../kinds/define-kind.ts';
+import { isRecord } from '../../../values/own-value.ts';
+import { ensureEndPunctuation } from '../../../values/plain-text.ts';
+import { isNestedTooDeeply } from '../../../values/recordable-json.ts';
+import { readReturnedError } from '../../../values/returned-error.ts';
+import { truncateWithEllipsis } from '../../../values/truncate.ts';
+import { parseExactly } from '../json.ts';
+import { createPacket, type Packet, type Rpc } from '../message.ts';
+import { needsInput, readError, readOutcome } from '../outcome.ts';
+import { refuse } from '../results.ts';
+
+// The advice after an error has to fit into an action's record too.
+const MAX_ERROR = 600;
+const MAX_MATCHED = 10_000;
+
+/** Returns the outcome of a call that the server has answered. Throws if it's unknown. */
+export function readToolOutcome(
+  { server, returnedError = server.returnedError }: McpKind,
+  answer: Packet,
+): ExecutionResult {
+  if (needsInput(answer)) throw new Error("The tool has asked for input, which Mandate can't give.");
+  const error = findToolError(server, answer);
+  if (error === undefined) return { happened: readReceipt(answer) };
+
+  // An error that the server didn't mark can report a timeout too.
+  const marked = readError(answer.rpc) === undefined ? createPacket({ result: { ...refuse(error) } }) : answer;
+  const { outcome } = readOutcome(marked, false);
+  const text = ensureEndPunctuation(truncateWithEllipsis(error.trim() || 'The error has no text', MAX_ERROR));
+  if (outcome === 'unknown') throw new Error(`The tool reported an error: ${text}`);
+  // Any other error doesn't say how far the tool got, unless the server refused the call or the operator vouches for it.
+  if (outcome === 'failed' || returnedError === 'failed' || matchesAny(server.nothingHappened, error))
+    return { failed: text };
+  throw new Error(
+    `The tool reported an error: ${text} If this tool's errors never change anything, an operator can set "returnedError: failed" for it.`,
+  );
+}
+
+/** Also finds the errors that a server returns as ordinary results. */
+export function findToolError({ errors }: RunServer, answer: Packet): string | undefined {
+  const marked = readError(answer.rpc);
+  if (marked !== undefined) return marked;
+  const text = readResultText(answer);
+  return matchesAny(errors, text) ? text : readReturnedError(readReceipt(answer));
+}
+
+/** Returns a result as a model reads it. */
+export function readResultText(answer: Packet): string {
+  const parts = [answer.rpc.result?.['content'] ?? []].flat().filter(isRecord);
+  const text = parts.map(describePart).join('\n');
+  return text === '' ? JSON.stringify(readStructured(answer) ?? {}) : text;
+}
+
+function describePart({ type, text, resource, uri }: Readonly<Record<string, unknown>>): string {
+  const found = [text, isRecord(resource) && resource['text'], uri].find((each) => typeof each === 'string');
+  return found ?? `[${typeof type === 'string' ? type : 'content'} that isn't text]`;
+}
+
+/** Many servers return JSON as text. As fields, an ID in it is easier to find for approvers and for the model. */
+function readReceipt(answer: Packet): JsonObject {
+  const structured = readStructured(answer);
+  if (structured !== undefined) return structured;
+  const text = readResultText(answer);
+  const parsed = parseJson(text);
+  if (isRecord(parsed)) return parsed;
+  return Array.isArray(parsed) ? { items: parsed } : { text };
+}
+
+function readStructured({ rpc, text }: Packet): JsonObject | undefined {
+  if (!isRecord(rpc.result?.['structuredContent']) || isNestedTooDeeply(rpc.result)) return undefined;
+  return (parseExactly(text) as Rpc).result?.['structuredContent'] as JsonObject;
+}
+
+function parseJson(text: string): Json | undefined {
+  try {
+    return isNestedTooDeeply(JSON.parse(text)) ? undefined : (parseExactly(text) as Json);
+  } catch {
+    return undefined;
+  }
+}
+
+function matchesAny(patterns: readonly string[], text: string): boolean {
+  return patterns.some((pattern) => new RegExp(pattern).test(text.slice(0, MAX_MATCHED)));
+}

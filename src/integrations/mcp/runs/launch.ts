@@ -1,0 +1,30 @@
+import path from 'node:path';
+import { insertCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
+import { mapTexts, type Launch, type McpServer } from '../../../contract/mcp.ts';
+
+// What programs need to start, to find their caches and to reach the network. None is one of Mandate's secrets.
+const INHERITED =
+  /^(?:HOME|USER|LOGNAME|LANG|LC_ALL|TZ|TMPDIR|XDG_CACHE_HOME|(?:HTTPS?|NO)_PROXY|NODE_EXTRA_CA_CERTS|SSL_CERT_(?:FILE|DIR)|NPM_CONFIG_REGISTRY|(?:UV|PIP)_INDEX_URL|UV_DEFAULT_INDEX|SYSTEMROOT|TEMP|USERPROFILE|(?:LOCAL)?APPDATA|PATHEXT|COMSPEC)$/i;
+
+/** Describes how to start or reach a server. It only gets its own credentials, and the project's programs come first. */
+export function describeLaunch(
+  server: RunServer,
+  credentials: Readonly<Record<string, string>>,
+  env: NodeJS.ProcessEnv,
+): McpServer {
+  const { name, folder, url, headers = {}, command: [command = '', ...args] = [] } = server;
+  const written: Launch = url === undefined ? { command, args, env: server.env ?? {} } : { url, headers, oauth: false };
+  const launch = mapTexts(written, (text) => insertCredentials(text, credentials));
+  const listed = Object.fromEntries(server.credentials.map((each) => [each, credentials[each] ?? '']));
+
+  const inherited = Object.entries(env).flatMap(([variable, value]) =>
+    value && INHERITED.test(variable) ? [[variable, value]] : [],
+  );
+  const PATH = [path.join(folder, 'node_modules', '.bin'), env['PATH']].filter(Boolean).join(path.delimiter);
+  return {
+    id: `run/${name}`,
+    name,
+    launch: 'url' in launch ? launch : { ...launch, env: { ...listed, ...launch.env } },
+    baseEnv: { ...Object.fromEntries(inherited), PATH },
+  };
+}
