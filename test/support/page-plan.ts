@@ -5,7 +5,7 @@ import type { JsonObject } from '../../src/contract/json.ts';
 import { agentWorkflowId } from '../../src/contract/ids.ts';
 import { AgentLifecycle } from '../../src/policy/agent/agent-lifecycle.ts';
 import { compareLists } from '../../src/policy/plan/compare-steps.ts';
-import { describeEarlierPlans, listUnfinishedSteps } from '../../src/policy/plan/earlier-steps.ts';
+import { describeEarlierPlans, traceLeftovers } from '../../src/policy/plan/earlier-steps.ts';
 import { numberPlanTitle } from '../../src/policy/plan/request.ts';
 import type { Store } from '../../src/store/open.ts';
 import { anAgentInput } from './agent-record.ts';
@@ -39,7 +39,7 @@ export function aSecondPlan(): Partial<ExactPlan> {
     aPlanStep("Transfer Jonas's repositories to Mira", 'transfer_repositories', { to: 'Mira Novak' }),
     ...steps.slice(2),
   ];
-  const { changes } = compareLists(listUnfinishedSteps(first), next);
+  const { changes } = compareLists(traceLeftovers([first]).unfinished, next);
   return {
     number: 2,
     objective: 'Offboard Jonas Weber',

@@ -3,7 +3,7 @@ import { toValueText } from '../../judge/display/shown-values.ts';
 import { groupBy, type CountedStep } from '../../policy/plan/summary.ts';
 import type { StepDetails, StepNote, StepRow } from './step-details.ts';
 
-// With fewer steps, a reader would have to look in two places to save one line.
+// With fewer steps, there's little to save, and a value may be in each title by chance.
 const MIN_SHARING = 3;
 // With fewer steps, one that differs from the others is no surprise.
 const MIN_FOR_OUTLIER = 6;
@@ -82,6 +82,7 @@ function findSame(step: Step, common: StepDetails): Detail[] {
  * field only counts if each step's title has its value, and another title of the kind doesn't.
  */
 function findInTitles(steps: readonly Step[]): StepRow[] {
+  if (steps.length < MIN_SHARING) return [];
   const fields = groupBy(
     steps.flatMap((step) => step.values.map((row) => ({ step, row, text: toValueText(row) }))),
     ({ row }) => row.path ?? '',
@@ -102,13 +103,15 @@ function isPlain({ path = '', value, link, was }: StepRow, text: string): boolea
 
 /** With `user: ana` and `forwardTo: ana`, nobody could tell which of the two the title means. */
 function isInOtherValue(row: StepRow, text: string, { values }: Step): boolean {
-  return values.some((other) => other !== row && hasWords(toValueText(other), text));
+  return values.some((other) => other !== row && toValueText(other).includes(text));
 }
 
+/** `admin` isn't in "admin-portal", nor `ana@corp.com` in "jo.ana@corp.com". */
 function hasWords(title: string, text: string): boolean {
-  const isEdge = (character = ' '): boolean => !/[\p{L}\p{N}]/u.test(character);
-  for (let at = title.indexOf(text); at !== -1 && text !== ''; at = title.indexOf(text, at + 1))
-    if (isEdge(title[at - 1]) && isEdge(title[at + text.length])) return true;
+  for (let at = title.indexOf(text); at !== -1 && text !== ''; at = title.indexOf(text, at + 1)) {
+    const startsWord = /(?:^|\s)["“'‘(#]?$/.test(title.slice(0, at));
+    if (startsWord && /^(?:['’]s)?["”'’)]?[.,:;]?(?:\s|$)/.test(title.slice(at + text.length))) return true;
+  }
   return false;
 }
 
@@ -134,8 +137,10 @@ function markRepeated<Shown extends Step>(step: Shown, repeated: ReadonlySet<Det
   const mark = <Item extends Detail>(items: readonly Item[]): Item[] =>
     items.map((item) => (repeated.has(item) ? { ...item, isRepeated: true } : item));
   const { values, added, facts, notes, traits } = step;
+  // The summary already names a step that needs another approval.
+  const hasOwnRequest = notes.some(({ about }) => about === 'asks');
   const reasons = notes
-    .filter((note) => note.about === 'why' && !repeated.has(note))
+    .filter((note) => note.about === 'why' && !repeated.has(note) && !hasOwnRequest)
     .map(({ text }) => text.replace(/\.$/, ''));
   const flags = [...traits.flags, ...reasons, ...outlierFlags];
   return {

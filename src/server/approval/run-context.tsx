@@ -131,8 +131,8 @@ function toListItem(action: RunAction): Html {
   );
 }
 
-function findGroup({ problem, isDone, isUnticked, error }: RunAction): OutcomeGroup {
-  if (isUnticked === true) return 'idle';
+function findGroup({ problem, isDone, isUnticked, isUrgent, error }: RunAction): OutcomeGroup {
+  if (isUnticked === true || (problem === 'failed' && isUrgent === false)) return 'idle';
   if (problem !== undefined) return problem === 'not_run' ? 'rejected' : problem;
   if (isDone === true) return 'done';
   return error === undefined ? 'open' : 'idle';

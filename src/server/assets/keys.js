@@ -27,6 +27,10 @@ addEventListener('keydown', (event) => {
   const followsText = isInSentence || isAfterShortcut;
   if (key === ' ' && !(followsText && target.matches('button, input'))) return;
 
+  // Focusing this field when the page opens would scroll past what is to be confirmed.
+  const confirmation = document.querySelector('.confirm [name=confirmation]');
+  if (confirmation && /^[^ ?]$/u.test(key) && !document.querySelector(':popover-open')) return confirmation.focus();
+
   const shortcut = findShortcut(key);
   if (shortcut) {
     isAfterShortcut = true;

@@ -73,7 +73,7 @@ describe('how a later plan opens', () => {
 
   it('says where the last plan stopped, and mentions each of its other steps once', () => {
     expect(describeBackground(askAfter({ ...failed, skip: [5] }))).toEqual({
-      opening: 'Plan 1 ran 1 of 5 steps, and stopped at step 2: “Pay Ben”. It failed: the account is closed.',
+      opening: 'Plan 1 ran 1 of 4 ticked steps, and stopped at step 2: “Pay Ben”. It failed: the account is closed.',
       comparison: expect.stringContaining('left of plan 1'),
       givenUp: [{ heading: expect.stringContaining('plan 1'), titles: ['Pay Gus'] }],
       earlierSteps: [
@@ -85,12 +85,22 @@ describe('how a later plan opens', () => {
 
   it.each([
     [[], 'Plan 1 ran all 5 steps.'],
-    [[2], 'Plan 1 ran 4 of 5 steps, with 1 unticked.'],
+    [[2], 'Plan 1 ran all 4 ticked steps.'],
   ])('compares nothing after a plan that has finished without %j', (skip, opening) => {
     const background = describeBackground(askAfter({ skip }));
 
     expect(background).toMatchObject({ opening, givenUp: [] });
     expect(background.comparison).toBeUndefined();
+  });
+
+  it('still lists what an earlier plan has left undone, but not what has run with other values', () => {
+    const plans = [aPlan(1, 5, { steps, ...failed }), aPlan(2, 2, { steps: [step('Ben', 2), step('Fay', 9)] })];
+    const before = describeEarlierPlans(plans, new Map(), [step('Lea')]);
+    const { opening, givenUp, earlierSteps } = describeBackground({ ...askAfter({}), number: 3, before });
+
+    expect(opening).toBe('Plan 2 ran both steps.');
+    expect(givenUp).toMatchObject([{ titles: ['Pay Gus'] }]);
+    expect(earlierSteps.filter((line) => line.includes('Fay'))).toEqual(['Plan 2, step 2: “Pay Fay” ran.']);
   });
 
   it('keeps errors and results out of a message', () => {

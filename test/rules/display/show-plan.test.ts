@@ -123,17 +123,27 @@ describe("a plan's rows", () => {
   });
 
   it.each([
-    ["the title's fixed words", [{ scope: 'user' }, { scope: 'Delete' }], ['Scope: user', 'Scope: Delete']],
-    ['another field', [{ heir: 'ana' }, { heir: 'ben' }], ['User: ana', 'Heir: ana', 'User: ben', 'Heir: ben']],
-    ['only one title', [{ heir: 'user ana' }, { heir: 'gus' }], ['User: ana', 'Heir: user ana', 'Heir: gus']],
-  ])('keep a value that happens to be in %s', async (_where, [first, second], values) => {
-    const { rows } = await print([remove('ana', first), remove('ben', second)]);
+    ["the title's fixed words", ['user', 'Delete', 'user']],
+    ['another field', ['ana@corp.com', 'jo.ben@corp.com', 'gus@corp.com']],
+    ['only one title', ['user ana@corp.com', 'fay', 'lea']],
+  ])('keep a value that happens to be in %s', async (_where, heirs) => {
+    const users = ['ana@corp.com', 'jo.ben@corp.com', 'gus@corp.com'];
+    const { rows } = await print(users.map((user, at) => remove(user, { heir: heirs[at] })));
 
-    expect(rows.filter((row) => row.startsWith('   | ')).map((row) => row.slice(5))).toEqual(values);
+    expect(rows.filter((row) => row.includes('Heir'))).toEqual(heirs.map((heir) => `   | Heir: ${heir}`));
   });
 
+  it.each(['Open %s-portal', 'Mail jo.%s', 'Pay 5.%s EUR'])(
+    'keep a value that is part of a word in "%s"',
+    async (title) => {
+      const steps = ['10', '20', '30'].map((role) => aStep(title.replace('%s', role), 'grant', { role }));
+
+      expect((await print(steps)).text.match(/Role: /g)).toHaveLength(3);
+    },
+  );
+
   it('keep a value that the title has cut short', async () => {
-    const { text } = await print([remove('ana'), { ...remove('benjamin'), title: 'Delete user ben…' }]);
+    const { text } = await print([...removeMany(3), { ...remove('benjamin'), title: 'Delete user ben…' }]);
 
     expect(text).toContain('User: benjamin');
   });

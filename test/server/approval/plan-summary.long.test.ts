@@ -31,6 +31,7 @@ describe.skipIf(inject('chromium') === '')('a plan at a glance', () => {
       const box = page.getByRole('checkbox', { name: 'hotel' });
       await page.getByRole('checkbox', { name: "Delete Temp 7's" }).click();
       await page.getByText('28 × Delete mailbox').waitFor();
+      await page.getByRole('heading', { name: '59 of 60 actions' }).waitFor();
       await box.scrollIntoViewIfNeeded();
       const before = (await box.boundingBox())!.y;
       await box.click();
@@ -61,7 +62,7 @@ describe.skipIf(inject('chromium') === '')('a plan at a glance', () => {
     const page = await signIn('ana', screen, `/requests/${await run.request(planId)}`);
 
     await expectReadable(page);
-    await expectOnFirstScreen(page, 'Plan 1 ran 1 of 6 steps, and stopped at step 3');
+    await expectOnFirstScreen(page, 'Plan 1 ran 1 of 5 ticked steps, and stopped at step 3');
     const text = await readMain(page);
     expect(text).toMatch(
       /not in this plan Revoke Jonas's access to Zoom .*Broken Changed.*Jira Unchanged.*mailbox New/,

@@ -139,10 +139,10 @@ describe("a plan's list", () => {
     const step = aPlanStep(markup, markup, { [markup]: markup }, { reason: markup, change: 'added' });
     const told = { plan: 1, title: markup, detail: JSON.stringify({ [markup]: markup }) };
     const before: ExactPlan['before'] = {
-      last: { total: 2, done: 1, skipped: 0, unfinished: 1, dropped: 1, stoppedAt: 2 },
+      last: { ticked: 2, done: 1, skipped: 0, stoppedAt: 2 },
       steps: [
         { ...told, number: 1, outcome: 'done' },
-        { ...told, number: 2, outcome: 'failed', isKept: false },
+        { ...told, number: 2, outcome: 'failed' },
       ],
       omitted: [],
     };

@@ -28,7 +28,8 @@ describe.skipIf(inject('chromium') === '')('an exact plan in a browser', () => {
     await step(page, 'Payroll').click();
     await expectReadable(page);
     await button(page, 'Approve 13 of 14 actions').click();
-    await page.getByLabel('To approve, type').click();
+    await page.getByLabel('To approve, type').waitFor();
+    await page.waitForLoadState();
     await page.keyboard.type('approve');
     await expectReadable(page);
     await button(page, 'Approve 13 of 14 actions').click();
