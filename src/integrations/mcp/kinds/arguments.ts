@@ -14,7 +14,7 @@ interface FieldSettings {
  * Reads a tool's input schema, without the fields that the run sets. An argument that the tool doesn't declare is
  * refused, because no rule would know of it. Throws if the settings name such a field.
  */
-export function readArguments(
+export function readToolArguments(
   inputSchema: JsonObject,
   { inputs = [], key = [] }: FieldSettings = {},
 ): JsonSchemaReader {

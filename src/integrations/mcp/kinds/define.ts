@@ -8,7 +8,7 @@ import { joinKeyFields } from '../../../kinds/key-fields.ts';
 import type { EffectContext, ExecutorSettings } from '../../../kinds/kind.ts';
 import type { LoadedKind } from '../../../kinds/load-kind.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
-import { createToolSchemas, readArguments } from './arguments.ts';
+import { createToolSchemas, readToolArguments } from './arguments.ts';
 import { readPinnedTool, type PinnedTool } from './pins.ts';
 import { titleToolCall } from './title.ts';
 
@@ -37,7 +37,7 @@ function defineMcpKind(
   { description, inputSchema }: PinnedTool,
 ): KindDefinition<JsonObject, JsonObject, ToolContext> {
   const { server, key, inputs, timeoutSeconds = server.timeoutSeconds } = kind;
-  const reader = readArguments(inputSchema, kind);
+  const reader = readToolArguments(inputSchema, kind);
   const required = (reader.schema['required'] ?? []) as string[];
   return {
     ...createToolSchemas(reader, inputs),

@@ -4,7 +4,7 @@ import type { JsonObject } from '../../../contract/json.ts';
 import type { ExecutionResult } from '../../../kinds/define-kind.ts';
 import type { EffectAttempt, ToolServers } from '../../../kinds/kind.ts';
 import { readToolOutcome } from './answer.ts';
-import { ServerSession, type Unavailable } from './session.ts';
+import { ServerSession, type ToolObstacle } from './session.ts';
 
 // A check for a request has five seconds in all.
 const CHECK_MS = 3_000;
@@ -50,7 +50,7 @@ export class RunServerPool implements ToolServers {
     const { server, tool } = kind;
     const session = this.getSession(server.name);
     // The server may have ended since the check, and a stop couldn't hold a call that waits for its start.
-    const late: Unavailable = { reason: `The MCP server ${server.name} wasn't ready in time.`, isTemporary: true };
+    const late: ToolObstacle = { reason: `The MCP server ${server.name} wasn't ready in time.`, isTemporary: true };
     const obstacle = await waitAtMost(session.verifyTool(tool), beginByMs - Date.now(), late);
     const unavailable = obstacle ?? (Date.now() < beginByMs ? undefined : late);
     if (unavailable !== undefined) return { failed: unavailable.reason, temporary: unavailable.isTemporary };

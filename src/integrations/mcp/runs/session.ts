@@ -32,14 +32,14 @@ const LIST_VALID_MS = 60_000;
 const MIN_SECRET_LENGTH = 8;
 
 /** Why a tool can't be called now. Nothing was sent. */
-export interface Unavailable {
+export interface ToolObstacle {
   readonly reason: string;
   /** Set if a later attempt may work without anyone's help. */
   readonly isTemporary: boolean;
 }
 
 /** A call without an answer. Unless `isSent` is false, the server may have run the tool. */
-export type LostCall = Unavailable & Pick<NoAnswer, 'isSent'>;
+export type LostCall = ToolObstacle & Pick<NoAnswer, 'isSent'>;
 
 /** One server of a run. It keeps running between calls, starts again after it has ended, and never gets a call twice. */
 export class ServerSession {
@@ -48,7 +48,7 @@ export class ServerSession {
   private readonly missing: readonly string[];
   private readonly secrets: readonly string[];
   private isOpen = false;
-  private listing: { readonly tools: Promise<readonly Tool[] | Unavailable>; validUntilMs: number } | undefined;
+  private listing: { readonly tools: Promise<readonly Tool[] | ToolObstacle>; validUntilMs: number } | undefined;
 
   /** `all` may have other servers' credentials too. */
   constructor(server: RunServer, all: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv) {
@@ -68,7 +68,7 @@ export class ServerSession {
   }
 
   /** Starts the server if it isn't running. Never rejects. */
-  listTools(): Promise<readonly Tool[] | Unavailable> {
+  listTools(): Promise<readonly Tool[] | ToolObstacle> {
     if (this.listing !== undefined && Date.now() < this.listing.validUntilMs) return this.listing.tools;
     const listing = { tools: this.readTools(), validUntilMs: Infinity };
     void listing.tools.then((tools) => (listing.validUntilMs = 'reason' in tools ? 0 : Date.now() + LIST_VALID_MS));
@@ -77,7 +77,7 @@ export class ServerSession {
   }
 
   /** Compares a tool with its pin. A new description doesn't count, because models only see the pinned one. */
-  async verifyTool(name: string): Promise<Unavailable | undefined> {
+  async verifyTool(name: string): Promise<ToolObstacle | undefined> {
     const tools = await this.listTools();
     if ('reason' in tools) return tools;
     const live = tools.find((tool) => tool.name === name);
@@ -104,7 +104,7 @@ export class ServerSession {
     return this.upstream.close();
   }
 
-  private async readTools(): Promise<readonly Tool[] | Unavailable> {
+  private async readTools(): Promise<readonly Tool[] | ToolObstacle> {
     if (this.missing.length > 0) {
       const reason = `The MCP server ${this.server.name} needs ${this.missing.join(', ')}, which isn't set.`;
       return { reason, isTemporary: false };
@@ -138,7 +138,7 @@ export class ServerSession {
     if (this.listing?.validUntilMs !== Infinity) this.listing = undefined;
   }
 
-  private explain(failure: NoAnswer): Unavailable {
+  private explain(failure: NoAnswer): ToolObstacle {
     const isTemporary = failure.isFinal !== true || failure.isTemporary === true;
     return { reason: this.redact(this.upstream.explain(failure)), isTemporary };
   }

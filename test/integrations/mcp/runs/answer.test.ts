@@ -1,0 +1,75 @@
+import { describe, expect, it } from 'vitest';
+import { parseWrittenConfig } from '../../../../src/config/file.ts';
+import type { McpKind } from '../../../../src/contract/dispatch/mcp-server.ts';
+import { createPacket, parsePacket, type Packet } from '../../../../src/integrations/mcp/message.ts';
+import { readToolOutcome } from '../../../../src/integrations/mcp/runs/answer.ts';
+
+const says = (text: string, more = {}) => createPacket({ result: { content: [{ type: 'text', text }], ...more } });
+const errs = (text: string) => says(text, { isError: true });
+const rejects = (code: number, message: string) => createPacket({ error: { code, message } });
+
+function read(answer: Packet, server = {}, action = {}) {
+  const db = { command: ['db'], actions: [{ tool: 'write', ...action }], errors: ['^Database error: '], ...server };
+  try {
+    return readToolOutcome(parseWrittenConfig({ mcp: { db } }, '/').kinds[0] as McpKind, answer);
+  } catch (error) {
+    return { unknown: (error as Error).message };
+  }
+}
+
+const FAILED = { returnedError: 'failed' };
+
+describe("an MCP tool's answer", () => {
+  it.each([
+    [says('Moved a to b'), { text: 'Moved a to b' }],
+    [says('{"id":12345678901234567890,"state":"open"}'), { id: '12345678901234567890', state: 'open' }],
+    [says('[1]'), { items: [1] }],
+    [parsePacket('{"result":{"structuredContent":{"id":12345678901234567890}}}')!, { id: '12345678901234567890' }],
+  ])('becomes the receipt: %#', (answer, happened) => {
+    expect(read(answer)).toEqual({ happened });
+  });
+
+  it.each([rejects(-32_602, 'path: required'), errs('Unknown tool: write')])(
+    'fails if the server refuses the call: %#',
+    (answer) => {
+      expect(read(answer)).toHaveProperty('failed');
+    },
+  );
+
+  describe.each([
+    errs('UNIQUE constraint failed'),
+    rejects(-32_603, 'UNIQUE constraint failed'),
+    says('Database error: UNIQUE constraint failed'),
+    says('{"error":"UNIQUE constraint failed"}'),
+  ])('with an ordinary error: %#', (answer) => {
+    it('is unknown, and mentions the setting', () => {
+      expect(read(answer)).toEqual({ unknown: expect.stringMatching(/constraint failed.*returnedError: failed/) });
+    });
+
+    it('fails if the operator says that nothing happened', () => {
+      const outcomes = [
+        read(answer, FAILED),
+        read(answer, {}, FAILED),
+        read(answer, { nothingHappened: ['constraint'] }),
+      ];
+
+      for (const outcome of outcomes) expect(outcome).toEqual({ failed: expect.stringContaining('constraint failed') });
+    });
+
+    it("follows the tool's setting rather than the server's", () => {
+      expect(read(answer, FAILED, { returnedError: 'unknown' })).toHaveProperty('unknown');
+    });
+  });
+
+  it.each([
+    errs('The request to the bank timed out'),
+    says('Database error: connection reset, ECONNRESET'),
+    rejects(-32_602, 'Output validation error: id is missing'),
+    { ...rejects(-32_603, 'Bad gateway'), status: 502 },
+    createPacket({ result: { resultType: 'input_required' } }),
+  ])('stays unknown whatever the settings say: %#', (answer) => {
+    const outcome = read(answer, { ...FAILED, nothingHappened: ['.'] });
+
+    expect(outcome).toEqual({ unknown: expect.not.stringContaining('returnedError') });
+  });
+});

@@ -1,0 +1,144 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { parseWrittenConfig, readConfigFile } from '../../../../src/config/file.ts';
+import { listServerCredentials, type McpKind } from '../../../../src/contract/dispatch/mcp-server.ts';
+import { readToolArguments } from '../../../../src/integrations/mcp/kinds/arguments.ts';
+import { loadMcpKind } from '../../../../src/integrations/mcp/kinds/define.ts';
+import { titleToolCall } from '../../../../src/integrations/mcp/kinds/title.ts';
+import { describeLaunch } from '../../../../src/integrations/mcp/runs/launch.ts';
+
+const LOCAL = { command: ['db-server'] };
+const parse = (db: object, others = {}, folder = '/project') => parseWrittenConfig({ mcp: { db }, ...others }, folder);
+
+function createFolder(): string {
+  const folder = mkdtempSync(path.join(os.tmpdir(), 'mcp-settings-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+describe('the section mcp', () => {
+  it('makes each action a kind under the rules, which other settings can name', () => {
+    const approvals = { rules: { 'db/write_query': { veto: true } } };
+    const { kinds, rules } = parse({ ...LOCAL, read: ['list_tables'], actions: ['write_query'] }, { approvals });
+
+    expect(kinds).toMatchObject([{ name: 'db/write_query', undo: 'unknown' }]);
+    expect(rules.kinds).toEqual(['db/write_query']);
+  });
+
+  it.each([
+    [{}, 'either "command"'],
+    [{ ...LOCAL, url: 'https://db.example' }, 'either "command"'],
+    [{ command: 'db-server --port 1' }, 'must be a list'],
+    [{ ...LOCAL, read: ['query'], actions: ['query'] }, 'also under "read"'],
+    [{ ...LOCAL, actions: ['query', { tool: 'query' }] }, 'listed twice'],
+    [{ ...LOCAL, actions: ['db/query'] }, 'without its server'],
+    [{ ...LOCAL, returnedError: 'success' }, 'never a success'],
+    [{ ...LOCAL, actions: [{ tool: 'query', returnedError: 'success' }] }, 'never a success'],
+    [{ ...LOCAL, errors: ['('] }, 'regular expression'],
+    [{ ...LOCAL, credentials: ['MANDATE_DRAFT_KEYS'] }, "one of Mandate's own"],
+    [{ ...LOCAL, env: { KEYS: '${MANDATE_DRAFT_KEYS}' } }, "one of Mandate's own"],
+    [{ url: 'https://db.example', credentials: ['DB_TOKEN'] }, 'only gets it if a header has it'],
+  ])('refuses %j', (server, message) => {
+    expect(() => parse(server)).toThrow(message);
+  });
+
+  it("keeps a module from taking an MCP tool's name", () => {
+    expect(() => parseWrittenConfig({ kinds: [{ name: 'db/query', module: 'x' }] }, '/')).toThrow('only an MCP tool');
+  });
+
+  it("inserts a credential without a warning, and gives a server no other of the executor's variables", () => {
+    const file = path.join(createFolder(), 'mandate.yaml');
+    writeFileSync(file, 'mcp:\n  db:\n    command: [db-server, "${DB_URL}"]\n    credentials: [DB_TOKEN]\n');
+    const {
+      mcpServers: [server],
+      warnings,
+    } = readConfigFile(file);
+    const env = { PATH: '/bin', HOME: '/home/ana', DATABASE_URL: 'postgres://mandate', OPENAI_API_KEY: 'model' };
+    const { launch, baseEnv } = describeLaunch(server!, { DB_URL: 'postgres://db', DB_TOKEN: 't', OTHER: 'o' }, env);
+
+    expect(warnings).toEqual([]);
+    expect(listServerCredentials(server!)).toEqual(['DB_TOKEN', 'DB_URL']);
+    expect(launch).toEqual({ command: 'db-server', args: ['postgres://db'], env: { DB_TOKEN: 't' } });
+    expect(Object.keys(baseEnv).sort()).toEqual(['HOME', 'PATH']);
+  });
+});
+
+describe('a pinned tool', () => {
+  const load = (pins: string | undefined, action: object = {}) => {
+    const folder = createFolder();
+    if (pins !== undefined) writeFileSync(path.join(folder, 'mandate.mcp.json'), pins);
+    return loadMcpKind(parse({ ...LOCAL, actions: [{ tool: 'query', ...action }] }, {}, folder).kinds[0] as McpKind);
+  };
+  const PINS = JSON.stringify({ 'db/query': { inputSchema: { properties: { sql: { type: 'string' } } } } });
+
+  it.each([undefined, '{}', '<<<<<<< HEAD', '{"db/query": 1}'])('names the command if its file is %j', (pins) => {
+    expect(() => load(pins)).toThrow('mandate mcp pin');
+  });
+
+  it('loads from a file that Windows has saved', () => {
+    expect(load(`\uFEFF${PINS}\r\n`).undo).toMatchObject({ possible: 'no', isUnknown: true });
+  });
+
+  it.each([{ key: ['sq'] }, { inputs: ['tenant'] }])("refuses %j, which isn't one of its arguments", (action) => {
+    expect(() => load(PINS, action)).toThrow("the tool's arguments are: sql");
+  });
+});
+
+describe("a tool's arguments", () => {
+  const properties = {
+    repo: { type: 'string' },
+    page: { type: 'number', default: 1 },
+    body: { type: 'string', format: 'json', 'x-note': 1 },
+    inputs: { type: 'object', properties: { dryRun: { type: 'boolean' } } },
+  };
+  const { parse: check } = readToolArguments({ type: 'object', properties, required: ['repo'] });
+
+  it('are passed on as they are, also in a free-form object', () => {
+    const given = { repo: 'shop', body: '{', inputs: { stage: 'live' } };
+
+    expect(check(given)).toEqual({ value: given });
+  });
+
+  it.each([{ force: true }, { Repo: 'other' }, { inputs: { dryrun: false } }])('are refused with %j', (more) => {
+    expect(check({ repo: 'shop', ...more })).toHaveProperty('issues');
+  });
+});
+
+describe("a call's title", () => {
+  const kind = { name: 'db/write_query', tool: 'write_query', hasNamesake: false };
+  const INSERT = 'INSERT INTO invoices (number, customer, amount, currency, due_date) VALUES';
+
+  it.each([
+    [{ query: `${INSERT} ('A-1', 'Kestrel', 120)` }, { query: `${INSERT} ('A-2', 'Kestrel', 120)` }],
+    [
+      { source: '/home/ana/projects/books/inbox/2026/invoice-17.pdf', destination: '/home/ana/projects/books/archive' },
+      { source: '/home/ana/projects/books/inbox/2026/invoice-18.pdf', destination: '/home/ana/projects/books/archive' },
+    ],
+    [
+      { body: 'Thanks! '.repeat(200), owner: 'kestrel', repo: 'shop', issue_number: 12 },
+      { body: 'Thanks! '.repeat(200), owner: 'kestrel', repo: 'shop', issue_number: 13 },
+    ],
+    [{ entities: [{ name: 'Ana', type: 'person' }] }, { entities: [{ name: 'Ben', type: 'person' }] }],
+  ])('is short, and differs from its neighbour: %#', (first, second) => {
+    const titles = [first, second].map((payload) => titleToolCall(kind, [], payload));
+
+    expect(titles[0]).not.toBe(titles[1]);
+    expect(titles[0]!.length).toBeLessThan(120);
+  });
+
+  it('has only the key, if there is one, and the server, if another has the same tool', () => {
+    const title = titleToolCall({ ...kind, key: ['order'], hasNamesake: true }, [], { note: 'Sorry', order: 17 });
+
+    expect(title).toBe('Write query in db: order 17');
+  });
+
+  it('never has part of a number, or a secret', () => {
+    const numbers = Array.from({ length: 30 }, () => '1234567.50').join(' ');
+    const title = titleToolCall(kind, [], { query: numbers, password: 'correct horse' });
+
+    expect(new Set(title.match(/[\d.]+/g))).toEqual(new Set(['1234567.50']));
+    expect(title).not.toContain('horse');
+  });
+});
