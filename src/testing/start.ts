@@ -36,7 +36,7 @@ const Options = z.strictObject({
   config: z.unknown().optional(),
   rules: z
     .strictObject({
-      kinds: z.array(z.string()).optional(),
+      kinds: z.union([z.array(z.string()), z.literal('all')], 'must be a list of kinds, or all').optional(),
       file: z.custom(isPathOrUrl, 'the file must be a path or a file URL').optional(),
       text: z.string().optional(),
     })

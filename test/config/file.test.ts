@@ -23,6 +23,13 @@ describe('the configuration file', () => {
     expect(without.notifications.defaults).toEqual(['log']);
   });
 
+  it('lists all of its kinds for the rules with "all"', async () => {
+    const kinds = 'kinds: [{ name: pay, module: ./pay.js }, { name: refund, module: ./refund.js }]';
+
+    expect((await configOf(`${kinds}\nrules: { kinds: all }`)).ruled.kinds).toEqual(['pay', 'refund']);
+    await expect(configOf(`${kinds}\nrules: { kinds: pay }`)).rejects.toThrow('must be a list of kinds, or all');
+  });
+
   it('turns every layer on that it does not switch off', async () => {
     const { hardening, notifications } = await configOf(`
 hardening:
