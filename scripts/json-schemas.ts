@@ -7,10 +7,11 @@ import { JsonObject } from '../src/contract/json.ts';
 import * as pipeline from '../src/contract/run/pipeline.ts';
 import { TargetPattern } from '../src/contract/target-pattern.ts';
 import { Name, Title } from '../src/contract/text.ts';
+import { ShortPipeline } from '../src/contract/run/short-pipeline.ts';
 
 /** The pipeline format as a JSON Schema (draft 2020-12), for editors. What admission asks beyond the shape is not in it. */
 export function pipelineJsonSchema(): Record<string, unknown> {
-  const { $schema, ...rest } = z.toJSONSchema(pipeline.Pipeline, {
+  const { $schema, ...rest } = z.toJSONSchema(z.union([pipeline.Pipeline, ShortPipeline]), {
     // As one writes it: what has a default may be left out.
     io: 'input',
     metadata: NAMES,
@@ -24,7 +25,12 @@ export function pipelineJsonSchema(): Record<string, unknown> {
       if (zodSchema === Kind) jsonSchema.examples = BuiltInKind.options;
     },
   });
-  return { $schema, title: 'Mandate pipeline', description: 'The stages of a run, as data.', ...rest };
+  return {
+    $schema,
+    title: 'Mandate pipeline',
+    description: 'The stages of a run, or the short form for one agent.',
+    ...rest,
+  };
 }
 
 /** The agent protocol as one JSON Schema (draft 2020-12): `$defs` has the packet, the events and the answers. */
@@ -55,7 +61,7 @@ const QUORUM = { anyOf: [COUNT, { type: 'object', minProperties: 1, additionalPr
 const TARGET_PATTERN = { type: 'object', minProperties: 1, additionalProperties: { type: 'string' } };
 
 /** `$defs` has the parts under their names in the code; the default of one has to show where it is used. */
-const { Pipeline: _root, Reminders: _default, ...PARTS } = { ...terms, ...pipeline, Name, Title };
+const { Reminders: _default, ...PARTS } = { ...terms, ...pipeline, ShortPipeline, Name, Title };
 const NAMES = z.registry<{ readonly id: string }>();
 for (const [id, part] of Object.entries(PARTS))
   if (part instanceof z.ZodType) NAMES.add(part, { id: part.meta()?.id ?? id });

@@ -9,7 +9,7 @@ import type {
 import type { GrantRequest } from '../contract/standing-approval.ts';
 import type { RunEvent } from '../contract/run/event.ts';
 import type { IncomingOrder } from '../contract/run/order.ts';
-import type { RunContinuation, RunReport, RunRequest } from '../contract/run/run.ts';
+import type { AnyRunRequest, RunContinuation, RunReport } from '../contract/run/run.ts';
 import type { DecisionOutcome } from './approval/decide.ts';
 import type { FollowOptions } from './run/follow.ts';
 import type { StartedGrant } from './standing-approval.ts';
@@ -35,7 +35,7 @@ export interface Mandate extends Reader, Orders {
    * outputs of the stages before it; if that is impossible, `result` throws the reason.
    */
   start(
-    request: RunRequest | RunContinuation,
+    request: AnyRunRequest | RunContinuation,
     options?: { readonly runId?: string },
   ): Promise<{ runId: string; workflowId: string }>;
   /**

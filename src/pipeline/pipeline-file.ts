@@ -15,6 +15,7 @@ import { FIELDS, Pipeline, type InputSpec } from '../contract/run/pipeline.ts';
 import { InvalidJson, parseJsonWithUniqueNames } from '../contract/strict-json.ts';
 import { errorMessage } from '../contract/text.ts';
 import { suggestFieldName, suggestFieldLocation } from './misplaced-field.ts';
+import { ExpandedPipeline, isShortForm, ShortPipeline } from '../contract/run/short-pipeline.ts';
 
 /** Thrown for a file without a valid pipeline. The message has one line per mistake, with its location. */
 export class InvalidPipelineFile extends Error {
@@ -69,7 +70,7 @@ type PipelineOrFaults =
 
 /** Parses a pipeline and checks that its values keep their written form. */
 export function parsePipeline(source: ParsedYaml): PipelineOrFaults {
-  const { data: pipeline, error } = Pipeline.safeParse(source.value);
+  const { data: pipeline, error } = ExpandedPipeline.safeParse(source.value);
   const faults =
     error === undefined
       ? findValuesChangedByParsing(source, pipeline)
@@ -83,10 +84,11 @@ export function parsePipeline(source: ParsedYaml): PipelineOrFaults {
 function addFixToMessage(source: ParsedYaml, fault: DetailedFault): string {
   const { segments, message, field } = fault;
   if (field !== undefined) {
-    const location = suggestFieldLocation(Pipeline, source.value, segments);
+    const schema = isShortForm(source.value) ? ShortPipeline : Pipeline;
+    const location = suggestFieldLocation(schema, source.value, segments);
     if (location !== undefined || field !== 'misspelled') return location ?? message;
     // The suggestion may be a field of another section.
-    return describeUnknownField(suggestFieldName(Pipeline, source.value, segments));
+    return describeUnknownField(suggestFieldName(schema, source.value, segments));
   }
   const written = source.getNonTextSource(segments);
   if (written === undefined) return message;

@@ -10,6 +10,7 @@ import type { Notification } from '../contract/notification.ts';
 import type { Pipeline } from '../contract/run/pipeline.ts';
 import type { RunReport, RunRequest, RunView } from '../contract/run/run.ts';
 import type { KindDefinition } from '../kinds/define-kind.ts';
+import type { ShortPipeline } from '../contract/run/short-pipeline.ts';
 
 /** What `defineKind` returns. */
 export type TestKind = KindDefinition<unknown, unknown, never>;
@@ -21,8 +22,8 @@ export interface TestMandateOptions {
   readonly config?: string | URL | WrittenConfig;
   /** The rules for actions. Each field replaces that of the `rules` section in `config`. */
   readonly rules?: {
-    /** The kinds that the rules govern. */
-    readonly kinds?: readonly string[];
+    /** The kinds that the rules govern, or `all` of your own. */
+    readonly kinds?: readonly string[] | 'all';
     /** Default: `mandate.rules.yaml` beside the configuration file, or else in the working folder. */
     readonly file?: string | URL;
     /** The rules as YAML, instead of a file. */
@@ -75,7 +76,7 @@ export interface TestNotification extends Notification {
 
 export interface TestRunOptions {
   /** A pipeline file, or a pipeline. */
-  readonly pipeline: string | URL | z.input<typeof Pipeline>;
+  readonly pipeline: string | URL | z.input<typeof Pipeline> | ShortPipeline;
   readonly inputs?: RunRequest['inputs'];
   /** Default: `tester`. */
   readonly requester?: string;

@@ -3,7 +3,8 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { pipelineJsonSchema } from '../../scripts/json-schemas.ts';
-import { Pipeline } from '../../src/contract/run/pipeline.ts';
+import { ExpandedPipeline } from '../../src/contract/run/short-pipeline.ts';
+import { SHORT_PIPELINE } from '../support/pipelines.ts';
 import { tablesOf } from './tables.ts';
 
 interface Part {
@@ -11,14 +12,14 @@ interface Part {
   readonly required?: readonly string[];
 }
 
-const schema = JSON.parse(JSON.stringify(pipelineJsonSchema())) as Part & { readonly $defs: Record<string, Part> };
+const schema = JSON.parse(JSON.stringify(pipelineJsonSchema())) as { readonly $defs: Record<string, Part> };
 
 const isValid = new Ajv2020({ strict: false }).compile(schema);
 
 const SECTIONS: readonly (readonly [string, Part | undefined])[] = [
-  ['Top-level fields', schema],
+  ['Top-level fields', schema.$defs['Pipeline']],
   ['Inputs', schema.$defs['InputSpec']],
-  ['Enforcement', schema.properties['enforcement'] as Part | undefined],
+  ['Enforcement', schema.$defs['Pipeline']?.properties['enforcement'] as Part | undefined],
   ['Agent stage', schema.$defs['AgentStage']],
   ['Agent', schema.$defs['AgentSpec']],
   ['Budget', schema.$defs['ErrorBudget']],
@@ -81,7 +82,19 @@ describe('the published schema of pipelines', () => {
     const text = await readFile(new URL('../../examples/publish/pipeline.yaml', import.meta.url), 'utf8');
     const pipeline: unknown = { ...(parse(text) as object), ...changed };
 
-    expect(isValid(pipeline)).toBe(Pipeline.safeParse(pipeline).success);
+    expect(isValid(pipeline)).toBe(ExpandedPipeline.safeParse(pipeline).success);
+  });
+
+  it.each([
+    [{}, true],
+    [{ reads: ['wiki'], approvers: ['ana', { group: 'legal' }], approval: { timeoutSeconds: '2h' } }, true],
+    [{ approvers: undefined }, false],
+    [{ actions: [] }, false],
+    [{ stages: [gate({})] }, false],
+  ])('judges the short form with %j as the code does', (changed, expected) => {
+    const pipeline: unknown = JSON.parse(JSON.stringify({ ...SHORT_PIPELINE, ...changed }));
+
+    expect([isValid(pipeline), ExpandedPipeline.safeParse(pipeline).success]).toEqual([expected, expected]);
   });
 });
 

@@ -10,6 +10,14 @@ const SCRIPTED = fileURLToPath(new URL('agents/scripted.mjs', import.meta.url));
 
 export const DONE = { type: 'done' };
 
+export const SHORT_PIPELINE = {
+  name: 'clerk',
+  workflow: 'clerk',
+  objective: 'Pay the open invoices.',
+  actions: ['pay_invoice'],
+  approvers: ['lea'],
+};
+
 /** The scripted agent's events in EXECUTE, or by phase, or after new instructions. */
 export type Script = readonly unknown[] | { readonly [part in 'PLAN' | 'EXECUTE' | 'CLARIFIED']?: readonly unknown[] };
 

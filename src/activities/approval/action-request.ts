@@ -49,6 +49,8 @@ export interface NewAction {
   readonly checked?: ActionCheck;
   /** Set in a stage with an exact plan, whose approvers decide if nobody else is named. */
   readonly planTerms?: ActionApproval | undefined;
+  /** Set if `approval: none` doesn't excuse an irreversible action from its requester's proof. */
+  readonly needsProof?: boolean | undefined;
   /** Set if the action would need no approval in another stage. */
   readonly asksOnlyForPlan?: boolean;
 }

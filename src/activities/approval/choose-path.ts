@@ -16,7 +16,8 @@ export async function choosePath(proposed: NewAction, nowMs: number, deps: Reque
   const concern = findConcern(input, deps);
   const lacksProof = !isProven && !admitted.reversible;
   if (!mustAsk && concern === undefined) {
-    if (approval === 'none' && judged?.verdict !== 'ask') {
+    const isWaived = approval === 'none' && !(lacksProof && proposed.needsProof === true);
+    if (isWaived && judged?.verdict !== 'ask') {
       const ruleFault = await explainApprovalRuleViolation(action, 'none', deps);
       if (ruleFault === undefined) return { kind: 'free' };
       if (proposed.planTerms === undefined) return { kind: 'refused', reason: ruleFault };

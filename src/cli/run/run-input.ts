@@ -25,7 +25,7 @@ export async function readRunInput(workflowId: string, file: string): Promise<ob
   const { value } = source;
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw invalidInput(`${name}: the input must be one object.`, { field: 'file', hint: EXAMPLE });
-  if ('stages' in value)
+  if ('stages' in value || 'workflow' in value)
     throw invalidInput(`${name}: this is a pipeline; put it into the field "pipeline".`, {
       field: 'file',
       hint: EXAMPLE,

@@ -11,7 +11,7 @@ import { runIdOf, runWorkflowId, scheduleId, scheduleNameOf, TASK_QUEUES } from 
 import { createFault } from '../../contract/issues.ts';
 import { truncateSummary } from '../../contract/temporal-metadata.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import type { RunRequest } from '../../contract/run/run.ts';
+import type { AnyRunRequest } from '../../contract/run/run.ts';
 import {
   provenScheduleChange,
   ScheduleTerms,
@@ -39,7 +39,7 @@ export interface Schedules {
    * Creates or replaces a schedule with the current content of the pipeline. Throws `InvalidInput` now if the run
    * could not start later.
    */
-  set(request: RunRequest, terms: ScheduleTerms): Promise<ScheduleView>;
+  set(request: AnyRunRequest, terms: ScheduleTerms): Promise<ScheduleView>;
   list(): Promise<Schedule[]>;
   /** Returns a schedule. Like all methods below, throws `UnknownSchedule`. */
   show(name: string): Promise<ScheduleView>;
@@ -101,7 +101,7 @@ export function createScheduleMethods(client: Client, token?: string): Schedules
   };
 }
 
-function toScheduleOptions(request: RunRequest, terms: ScheduleTerms, token: string | undefined): ScheduleOptions {
+function toScheduleOptions(request: AnyRunRequest, terms: ScheduleTerms, token: string | undefined): ScheduleOptions {
   const { name, cron, timeZone, whenBusy = 'skip' } = parseInput(ScheduleTerms, terms);
   rejectLargeIntegers(request);
   const spec = parseScheduleTimes(cron, timeZone);
@@ -142,7 +142,7 @@ function toSchedule({ scheduleId: id, spec, state, info }: ScheduleSummary | Sch
 function toScheduleView(schedule: ScheduleDescription): ScheduleView {
   const { action, policies, info } = schedule;
   // Another client may have given the schedule any input.
-  const [request] = (action.args ?? []) as (Partial<RunRequest> | null)[];
+  const [request] = (action.args ?? []) as (Partial<AnyRunRequest> | null)[];
   return {
     ...toSchedule(schedule),
     pipeline: request?.pipeline?.name ?? '',

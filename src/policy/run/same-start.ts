@@ -3,6 +3,7 @@ import { DEFAULT_TTL_SECONDS } from '../../contract/dispatch/ttl.ts';
 import { RunContinuation, type RunInput } from '../../contract/run/run.ts';
 import { validateRunRequest } from './admission.ts';
 import type { RunRecord } from './record.ts';
+import { bindToRules } from './listed-kinds.ts';
 
 /** Returns whether an input asks for exactly this run. `continues` is set if the run continues another one. */
 export function isSameStart(
@@ -21,7 +22,8 @@ export function isSameStart(
 }
 
 function digestRequest({ pipeline, ...others }: RunInput): string {
-  const parts = [JSON.stringify(pipeline, omitDefaultTtl), JSON.stringify(others)];
+  // The worker's `rules.kinds` is no part of what was asked for.
+  const parts = [JSON.stringify(bindToRules(pipeline, []), omitDefaultTtl), JSON.stringify(others)];
   return digestOf(parts.map((part) => JSON.parse(part)));
 }
 

@@ -12,7 +12,8 @@ export function warnOfUnprovenStart({ isRequesterProven, request }: RunRecord): 
   const actions = listAllStages(request.pipeline, 1).flatMap(({ stage }) =>
     stage.kind === 'agent' ? stage.actions : [],
   );
-  const refused = actions.filter((rule) => readApproval(rule) !== 'none' && !isFullyReversible(rule.kind));
+  const needingApproval = actions.filter((rule) => readApproval(rule) !== 'none' || rule.mayFollowRules === true);
+  const refused = needingApproval.filter(({ kind }) => !isFullyReversible(kind));
   if (refused.length === 0) return undefined;
   const kinds = [...new Set(refused.map(({ kind }) => kind))].join(', ');
   return (
