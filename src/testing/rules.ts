@@ -9,7 +9,9 @@ import type { TestMandateOptions } from './types.ts';
 /** Returns the configuration's `rules` section with the option `rules` applied. Throws if those rules are unusable. */
 export function prepareTestRules({ rules = {} }: TestMandateOptions, config: Config): Config['ruled'] {
   const { kinds: listed = config.ruled.kinds, file: given, text } = rules;
-  const kinds = listed === 'all' ? config.kinds.map(({ name }) => name) : listed;
+  // The rules always judge an MCP tool, as in production.
+  const implied = config.kinds.filter((kind) => listed === 'all' || 'server' in kind).map(({ name }) => name);
+  const kinds = [...new Set([...(listed === 'all' ? [] : listed), ...implied])];
   if ([given, text, config.rulesFile].filter((each) => each !== undefined).length > 1)
     throw createError('choose one of "file", "text" and MANDATE_RULES.');
   const unknown = kinds.find((kind) => !config.kinds.some(({ name }) => name === kind));
