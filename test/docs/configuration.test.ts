@@ -7,7 +7,8 @@ import { getDefaultFileSettings, readConfigFile } from '../../src/config/file.ts
 
 const DOCS = new URL('../../docs/', import.meta.url);
 const OPTIONAL = ['operators', 'auditors', 'alerts', 'hardening'];
-const SECTIONS = [...Object.keys(getDefaultFileSettings()), ...OPTIONAL];
+const listSections = (loaded: object) => Object.keys(loaded).map((name) => (name === 'mcpServers' ? 'mcp' : name));
+const SECTIONS = [...listSections(getDefaultFileSettings()), ...OPTIONAL];
 
 const pages = (await readdir(DOCS, { recursive: true })).filter((name) => name.endsWith('.md'));
 const examples = await Promise.all(
@@ -31,7 +32,7 @@ it.each(configurations)('shows a valid configuration in $page: $yaml', async ({ 
   const file = path.join(folder, 'mandate.yaml');
   await writeFile(file, yaml);
 
-  expect(Object.keys(readConfigFile(file))).toEqual(expect.arrayContaining(sectionsOf(yaml)));
+  expect(listSections(readConfigFile(file))).toEqual(expect.arrayContaining(sectionsOf(yaml)));
   await rm(folder, { recursive: true });
 });
 
