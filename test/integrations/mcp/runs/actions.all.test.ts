@@ -166,7 +166,7 @@ describe.concurrent("an MCP server's tools in a plan", () => {
 it('a tool that is pinned again needs a new approval, for a step and for a single action', async () => {
   const [stepTo, singleTo] = [someone(), someone()];
   const { run } = await plan([call('file', { to: stepTo })]);
-  const planId = await run.request();
+  await run.request();
   const single = await world.start({ stage: { actions: [{ kind: 'bank/file', approval: ANA }] } });
   (await single.next()).call(call('file', { to: singleTo }));
   expect(await readPage(await single.request())).toMatch(/May be permanent.*doesn't know whether this can be undone/);
@@ -179,7 +179,7 @@ it('a tool that is pinned again needs a new approval, for a step and for a singl
   await run.decide('approve');
   await single.decide('approve');
 
-  expect(await readPage(await run.request(planId))).toContain('definition has changed since the plan was made');
+  expect((await run.next()).turn.prompt).toMatch(/stopped at step 1.*pinned again/);
   expect((await single.next()).results).toMatchObject([{ reason: expect.stringContaining('pinned again') }]);
   expect([stepTo, singleTo].flatMap((to) => listBankCalls(world.folder, to))).toEqual([]);
 });
