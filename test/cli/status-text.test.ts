@@ -30,6 +30,15 @@ it("doesn't claim that Codex runs a hook that is only installed", () => {
   expect(withHook('claude')).not.toContain('trusted');
 });
 
+it("lists a run that waits with what it waits for, and doesn't call it working", () => {
+  const run = { runId: 'r1', pipeline: 'offboard', status: 'running', startedAt: now, stages: [] } as const;
+  const waiting = { ...run, runId: 'r2', waits: [{ cause: 'decision', people: ['fay'] }] } as const;
+
+  const text = statusText({ ...status, sessions: [], runs: [run, waiting] });
+
+  expect(text).toMatch(/^working +run r1 of offboard\nwaiting +run r2 of offboard: Waiting for a decision from fay$/m);
+});
+
 it('puts an invalid rules file and errors last', () => {
   const rules = { file: 'rules.yaml', isShadow: false, faults: 'a typo' };
 

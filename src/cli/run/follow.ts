@@ -78,8 +78,10 @@ export class FollowedRun {
         return await this.session.mandate.result(runId);
       } catch (error) {
         if (signal.aborted) break;
-        if (isUnavailableError(error)) await sleep(RETRY_MS);
-        else if (isTemporalUnavailable(error)) await this.reconnect();
+        if (isUnavailableError(error)) {
+          watcher.reportProblem(error);
+          await sleep(RETRY_MS);
+        } else if (isTemporalUnavailable(error)) await this.reconnect();
         else throw error;
       }
     }

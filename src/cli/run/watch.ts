@@ -60,7 +60,7 @@ export class Watcher {
   private readonly waiting = new Set<string>();
   private run: LiveRun = UNSTARTED_RUN;
   private position = 0;
-  private workerMissed = false;
+  private reportedCause: 'unavailable' | 'no_worker' | undefined;
 
   constructor(options: WatchOptions) {
     this.options = options;
@@ -73,7 +73,10 @@ export class Watcher {
     const events = mandate.follow(runId, {
       after: this.position,
       signal: AbortSignal.any([signal, over.signal]),
-      onTrouble: (error) => this.reportProblem(error),
+      onTrouble: (error) => {
+        if (isTemporalUnavailable(error)) throw error;
+        this.reportProblem(error);
+      },
     });
     // The question of a task stands directly above the cursor.
     screen.showLivePicture(() =>
@@ -102,22 +105,22 @@ export class Watcher {
     }
   }
 
-  private reportProblem(error: unknown): void {
-    if (isTemporalUnavailable(error)) throw error;
-    if (!this.workerMissed) {
-      this.options.screen.printLine(
-        isUnavailableError(error)
-          ? `${escapeControls(error.message)} Retrying ...`
-          : `No worker is responding. The run continues when you start one with: ${this.options.startCommand}`,
-      );
-    }
-    this.workerMissed = true;
+  /** Says what following waits for, once until that changes or the run continues. */
+  reportProblem(error: unknown): void {
+    const cause = isUnavailableError(error) ? 'unavailable' : 'no_worker';
+    if (cause === this.reportedCause) return;
+    this.reportedCause = cause;
+    this.options.screen.printLine(
+      isUnavailableError(error)
+        ? `${escapeControls(error.message)} Retrying ...`
+        : `No worker is responding. The run continues when you start one with: ${this.options.startCommand}`,
+    );
   }
 
   private async handleEvent(mandate: Mandate, event: RunEvent): Promise<void> {
     const { screen, isBrief, decider, printEventIfJson } = this.options;
     const { type, body, position } = event;
-    this.workerMissed = false;
+    this.reportedCause = undefined;
     const run = applyEvent(this.run, event);
     const isPrompted = type === 'approval.requested' && isBrief && decider !== undefined;
     const text = isPrompted ? undefined : eventText(event, run, isBrief);
