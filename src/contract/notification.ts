@@ -116,6 +116,16 @@ export interface AlertWording {
   readonly budget?: string | undefined;
   /** The texts of the alerts that were combined with this one. */
   readonly others?: readonly string[];
+  /** Replaces the text and `details.report` at the end of a run. It's read for each attempt, and never stored. */
+  readonly runEnd?: RunEndWording;
+}
+
+export interface RunEndWording {
+  /** How the run ended, and its name. */
+  readonly headline: string;
+  /** Names what the run didn't do. It has no errors, because phones get it. */
+  readonly missed?: string | undefined;
+  readonly lists: readonly { readonly title: string; readonly lines: readonly string[] }[];
 }
 
 /** A notification to send once over each of its channels. */
@@ -154,6 +164,8 @@ export interface Delivery {
   readonly isToApprovers?: boolean;
   /** What people are told about the notification's run. It's read for each attempt, and never stored. */
   readonly runTitle?: string;
+  /** The title of the action that an alert is about. */
+  readonly actionTitle?: string;
   readonly runNotices?: readonly { readonly text: string; readonly isRoutine?: true }[];
   /** When the notification was created. */
   readonly time: string;

@@ -114,3 +114,7 @@ export class TryLater extends Error {
     this.seconds = seconds;
   }
 }
+
+export function labelLink({ type }: Pick<Message, 'type'>): string {
+  return type === 'run_ended' || type === 'run_failed' ? 'Open the run' : 'Open the request';
+}

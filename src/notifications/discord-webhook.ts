@@ -1,4 +1,5 @@
 import { listDuplicateLinks } from '../policy/notification/message-request.ts';
+import { labelLink } from './channel.ts';
 import { truncateWithNote, type WebhookFormat } from './webhook-format.ts';
 
 // Discord's limit for the description of an embed, in characters.
@@ -14,10 +15,10 @@ export const discordWebhook: WebhookFormat = {
   query: { wait: 'true' },
   // Discord may block requests without a header of this form.
   userAgent: 'DiscordBot (mandate, 1)',
-  createBody: ({ title, text, link, request }) => ({
+  createBody: ({ type, title, text, link, request }) => ({
     embeds: [
       {
-        title: link === undefined ? 'Mandate' : 'Open the request in Mandate',
+        title: link === undefined ? 'Mandate' : `${labelLink({ type })} in Mandate`,
         ...(link === undefined ? {} : { url: link }),
         description: formatTruncatedCodeBlock(`${title}\n\n${text}`),
       },

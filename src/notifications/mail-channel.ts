@@ -1,6 +1,6 @@
 import { MAIL_CHANNEL } from '../contract/notification.ts';
 import { answerableRequestMailText } from '../policy/notification/mail-text.ts';
-import type { Channel } from './channel.ts';
+import { labelLink, type Channel } from './channel.ts';
 import { createMailer, type MailServer } from './mailer.ts';
 
 /** Sends mail to each person: approval requests, which can be answered, and notifications to operators. */
@@ -15,7 +15,7 @@ export function createMailChannel(server: MailServer, isListening?: Channel['isL
     findAddress: async (_person, email) => email,
     async send(message) {
       const { id, type, to, title, text, link, request, code, previousMessageId, time } = message;
-      const linked = link === undefined ? text : `${text}\nOpen the request:\n${link}\n`;
+      const linked = link === undefined ? text : `${text}\n${labelLink(message)}:\n${link}\n`;
       const body =
         request === undefined || code === undefined
           ? linked

@@ -1,6 +1,6 @@
 import { truncate } from '../contract/text.ts';
 import { listDuplicateLinks } from '../policy/notification/message-request.ts';
-import type { Message } from './channel.ts';
+import { labelLink, type Message } from './channel.ts';
 import { truncateWithNote, type WebhookFormat } from './webhook-format.ts';
 
 // Slack's limits for a header and a section, in characters.
@@ -26,13 +26,13 @@ export interface SlackContent {
 }
 
 /** Formats a message in Slack's blocks. Untrusted text is `plain_text`, where Slack ignores mentions and links. */
-export function createSlackBlocks({ title, text, summary, link, request }: Message): SlackContent {
+export function createSlackBlocks({ type, title, text, summary, link, request }: Message): SlackContent {
   return {
     text: escapeSlackMarkup(truncate(summary, MAX_SECTION / 5)),
     blocks: [
       { type: 'header', text: createPlainText(truncate(title, MAX_HEADER)) },
       ...splitIntoSections(truncateWithNote(text, MAX_SLACK_TEXT)).map(createPlainSection),
-      ...(link === undefined ? [] : [createMarkupSection(`<${escapeSlackMarkup(link)}|Open the request>`)]),
+      ...(link === undefined ? [] : [createMarkupSection(`<${escapeSlackMarkup(link)}|${labelLink({ type })}>`)]),
       ...listDuplicateLinks(request).map(({ label, url }) =>
         createMarkupSection(`<${escapeSlackMarkup(url)}|${label}>`),
       ),

@@ -1,6 +1,6 @@
 import { truncate } from '../contract/text.ts';
 import { listDuplicateLinks } from '../policy/notification/message-request.ts';
-import type { Message } from './channel.ts';
+import { labelLink, type Message } from './channel.ts';
 import type { WebhookFormat } from './webhook-format.ts';
 
 // Microsoft's documentation limits a message to "about 28 KB".
@@ -35,8 +35,8 @@ export const teamsWebhook: WebhookFormat = {
 
 const MORE = '… This message was shortened. Read the rest in the web UI.';
 
-function createTeamsMessage({ title, link, request }: Message, lines: readonly string[]): object {
-  const links = link === undefined ? [] : [{ label: 'Open the request', url: link }, ...listDuplicateLinks(request)];
+function createTeamsMessage({ type, title, link, request }: Message, lines: readonly string[]): object {
+  const links = link === undefined ? [] : [{ label: labelLink({ type }), url: link }, ...listDuplicateLinks(request)];
   const actions = links.map(({ label, url }) => ({ type: 'Action.OpenUrl', title: label, url }));
   const card = {
     $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',

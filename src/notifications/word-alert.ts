@@ -2,6 +2,7 @@ import { TOOL_CALL } from '../contract/call/call.ts';
 import type { Delivery } from '../contract/notification.ts';
 import {
   operatorAlertMail,
+  runEndMail,
   stoppedPlanMail,
   unusedApprovalMail,
   type AlertSubject,
@@ -22,11 +23,15 @@ export async function wordAlert(
   store: AlertStore,
   page: string | undefined,
 ): Promise<AlertText & { readonly link?: string | undefined }> {
-  const { notification, isToApprovers, runTitle } = delivery;
+  const { notification, isToApprovers, runTitle, actionTitle } = delivery;
   if (notification.class === 'calls_denied')
     return operatorAlertMail(redactSecretsIn(await wordDenials(notification, store)));
+  if (notification.wording?.runEnd !== undefined) {
+    const link = page && `${page}/runs/${encodeURIComponent(notification.run)}`;
+    return { ...runEndMail(notification.run, redactSecretsIn(notification.wording.runEnd), link), link };
+  }
   const requestId = findRequestId(delivery);
-  const about = requestId === undefined ? undefined : await readSubject(requestId, store, page);
+  const about = requestId === undefined ? undefined : await readSubject(requestId, actionTitle, store, page);
   if (about && notification.class === 'plan_stopped')
     return { ...stoppedPlanMail(redactSecretsIn(notification), about), link: about.link };
   const text =
@@ -39,11 +44,12 @@ export async function wordAlert(
 function findRequestId({
   notification: { class: type, subject, details },
   isToApprovers,
+  actionTitle,
 }: Delivery): string | undefined {
   switch (type) {
     case 'effect_refused':
     case 'effect_unknown':
-      return isToApprovers || details['kind'] === TOOL_CALL ? subject : undefined;
+      return isToApprovers || actionTitle !== undefined || details['kind'] === TOOL_CALL ? subject : undefined;
     case 'plan_stopped':
       return subject;
     case 'approval_undelivered':
@@ -57,15 +63,15 @@ function findRequestId({
 
 async function readSubject(
   requestId: string,
+  actionTitle: string | undefined,
   store: AlertStore,
   page: string | undefined,
 ): Promise<AlertSubject | undefined> {
   const state = (await store.requests.get(requestId))?.state;
   if (state === undefined) return undefined;
   const calls = await showStoredCalls([state], store, MESSAGE_AUDIENCE);
-  const name = calls.get(requestId)?.name ?? state.question?.subject.title;
-  // A call that needed no approval has no request to open.
-  return name
-    ? { requestId, name: redactSecrets(name), link: state.question && createRequestLink(page, requestId) }
-    : undefined;
+  const name = calls.get(requestId)?.name ?? actionTitle ?? state.question?.subject.title;
+  // An action that needed no approval has no request to open, unless it's a step of a plan.
+  const link = (state.question ?? state.draft?.step) && createRequestLink(page, requestId);
+  return name ? { requestId, name: redactSecrets(name), link } : undefined;
 }

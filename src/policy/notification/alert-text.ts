@@ -1,8 +1,8 @@
 import type { Json } from '../../contract/json.ts';
-import type { Notification } from '../../contract/notification.ts';
+import type { Notification, RunEndWording } from '../../contract/notification.ts';
 import { truncate } from '../../contract/text.ts';
 import { asText } from '../../values/own-value.ts';
-import { escapeControls, formatTwoColumns, quoteIdForShell } from '../../values/plain-text.ts';
+import { ensureEndPunctuation, escapeControls, formatTwoColumns, quoteIdForShell } from '../../values/plain-text.ts';
 import { readWording } from './alert-wording.ts';
 import { createMailText, MAX_MAIL_TITLE, type MailText } from './mail-text.ts';
 import { formatMessageTime } from './message-request.ts';
@@ -49,6 +49,17 @@ export function operatorAlertMail(notification: Notification, about?: AlertSubje
     formatTwoColumns(rows.map(([label, text]) => [label, text && escapeControls(text)])),
   ];
   return { summary, ...createMailText('Mandate', shortenSubject(summary), paragraphs) };
+}
+
+export function runEndMail(run: string, { headline, missed, lists }: RunEndWording, link?: string): AlertText {
+  const command = `Read the report with: mandate report ${quoteIdForShell(run)}`;
+  const summary = [ensureEndPunctuation(headline), missed, link === undefined && command].filter(Boolean).join(' ');
+  const paragraphs = [
+    escapeControls(headline),
+    ...lists.flatMap(({ title, lines }) => formatList(title, lines)),
+    escapeControls(command),
+  ];
+  return { summary, ...createMailText('Mandate', shortenSubject(headline), paragraphs) };
 }
 
 /** Tells approvers that what they approved never ran. The remedy is for operators, so it's left out. */

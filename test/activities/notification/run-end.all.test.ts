@@ -49,8 +49,8 @@ describeOnSqlite('the end of a run', (fresh) => {
         ...more,
         async send({ to, summary, text }) {
           told.push(`${name} ${to.map(({ person }) => person).join()}`);
-          expect(summary).toMatch(/^Run r1 has (ended: completed|failed)\. Read .* with: mandate report r1$/);
-          expect(text).toContain('Report:\n- Stages: accept, gate');
+          expect(summary).toMatch(/^(Completed|Failed): release\. Read .* with: mandate report r1$/);
+          expect(text).toContain('Stages:\n- accept, gate');
           return undefined;
         },
       },

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../src/lib/new-id.ts';
 import { attachRunReport } from '../../../src/activities/notification/run-report.ts';
-import { operatorAlertMail } from '../../../src/policy/notification/alert-text.ts';
 import { openSharedStore } from '../../support/databases.ts';
 
 it('sends the report with the end of a run', async () => {
@@ -32,5 +31,6 @@ it('sends the report with the end of a run', async () => {
   await close();
 
   expect(told.details['report']).toEqual([expect.stringContaining('Stages: pack, agent')]);
-  expect(operatorAlertMail(told).text).toContain('Report:\n- Stages: pack, agent');
+  expect(told.wording?.runEnd).toMatchObject({ headline: 'Completed: release' });
+  expect(told.message).toBe(notification.message);
 });

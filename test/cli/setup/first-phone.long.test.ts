@@ -36,9 +36,9 @@ describe.skipIf(inject('ntfy') === '')('a new user with a phone', () => {
     await ntfy.tap(asked, 'Approve');
 
     const ended = await until('the end on the phone', async () =>
-      (await ntfy.messages(topic)).find(({ message }) => message.startsWith(`Run ${runId} has ended`)),
+      (await ntfy.messages(topic)).find(({ message }) => message.startsWith('Completed: ')),
     );
-    expect(ended.message).toBe(`Run ${runId} has ended: completed. Read the report with: mandate report ${runId}`);
+    expect(ended.message).toContain(`Read the report with: mandate report ${runId}`);
     dev.kill('SIGINT');
     await dev.ended();
   });

@@ -1,0 +1,81 @@
+import type { RunEndWording } from '../../contract/notification.ts';
+import type { EffectRecord, RunReport } from '../../contract/run/run.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { formatMessageTime } from '../../policy/notification/message-request.ts';
+import { createReportTables } from '../../policy/run/report-tables.ts';
+import { getRunStanding } from '../../policy/run/standing.ts';
+import { warnsOfFailedAction } from '../../policy/run/status-text.ts';
+import { findStepStopReason, labelAction, labelStep } from '../../policy/run/step-text.ts';
+import { findMissedWork, type MissedItem } from '../../rules/display/missed-work.ts';
+import { summarizeWarning } from '../../rules/display/run-warning.ts';
+
+// The report has the rest.
+const MAX_LINES = 20;
+
+/** Starts as the run's page does. Agents' answers and receipts are left out, because readers may have no account. */
+export function wordRunEnd(report: RunReport): RunEndWording {
+  const { title, objective, pipeline, effects, warnings } = report;
+  const { label } = getRunStanding(
+    { ...report, ...(warnsOfFailedAction(warnings) && { hasFailedAction: true }) },
+    effects.map(({ status }) => status),
+  );
+  const missed = findMissedWork(report);
+  const names = missed.named.map((item) => `“${nameItem(item)}”`);
+  if (missed.counted.length > 0) names.push(missed.counts);
+  const findTitle = (id: string | undefined): string | undefined =>
+    effects.find(({ draftId }) => draftId === id)?.title;
+
+  const lists = [
+    { title: missed.heading, lines: [...missed.named, ...missed.counted].map(describeItem) },
+    { title: 'Warnings', lines: missed.warnings.map((each) => summarizeWarning(each, findTitle(each.actionId))) },
+    { title: 'Done', lines: effects.filter(({ status }) => status === 'completed').map(describeDone) },
+    { title: 'Other actions', lines: missed.otherEffects.filter(isNotDone).map((effect) => describeItem({ effect })) },
+    ...listOtherTables(report),
+  ];
+  return {
+    headline: `${label}: ${title ?? objective ?? pipeline}`,
+    missed: names.length === 0 ? undefined : `${missed.heading}: ${names.join(', ')}.`,
+    lists: lists.map((list) => ({ ...list, lines: limitLines(list.lines) })),
+  };
+}
+
+function isNotDone({ status }: EffectRecord): boolean {
+  return status !== 'completed';
+}
+
+function nameEffect({ title, kind }: EffectRecord): string {
+  return title ?? nameToolInWords(kind);
+}
+
+function nameItem(item: MissedItem<EffectRecord>): string {
+  return 'effect' in item ? nameEffect(item.effect) : item.step.title;
+}
+
+function describeItem(item: MissedItem<EffectRecord>): string {
+  const label = 'effect' in item ? labelAction(item.effect) : labelStep(item.step);
+  const reason =
+    'effect' in item ? item.effect.error : (item.step.action?.error ?? findStepStopReason(item.step, item.plan));
+  return `${nameItem(item)}: ${label}${reason ? ` (${reason})` : ''}`;
+}
+
+function describeDone(effect: EffectRecord): string {
+  const url = effect.receipt?.['url'];
+  return typeof url === 'string' ? `${nameEffect(effect)}: ${url}` : nameEffect(effect);
+}
+
+/** Returns the rest of the report, without digests. */
+function listOtherTables(report: RunReport): RunEndWording['lists'] {
+  const approvals = report.approvals.map(({ digests, title, ...approval }) => ({
+    ...approval,
+    title: `“${title}”${digests === undefined ? '' : ' (edited)'}`,
+  }));
+  const tables = createReportTables({ ...report, approvals, effects: [], plans: [], artifacts: [] }, formatMessageTime);
+  return [
+    ...tables.map(({ title, rows }) => ({ title, lines: rows.map((cells) => cells.filter(Boolean).join(', ')) })),
+    { title: 'Files', lines: report.artifacts.map(({ name }) => name) },
+  ];
+}
+
+function limitLines(lines: readonly string[]): readonly string[] {
+  return lines.length <= MAX_LINES ? lines : [...lines.slice(0, MAX_LINES), `${lines.length - MAX_LINES} more`];
+}
