@@ -44,6 +44,11 @@ export function ensureEndPunctuation(text: string): string {
   return /[.!?]$/.test(text) ? text : `${text}.`;
 }
 
+/** For a title or an objective that punctuation follows. An ellipsis stays. */
+export function dropFullStop(text: string): string {
+  return text.replace(/(?<!\.)\.$/, '');
+}
+
 const MOST = 60;
 
 /** Quotes an invalid value for an error message: on one line, escaped, at most 60 characters. */

@@ -19,3 +19,29 @@ it('names an unticked step, unless a later plan has run it after all', () => {
   const { named } = findMissedWork({ endedAt: '2026-01-01T00:00:00Z', stages: [], effects: [], plans });
   expect(named).toMatchObject([{ step: { title: 'Jira' } }]);
 });
+
+it("doesn't name a step that a later plan has changed, even if the stage then fails", () => {
+  const aPlan = (number: number, amounts: Record<string, number>, lastDone: number): ApprovedPlan => {
+    const steps = Object.entries(amounts).map(([claim, amount]) => ({
+      title: claim,
+      digest: `${claim} ${amount}`,
+      action: { kind: 'pay', target: { claim }, payload: { amount } },
+    }));
+    return { ...aFinishedPlan(number, [], []), lastDone, steps: steps as unknown as ApprovedPlan['steps'] };
+  };
+  const approved = [
+    aPlan(1, { hotel: 640, taxi: 20, train: 80, dinner: 30 }, 0),
+    aPlan(2, { hotel: 690, taxi: 20 }, 2),
+    aPlan(3, { train: 85 }, 1),
+  ];
+  const plans = viewAppliedPlans(agent, approved, [], () => undefined);
+
+  expect(plans[0]?.steps.map(({ changedIn, plannedAgainIn }) => ({ changedIn, plannedAgainIn }))).toEqual([
+    { changedIn: 2 },
+    { plannedAgainIn: 2 },
+    { changedIn: 3 },
+    {},
+  ]);
+  const { named } = findMissedWork({ endedAt: '2026-01-01T00:00:00Z', stages: [], effects: [], plans });
+  expect(named).toMatchObject([{ step: { title: 'dinner' } }]);
+});

@@ -14,7 +14,7 @@ import { findMissedWork } from '../../rules/display/missed-work.ts';
 /** Formats a run: its state, what it didn't do, its agents' answers, its plans and stages, and last its links. */
 export function runText(run: RunView, answered: readonly StageResult[] = []): string {
   const { runId, pipeline, phase, pause, overdue, startedAt, endedAt, stages, effects, plans = [] } = run;
-  const standing = getRunStanding(run);
+  const standing = getRunStanding(run, [], new Map(effects.map(({ draftId, title }) => [draftId, title])));
   const missed = findMissedWork(run);
   const toCheck = run.waits?.filter(({ cause }) => cause === 'unknown_outcome' || cause === 'restored') ?? [];
   const summary = formatFields([

@@ -19,6 +19,8 @@ export interface RunStanding {
 }
 
 type Look = Pick<RunStanding, 'kind' | 'label'>;
+/** The titles of actions, by ID. */
+type Titles = ReadonlyMap<string, string | undefined>;
 type ShownRun = Pick<RunState, 'status' | 'stages' | 'warnings' | 'hasFailedAction' | 'waits' | 'isWaiting' | 'pause'>;
 
 const RUN_KINDS: Readonly<Record<RunStatus, RunStanding['kind']>> = {
@@ -47,11 +49,11 @@ const NOT_EXECUTED: readonly (readonly [RunStanding['kind'], readonly DraftStatu
 const MAY_HAVE_EFFECT: readonly DraftStatus[] = ['completed', 'pending', 'approved', 'executing'];
 
 /** A run completes even if its actions are rejected or fail, so their statuses count too. */
-export function getRunStanding(run: ShownRun, actions: readonly DraftStatus[] = []): RunStanding {
+export function getRunStanding(run: ShownRun, actions: readonly DraftStatus[] = [], titles?: Titles): RunStanding {
   const { status, warnings, hasFailedAction } = run;
   if (status !== 'running' && status !== 'paused')
     return { ...judgeEnd(run, actions), text: statusWithWarnings(status, warnings, hasFailedAction) };
-  const standing = judgeOpenRun(run);
+  const standing = judgeOpenRun(run, titles);
   return { ...standing, text: statusWithWarnings(standing.label.toLowerCase(), warnings) };
 }
 
@@ -63,22 +65,22 @@ export function getStageStanding(run: ShownRun, stage: string): RunStanding {
   return getRunStanding({ status, stages: [], waits, ...(run.pause && { pause: run.pause }) });
 }
 
-function judgeOpenRun({ status, pause, waits = [], isWaiting }: ShownRun): Omit<RunStanding, 'text'> {
+function judgeOpenRun({ status, pause, waits = [], isWaiting }: ShownRun, titles?: Titles): Omit<RunStanding, 'text'> {
   const paused: Look = { kind: 'open', label: 'Paused' };
   if (pause !== undefined) return { ...paused, reason: 'Waiting for an operator to resume it' };
 
   const [cause, look = WAITING] = NEEDS_PERSON.find(([each]) => waits.some((wait) => wait.cause === each)) ?? [];
   const wait = waits.find((each) => each.cause === cause) ?? waits[0];
-  const explained = wait && { wait, reason: explainWait(wait) };
+  const explained = wait && { wait, reason: explainWait(wait, titles?.get(wait.requestId ?? '')) };
   // An overdue request or a finding pauses a run until it's decided.
   if (status === 'paused') return { ...paused, ...explained };
   // Servers of 0.7.0 only say that a run waits.
   return wait !== undefined || isWaiting ? { ...look, ...explained } : { kind: 'running', label: 'Running' };
 }
 
-function explainWait(wait: RunWait): string {
-  const isAboutAction = wait.cause !== 'decision' && wait.cause !== 'agent_worker';
-  return `${isAboutAction ? 'An action is waiting' : 'Waiting'} for ${describeAwaited(wait)}`;
+function explainWait(wait: RunWait, title: string | undefined): string {
+  if (wait.cause === 'decision' || wait.cause === 'agent_worker') return `Waiting for ${describeAwaited(wait)}`;
+  return `${title === undefined ? 'An action' : `“${title}”`} is waiting for ${describeAwaited(wait)}`;
 }
 
 function judgeEnd(run: ShownRun, actions: readonly DraftStatus[]): Look {

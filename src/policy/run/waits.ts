@@ -24,13 +24,15 @@ const AWAITED: Readonly<Record<RunWait['cause'], string>> = {
 /** Returns what holds up a request or an action, or undefined if nothing does. */
 export function findWait({ requestId, question, draft }: RequestState): RunWait | undefined {
   const place = { requestId, ...omitUndefined({ stage: question?.subject.stage ?? draft?.request.stage }) };
-  if (question !== undefined && !isEnded(question.approval)) {
-    const people = eligibleApproversWithoutVote(question.approval);
-    const more = people.length > MAX_NAMES && { morePeople: people.length - MAX_NAMES };
-    return { ...place, cause: 'decision', people: people.slice(0, MAX_NAMES), ...more };
-  }
+  if (question !== undefined && !isEnded(question.approval))
+    return { ...place, ...toDecisionWait(eligibleApproversWithoutVote(question.approval)) };
   const cause = draft && findCause(draft);
   return cause && { ...place, cause };
+}
+
+export function toDecisionWait(people: readonly string[]): RunWait {
+  const more = people.length > MAX_NAMES && { morePeople: people.length - MAX_NAMES };
+  return { cause: 'decision', people: people.slice(0, MAX_NAMES), ...more };
 }
 
 function findCause({ status, restoredFrom, deferred }: DraftState): RunWait['cause'] | undefined {

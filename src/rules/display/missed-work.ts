@@ -27,6 +27,8 @@ export interface MissedWork<E> {
   readonly counts: string;
   /** The run's warnings that no step or item already explains. */
   readonly warnings: readonly RunWarning[];
+  /** The IDs of the failed actions that no other has made up for. */
+  readonly failedIds: readonly string[];
   /** The actions that are neither steps nor items. */
   readonly otherEffects: readonly E[];
 }
@@ -55,6 +57,7 @@ export function findMissedWork<E extends Effect>(run: ShownRun<E>): MissedWork<E
     counted,
     counts: `${counted.length} ${named.length === 0 ? 'actions' : 'more'}: ${countByKind(counted)}`,
     warnings: warnings.filter((warning) => !isExplained(warning)),
+    failedIds: warnings.filter(({ code }) => code === 'action_failed').flatMap(({ actionId }) => actionId ?? []),
     otherEffects: outside.filter((effect) => !effects.includes(effect)),
   };
 }
@@ -64,7 +67,7 @@ export function includesStep({ named, counted }: MissedWork<unknown>, step: Appl
   return [...named, ...counted].some((item) => 'step' in item && item.step === step);
 }
 
-/** A failure no longer needs attention once the job has continued with another plan. */
+/** Returns whether the job has continued with another plan. */
 export function isSuperseded(plan: AppliedPlan, plans: readonly AppliedPlan[]): boolean {
   return plans.slice(plans.indexOf(plan) + 1).some(({ stage }) => stage === plan.stage);
 }
@@ -89,7 +92,8 @@ function isMissed(
   if (step.status === 'skipped' || !isSuperseded(plan, plans)) return true;
   // A completed stage warns of each step that no later one has corrected.
   const isCompleted = stages.some(({ name, status }) => name === plan.stage && status === 'completed');
-  return !isCompleted || warnings.some((warning) => isAboutStep(warning, step, plan));
+  const isWarnedOf = warnings.some((warning) => isAboutStep(warning, step, plan));
+  return isWarnedOf || (!isCompleted && step.changedIn === undefined);
 }
 
 function isAboutMissedAction({ code }: RunWarning): boolean {

@@ -2,6 +2,7 @@ import type { PauseView } from '../../contract/pause.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
 import { describeOverdueHold, describePausedScope, isOverdueHold } from '../../policy/pause.ts';
+import { dropFullStop } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import { FoldIf } from '../frame/fold.tsx';
 import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
@@ -65,7 +66,7 @@ export function namePausedScope(
     case 'executors':
       return 'Approved actions';
     case 'run':
-      return formatRunName(names.get(run) ?? { title: 'A run' });
+      return dropFullStop(formatRunName(names.get(run) ?? { title: 'A run' }));
     case 'agent':
       return nameAgent(agent);
     case 'tool': {

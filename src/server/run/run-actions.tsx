@@ -49,6 +49,7 @@ export function OtherActions(props: ActionsProps): Html {
 
 function Rows({
   items,
+  missed,
   plans,
   titles,
   viewer,
@@ -62,7 +63,9 @@ function Rows({
     const { plan, step } = item;
     const result = explainStep(step, plan, plans);
     const text = isSuperseded(plan, plans) ? noteLaterPlan(result.text, step, plan) : result.text;
-    return { title: step.title, requestId: step.action?.draftId, result: { ...result, text } };
+    const requestId = step.action?.draftId;
+    const kind = missed.failedIds.includes(requestId ?? '') ? 'failed' : result.kind;
+    return { title: step.title, requestId, result: { ...result, kind, text } };
   });
   return (
     <ul class="rows stopped effects">

@@ -1,8 +1,11 @@
 import { findActionTitle } from '../../activities/run/action-titles.ts';
+import { readExactPlan } from '../../contract/agent/exact-plan.ts';
+import type { RunState, RunWarning } from '../../contract/run/run.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { showStoredCalls } from '../../rules/display/show-calls.ts';
 import type { Store } from '../../store/open.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import { summarizeRequest } from '../approval/request-summary.ts';
 import { toAudience, type Clock } from '../frame/clock.ts';
 import { actionTitle } from '../record/action-title.ts';
@@ -21,4 +24,33 @@ export async function loadRunTitles(
     return summarizeRequest({ ...toInboxItem(state, state.question), call }).sentence;
   };
   return new Map(states.map((state) => [state.requestId, findTitle(state)]));
+}
+
+export function listAwaitedActions({ waits = [] }: RunState): string[] {
+  return waits.filter(({ cause }) => cause !== 'decision').flatMap(({ requestId }) => requestId ?? []);
+}
+
+/** The titles that a list of runs needs. */
+export interface RowTitles {
+  /** By the action's ID. */
+  readonly ofActions: ReadonlyMap<string, string>;
+  /** What each run's first warning is about. */
+  readonly ofWarnings: ReadonlyMap<RunWarning, string | undefined>;
+}
+
+export async function loadRowTitles(runs: readonly RunState[], store: Store, clock: Clock): Promise<RowTitles> {
+  const warnings = runs.flatMap((run) => run.warnings?.[0] ?? []);
+  const actionIds = [...runs.flatMap(listAwaitedActions), ...warnings.flatMap(({ actionId }) => actionId ?? [])];
+  const planIds = warnings.flatMap(({ step }) => step?.planId ?? []);
+  const [ofActions, plans] = await Promise.all([
+    loadRunTitles(actionIds, store, clock),
+    store.requests.listStates({ ids: planIds, limit: planIds.length }),
+  ]);
+  const findTitle = ({ actionId = '', step }: RunWarning): string | undefined => {
+    if (step === undefined) return ofActions.get(actionId);
+    const plan = plans.find(({ requestId }) => requestId === step.planId);
+    const title = readExactPlan(plan?.question?.approval.action)?.steps[step.number - 1]?.title;
+    return title && redactSecrets(title);
+  };
+  return { ofActions, ofWarnings: new Map(warnings.map((warning) => [warning, findTitle(warning)])) };
 }

@@ -3,6 +3,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { formatRunName, nameAgent, type RunName, nameSession } from '../../policy/display-names.ts';
+import { dropFullStop } from '../../values/plain-text.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -125,14 +126,16 @@ function UnknownOutcomeForm({
         {call === undefined ? (
           <>
             {escapeNonAscii(nameAgent(agent))} in{' '}
-            <a href={runPath(run)}>{escapeMisleadingCharacters(formatRunName(runs.get(run) ?? { title: 'a run' }))}</a>
+            <a href={runPath(run)}>
+              {escapeMisleadingCharacters(dropFullStop(formatRunName(runs.get(run) ?? { title: 'a run' })))}
+            </a>
           </>
         ) : (
           <a href={sessionPagePath(call.sessionId)}>
             {escapeMisleadingCharacters(
               findSessionPlace(call) === undefined
                 ? nameAgent(agent)
-                : nameSession({ ...call, runName: runs.get(run) }),
+                : dropFullStop(nameSession({ ...call, runName: runs.get(run) })),
             )}
           </a>
         )}

@@ -98,7 +98,7 @@ describeOnEachDatabase('two tasks that start with the same words', (fresh) => {
     expect(await read('/runs')).toMatch(/of \{\{tax\}\} &lt;i&gt;.*billing.*of the cart.*shop/s);
     expect(await read('/runs?q=cart')).toContain(cart);
     expect(await read('/runs?q=cart')).not.toContain('billing');
-    expect(await read('/runs/one')).toMatch(/of the cart.*This task needs a decision: Deploy/s);
+    expect(await read('/runs/one')).toMatch(/of the cart.*This task needs a decision from ana: Deploy/s);
     expect(await read('/ledger')).toContain(`priya started the task ${cart}`);
     for (const path of ['/inbox', '/overview']) expect(await read(path)).toMatch(/Deploy.*shop ·.*Task: .* the cart/s);
   });

@@ -3,10 +3,20 @@ import { formatRunUnknowns } from '../../../src/cli/approval/unknown-text.ts';
 import { summaryText } from '../../../src/cli/run/report-text.ts';
 import { runText } from '../../../src/cli/run/run-text.ts';
 import { labelAction } from '../../../src/policy/run/step-text.ts';
+import { summarizeWarning } from '../../../src/rules/display/run-warning.ts';
+import { Clock } from '../../../src/server/frame/clock.ts';
 import { getDraftOutcome, outcomeText } from '../../../src/server/record/outcome.ts';
+import { loadRowTitles } from '../../../src/server/run/run-titles.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { readUnfoldedText } from '../../support/unfolded-text.ts';
-import { deleteMailbox, fourteenActions, Offboarding, REPLAN, revoke } from '../../workflows/plan/offboarding.ts';
+import {
+  deleteMailbox,
+  fourteenActions,
+  Offboarding,
+  payExpenses,
+  REPLAN,
+  revoke,
+} from '../../workflows/plan/offboarding.ts';
 import type { Run } from '../../workflows/workflow-agent/world.ts';
 
 const world = new Offboarding();
@@ -47,6 +57,9 @@ describe('an open run', () => {
       expect(view).toMatch(/needs an operator/i);
       expect(view).not.toMatch(/Running|Working|Needs a decision/);
     }
+    for (const view of [views[0], views[1], views[3]])
+      expect(view).toContain("“Revoke Jonas's access to Unreachable” is waiting for an operator");
+    expect(await readPage('/unknown')).toMatch(/on Friday \. Check/);
     expect(await readPage('/inbox', 'gus')).toContain('Did it happen?');
     expect(await readPage('/inbox', 'gus')).not.toContain('Nothing needs your decision');
     expect(await world.client.show(run.id)).toMatchObject({ status: 'running', isWaiting: true });
@@ -61,6 +74,20 @@ describe('an open run', () => {
     await world.client.operate(run.id, { order: 'pause', by: 'gus', reason: 'wait' });
     expect(await readPage(`/runs?tab=waiting&q=${run.id}`)).toMatch(/Paused.*an operator to resume it/);
   });
+});
+
+it('names the approver of a step, and folds the plan before the current one', async () => {
+  const { run, planId } = await world.plan([revoke('Slack'), revoke('Broken'), payExpenses('hotel', 640)], REPLAN);
+  await run.decide('approve');
+  (await (await run.next()).step(payExpenses('hotel', 690), payExpenses('flight', 1480))).finish();
+  const secondId = await run.request(planId);
+  await run.decide('approve');
+  await run.request(secondId);
+
+  const shown = await readPage(`/runs/${run.id}`);
+  expect(shown).toMatch(/needs a decision from fay: Pay expense claim flight.*Plan 2: 1 of 2 done/);
+  expect(shown).not.toContain('Slack');
+  expect(await readHtml(`/runs/${run.id}`)).toMatch(/Plan 1: 1 of 3 done.*Not started, changed and moved to plan 2/s);
 });
 
 describe.concurrent('a finished run', () => {
@@ -95,8 +122,35 @@ describe.concurrent('a finished run', () => {
       expect(summary).toMatch(/Broken.*continued with plan 2.*mailbox/s);
       expect(summary).not.toMatch(/Jira|Warning:|^warning/m);
     }
-    expect(await readHtml(`/runs/${run.id}`)).not.toMatch(/class="danger"|is-failed/);
   });
+
+  it.each([
+    ['revokes other access', revoke('VPN')],
+    ['pays a claim', payExpenses('dinner', 80)],
+  ])('keeps its failure if the next plan only %s', async (_, unrelated) => {
+    const { run } = await world.plan([revoke('Broken'), revoke('Zoom')], REPLAN);
+    await run.decide('approve');
+    (await (await run.next()).step(unrelated)).finish();
+    await run.decide('approve');
+
+    const [shown, ...printed] = await finishAndShow(run);
+    expect(shown).toContain('Action failed');
+    for (const view of printed) expect(view).toContain('completed with a failed action');
+    expect((await readHtml(`/runs/${run.id}`)).match(/class="danger">[^<]*/g)).toEqual([
+      expect.stringContaining('read-only'),
+    ]);
+    expect(await readPage(`/runs?q=${run.id}`)).toContain("Failed: Revoke Jonas's access to Broken · 1 more warning");
+  });
+});
+
+it('finds the title of a dropped step for the list of runs', async () => {
+  const { run, planId } = await world.plan([revoke('Slack'), revoke('Zoom')]);
+  const warning = { code: 'action_not_run', stage: 'work', step: { planId, number: 2 }, text: '' } as const;
+  const warned = { ...(await world.client.show(run.id)), warnings: [warning] };
+
+  const { ofWarnings } = await loadRowTitles([warned], world.mandate.store, new Clock(Date.now(), 'UTC'));
+
+  expect(summarizeWarning(warning, ofWarnings.get(warning))).toBe("Not done: Revoke Jonas's access to Zoom");
 });
 
 it("doesn't call an action that Mandate refused rejected, or show the error's type", () => {
