@@ -4,6 +4,7 @@ import { readRunContext } from '../../../src/activities/approval/run-context.ts'
 import { digestKeyForLedger } from '../../../src/activities/dispatch/proposed-key.ts';
 import { readRunActions } from '../../../src/activities/run/read-actions.ts';
 import type { Action } from '../../../src/contract/action.ts';
+import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { replaceConfiguredKinds } from '../../../src/kinds/table.ts';
 import { listActionWarnings } from '../../../src/policy/run/action-warnings.ts';
@@ -52,8 +53,14 @@ async function startStage(kind: object = {}, failures: readonly number[] = []) {
       return listActionWarnings((await run.readAgent()).spec.stage, current, current);
     },
     async readProblems(requestId: string) {
-      const context = await readRunContext((await store.requests.get(requestId))!.state, store);
-      return context?.actions.filter(({ problem }) => problem !== undefined).map(({ title }) => title);
+      const { state } = (await store.requests.get(requestId))!;
+      const actions = (await readRunContext(state, store))?.actions ?? [];
+      // A later plan names the failed steps of the earlier ones itself.
+      const steps = readExactPlan(state.question?.approval.action)?.before?.steps ?? [];
+      return [
+        ...steps.filter(({ outcome, plannedAgainIn }) => outcome === 'failed' && plannedAgainIn === undefined),
+        ...actions.filter(({ problem }) => problem !== undefined),
+      ].map(({ title }) => title);
     },
   };
 }
@@ -85,7 +92,7 @@ describe('a denied payment', () => {
     await stage.carryOut([pay('A', FAILS, { vendor: 'bolt' }), pay('B', 90)]);
     const planId = await stage.submit([pay('B', 90_000), pay('A', 14, { vendor: 'bolt' })]);
 
-    expect(await stage.readProblems(planId)).toEqual(['Pay invoice A', 'Pay invoice B']);
+    expect(await stage.readProblems(planId)).toEqual(['Pay invoice B']);
   });
 
   it("doesn't warn if its correction was unticked in an earlier plan", async () => {
@@ -115,7 +122,7 @@ describe.each([
     await stage.carryOut(next);
     expect((await stage.readWarnings()).map(({ code }) => code)).toEqual(codes);
 
-    const problems = await stage.readProblems(await stage.submit([pay('D', 40)]));
+    const problems = await stage.readProblems(await stage.submit([pay('D', 40, { vendor: 'bolt' })]));
     expect(problems).toEqual(codes.includes('action_failed') ? ['Pay invoice A'] : []);
   });
 });
