@@ -69,9 +69,21 @@ function pairChangedSteps(before: readonly PlanStep[], after: readonly PlanStep[
   const pairs = new Map<PlanStep, PlanStep>();
   for (const own of news) {
     const old = findClosest(own, olds);
-    if (old !== undefined && findClosest(old, news) === own) pairs.set(own.step, old.step);
+    if (old !== undefined && findClosest(old, news) === own && isRelated(own, old)) pairs.set(own.step, old.step);
   }
   return pairs;
+}
+
+/** Without a target or a key, only its values tell a corrected payment from that of another invoice. */
+function isRelated(one: Fingerprint, other: Fingerprint): boolean {
+  const { action, keyDigest, title } = one.step;
+  if (Object.keys(action.target).length > 0 || keyDigest !== undefined || title === other.step.title) return true;
+  const size = Math.max(one.fields.size, other.fields.size);
+  return size - countSameFields(one, other) <= Math.max(size / 2, 1);
+}
+
+function countSameFields(one: Fingerprint, other: Fingerprint): number {
+  return [...one.fields].filter((field) => other.fields.has(field)).length;
 }
 
 interface Fingerprint {
@@ -89,10 +101,9 @@ function toFingerprint(step: PlanStep): Fingerprint {
 /** Returns the only step with the same target and key that has the most in common. The same title outweighs any values. */
 function findClosest(own: Fingerprint, others: readonly Fingerprint[]): Fingerprint | undefined {
   const alike = others.filter(({ subject }) => subject === own.subject);
-  const scores = alike.map(({ step, fields }) => {
-    const sameFields = [...fields].filter((field) => own.fields.has(field)).length;
-    return sameFields + (step.title === own.step.title ? own.fields.size + 1 : 0);
-  });
+  const scores = alike.map(
+    (other) => countSameFields(own, other) + (other.step.title === own.step.title ? own.fields.size + 1 : 0),
+  );
   const best = Math.max(...scores);
   const closest = alike.filter((_, index) => scores[index] === best);
   return closest.length === 1 ? closest[0] : undefined;

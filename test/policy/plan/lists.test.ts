@@ -39,6 +39,15 @@ it('steps without a target are paired by the values that they keep, unless their
   });
 });
 
+it("a step without a target isn't paired with one that has little in common", () => {
+  const pay = (invoice: string, amount: number) => {
+    const action = { kind: 'pay', target: {}, payload: { invoice, amount, currency: 'EUR' } };
+    return { ...scale(''), title: `Pay ${invoice}`, action, digest: digestOf(action) };
+  };
+
+  expect(compareLists([pay('A', 10)], [pay('D', 20)]).changes).toEqual([{ change: 'added' }]);
+});
+
 it('steps with one target are only similar if they read the same, or the model has started over', () => {
   const record = (add: number, title: string, sender = 'first') => ({
     step: { ...scale('web', add), title },
