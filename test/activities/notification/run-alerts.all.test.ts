@@ -33,7 +33,7 @@ it("names a job's steps by their titles, and links to them", async () => {
   const steps = ['Slack', 'Payroll', 'Broken', 'Zoom'].map((system) => revoke(system));
   const { run } = await world.plan(steps, REPLAN);
   await run.decide('approve', { edits: { skip: [2] } });
-  (await (await run.next()).step(revoke('Unreachable'))).finish();
+  (await (await run.next()).step(revoke('Unreachable', 'He has left'))).finish();
   await run.decide('approve');
   const { draftId } = await run.action('needs_reconciliation');
 

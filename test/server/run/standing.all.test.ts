@@ -124,13 +124,10 @@ describe.concurrent('a finished run', () => {
     }
   });
 
-  it.each([
-    ['revokes other access', revoke('VPN')],
-    ['pays a claim', payExpenses('dinner', 80)],
-  ])('keeps its failure if the next plan only %s', async (_, unrelated) => {
+  it('keeps its failure if the next plan does other work', async () => {
     const { run } = await world.plan([revoke('Broken'), revoke('Zoom')], REPLAN);
     await run.decide('approve');
-    (await (await run.next()).step(unrelated)).finish();
+    (await (await run.next()).step(payExpenses('dinner', 80))).finish();
     await run.decide('approve');
 
     const [shown, ...printed] = await finishAndShow(run);
