@@ -77,7 +77,9 @@ export async function listRunActions(
     ({ planId, stage }) => planId === undefined || stage !== toldStage,
   );
   const actions = others.flatMap((each, index) => {
-    const described = describeAction(each, madeUp.has(each.requestId));
+    // The approvers of the request's own plan have seen what went wrong in those before it.
+    const isAccepted = isOfEarlierPlan(each.draft, own.draft) && findProblem(each.draft) !== 'unknown';
+    const described = describeAction(each, isAccepted || madeUp.has(each.requestId));
     const isUrgent = needsAttention(each, described, [own, ...others.slice(0, index)]);
     return isTold(each) && described.problem !== 'unknown' ? [] : { ...described, isUrgent };
   });
@@ -93,12 +95,14 @@ function needsAttention({ draft }: ActionRequest, { problem }: RunAction, later:
   if (problem !== 'failed') return problem === 'unknown';
   const isSuccess = (other: DraftState): boolean =>
     other.status === 'completed' && other.request.action.kind === draft.request.action.kind;
-  const isInLaterPlan = ({ step, request }: DraftState): boolean =>
-    draft.step !== undefined &&
-    step !== undefined &&
-    step.planId !== draft.step.planId &&
-    request.stage === draft.request.stage;
-  return !later.some((other) => other.draft !== undefined && (isSuccess(other.draft) || isInLaterPlan(other.draft)));
+  return !later.some(({ draft: other }) => other !== undefined && (isSuccess(other) || isOfEarlierPlan(draft, other)));
+}
+
+function isOfEarlierPlan({ step, request }: DraftState, later: DraftState | undefined): boolean {
+  if (step === undefined || later?.step === undefined) return false;
+  return (
+    later.step.planId !== step.planId && later.request.run === request.run && later.request.stage === request.stage
+  );
 }
 
 /** Returns a run, followed by those that it restarts. */

@@ -100,6 +100,7 @@ function summarizeKind(all: Group<CountedStep>, ticked: readonly CountedStep[]):
       group.map(({ amount }) => amount),
       currency,
     );
+    if (ticked.length === 1) return `${label}: ${sum}`;
     const covered = group.length === ticked.length ? '' : `${group.length} of `;
     return `${label}: ${sum} in total for ${covered}${countText(ticked.length, 'step')}`;
   });

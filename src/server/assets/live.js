@@ -46,6 +46,9 @@ function replacePart(part, fresh) {
   if (!fresh.isEqualNode(part)) part.replaceWith(fresh);
 }
 
+const DECIDING =
+  '#decide button:enabled, :is(#reject, #changes) button:enabled:not([type=button]), .plan-steps :enabled';
+
 // These are enabled again if the viewer can decide again, for example after a global stop.
 const locked = [];
 
@@ -59,11 +62,10 @@ function lockDecided(fresh) {
     if (edited.length > 0) showEdits();
     return;
   }
-  locked.push(
-    ...document.querySelectorAll('#decide button:enabled, :is(#reject, #changes) button:enabled:not([type=button])'),
-  );
+  locked.push(...document.querySelectorAll(DECIDING));
   for (const button of locked) button.disabled = true;
   document.querySelector('.request').classList.add('is-locked');
+  if (fresh.querySelector('.closed-request')) showDecidedPlan(fresh);
   const isOpen = fresh.querySelector('#decide') !== null;
   const isEdited = shown.split(' ')[0] !== now?.split(' ')[0];
   if (!isOpen && !isEdited) return;
@@ -74,6 +76,13 @@ function lockDecided(fresh) {
   if (isOpen)
     bar?.replaceChildren(isEdited ? 'This request has changed. ' : 'This request or its warnings have changed. ', link);
   else bar?.append(' It was edited, so the values on this page are out of date. ', link);
+}
+
+/** The viewer's own unticks would pass for what was approved. */
+function showDecidedPlan(fresh) {
+  const decided = fresh.querySelectorAll('section.plan');
+  for (const [index, section] of document.querySelectorAll('section.plan').entries())
+    if (decided[index]) replacePart(section, decided[index]);
 }
 
 function showNew(rows, fresh) {

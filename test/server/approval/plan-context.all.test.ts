@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { PageWorld } from '../../support/page-world.ts';
 import { readUnfoldedText } from '../../support/unfolded-text.ts';
-import { Offboarding, payExpenses, revoke } from '../../workflows/plan/offboarding.ts';
+import { Offboarding, payExpenses, REPLAN, revoke } from '../../workflows/plan/offboarding.ts';
 import { tool } from '../../workflows/workflow-agent/model.ts';
 import { ANA } from '../../workflows/workflow-agent/world.ts';
 
@@ -41,6 +41,18 @@ it('adds up the amounts of a plan, and only the ticked ones in its confirmation'
   expect(readUnfoldedText(await confirmation.text())).toContain(
     '2 × Pay expenses Cannot be undone Amount: 29.30 EUR in total for 2 steps',
   );
+});
+
+it("doesn't open a step's own request with a failure that its plan's approvers have seen", async () => {
+  const { run } = await world.plan([revoke('Broken')], REPLAN);
+  await run.decide('approve');
+  (await (await run.next()).step(payExpenses('flight', 1_500))).finish();
+  const planId = await run.request();
+  await run.decide('approve');
+  const text = await read(`/requests/${await run.request(planId)}`);
+
+  expect(text).not.toContain('An earlier action failed');
+  expect(text).toMatch(/Other actions.*Broken.*read-only/);
 });
 
 it('shows with a revision what the approver asked for', async () => {

@@ -35,7 +35,7 @@ describe.skipIf(inject('chromium') === '')('a plan at a glance', () => {
       await box.scrollIntoViewIfNeeded();
       const before = (await box.boundingBox())!.y;
       await box.click();
-      await page.getByText('20.10 EUR in total for 1 step').waitFor();
+      await page.getByText('Amount: 20.10 EUR', { exact: true }).waitFor();
       expect((await box.boundingBox())!.y).toBeCloseTo(before, -1);
     });
 

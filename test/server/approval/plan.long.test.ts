@@ -101,6 +101,17 @@ describe.skipIf(inject('chromium') === '')('an exact plan in a browser', () => {
     expect((await run.state(planId))?.question?.approval.action.payload['skip']).toEqual([2, 3]);
   });
 
+  it("shows what was approved elsewhere, and not the viewer's own ticks", async () => {
+    const { run, planId } = await world.plan([archive(), revoke('Payroll')]);
+    const page = await signIn('ana', PHONE, `/requests/${planId}`);
+    await step(page, 'Payroll').click();
+    await run.decide('approve');
+    await page.getByRole('heading', { name: '2 actions approved' }).waitFor();
+
+    expect(await readMain(page)).not.toContain('Left out');
+    expect(await page.getByRole('checkbox').count()).toBe(0);
+  });
+
   it.each(SCREENS)('marks what a revision changed, at $width pixels', async ({ screen, width }) => {
     const { run, planId } = await world.plan([revoke('Payroll'), payExpenses(`trip ${width}`, 900)]);
     const page = await signIn('ana', screen, `/requests/${planId}`);
