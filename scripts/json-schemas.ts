@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { AgentAnswer, AgentEvent, AgentPacket, OutputEvent } from '../src/contract/agent/protocol.ts';
+import { ReadAnswer, ReadEvent } from '../src/contract/agent/reads.ts';
 import { ClearPlanEvent, EventAnswer, TurnPacket } from '../src/contract/agent/workflow-protocol.ts';
 import * as terms from '../src/contract/approval/terms.ts';
 import { BuiltInKind, Kind } from '../src/contract/dispatch/kinds.ts';
@@ -39,7 +40,7 @@ export function agentProtocolJsonSchema(): Record<string, unknown> {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
     title: 'Mandate agent protocol',
     description:
-      'JSON Lines between Mandate and an agent. Standard input: one Packet, then Answers. Standard output: Events. A workflow agent takes a Turn instead, and gets an EventAnswer for each Event or ClearPlanEvent.',
+      'JSON Lines between Mandate and an agent. Standard input: one Packet, then Answers. Standard output: Events. A workflow agent takes a Turn instead, and gets an EventAnswer for each Event or ClearPlanEvent, and a ReadAnswer for each ReadEvent.',
     $defs: {
       Packet: schemaOf(AgentPacket),
       Event: schemaOf(AgentEvent),
@@ -47,6 +48,8 @@ export function agentProtocolJsonSchema(): Record<string, unknown> {
       Turn: schemaOf(TurnPacket),
       ClearPlanEvent: schemaOf(ClearPlanEvent),
       EventAnswer: schemaOf(EventAnswer),
+      ReadEvent: schemaOf(ReadEvent),
+      ReadAnswer: schemaOf(ReadAnswer),
     },
   };
 }

@@ -1,4 +1,5 @@
 import type { ActivityKindSource } from '../activity-kinds/define.ts';
+import type { ReadTool } from '../contract/agent/reads.ts';
 import { listServerCredentials } from '../contract/dispatch/mcp-server.ts';
 import type { McpKindSource } from '../integrations/mcp/kinds/define.ts';
 import { loadKind, type KindSource, type LoadedKind } from '../kinds/load-kind.ts';
@@ -18,12 +19,19 @@ export async function loadConfiguredKinds({
 }: Pick<Config, 'kinds'> & Partial<Pick<Config, 'mcpServers'>>): Promise<readonly string[]> {
   try {
     const loaded = await Promise.all(kinds.map(loadConfiguredKind));
+    await loadConfiguredReads(mcpServers);
     replaceConfiguredKinds(loaded);
     const ofKinds = loaded.flatMap(({ definition }) => definition.credentials ?? []);
     return [...new Set([...ofKinds, ...mcpServers.flatMap(listServerCredentials)])];
   } catch (error) {
     throw new BadConfiguration(errorMessage(error), { cause: error });
   }
+}
+
+/** Returns the servers' `read` tools. Throws if one has no pin. */
+export async function loadConfiguredReads(servers: Config['mcpServers']): Promise<readonly ReadTool[]> {
+  if (servers.every(({ read }) => read.length === 0)) return [];
+  return (await import('../integrations/mcp/kinds/read-tools.ts')).loadReadTools(servers);
 }
 
 export type ConfiguredKindSource = KindSource | ActivityKindSource | McpKindSource;

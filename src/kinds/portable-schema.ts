@@ -1,4 +1,6 @@
 import type { Json, JsonObject } from '../contract/json.ts';
+import { findSchemaAt } from '../lib/json-schema/walk.ts';
+import { isRecord } from '../values/own-value.ts';
 
 // OpenAI rejects lookarounds, and whatever Python's `re` can't compile.
 const UNPORTABLE_SYNTAX = [
@@ -8,12 +10,41 @@ const UNPORTABLE_SYNTAX = [
   /\[[^\]]*(?:\\[dsw]-[^\]]|[^\]]-\\[dsw])/i, // [\w-.]
 ];
 
+const NOT_AT_ROOT = ['$ref', 'allOf', 'anyOf', 'oneOf', 'not', 'if', 'then', 'else', 'enum', 'const'];
+
 /**
  * Loosens one level of a schema until Anthropic and OpenAI both accept it, because one bad tool fails the model's whole
  * request. The kind still validates each action with its own schema.
  */
 export function toPortableSchema(schema: JsonObject): JsonObject {
   return omitUnportablePattern(describeKeys(toPlainList(schema)));
+}
+
+/** Both reject a union at the top of a tool's schema, and OpenAI needs `properties` there. The parts' fields move up. */
+export function toPortableRoot(root: JsonObject): JsonObject {
+  const parts = listParts(root, root);
+  const choices = new Map<string, Map<string, Json>>();
+  for (const [name, field] of parts.flatMap(({ properties }) => Object.entries(properties ?? {}) as [string, Json][]))
+    choices.set(name, (choices.get(name) ?? new Map<string, Json>()).set(JSON.stringify(field), field));
+  const fields = [...choices].map(([name, each]) => {
+    const anyOf = [...each.values()];
+    return [name, anyOf.length === 1 ? anyOf[0] : { anyOf }];
+  });
+
+  const entries = Object.entries(root).filter(([keyword]) => keyword !== 'unevaluatedProperties');
+  const kept = Object.fromEntries(entries.filter(([keyword]) => !NOT_AT_ROOT.includes(keyword)));
+  const moved = entries.filter(([keyword]) => NOT_AT_ROOT.includes(keyword));
+  const plain = { ...kept, type: 'object', properties: Object.fromEntries(fields) as JsonObject };
+  return moved.length === 0 ? plain : addDescription(plain, 'The arguments must also match', Object.fromEntries(moved));
+}
+
+/** Returns a schema, and those that describe the same object. */
+function listParts(schema: JsonObject, root: JsonObject): JsonObject[] {
+  const parts = new Set([schema]);
+  for (const { $ref, allOf, anyOf, oneOf, then, else: otherwise } of parts)
+    for (const part of [findSchemaAt(root, $ref), allOf, anyOf, oneOf, then, otherwise].flat())
+      if (isRecord(part)) parts.add(part);
+  return [...parts];
 }
 
 /** Anthropic rejects the tuples of draft 7, and OpenAI needs a single schema in `items` for every list. */

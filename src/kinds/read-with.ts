@@ -26,7 +26,7 @@ export function createValuesParser<Target, Payload>(
 }
 
 /** Parses a value with the schema of a kind, which may come from another copy of zod or another library. */
-function parseWithSchema<Output>(schema: Schema<Output>, value: unknown): ReadResult<Output> {
+export function parseWithSchema<Output>(schema: Schema<Output>, value: unknown): ReadResult<Output> {
   try {
     if ('safeParse' in schema) {
       const read = schema.safeParse(value);

@@ -1,5 +1,17 @@
 // `mandate-tools/turn`, for a Temporal workflow that is the agent of a pipeline's stage.
 export { actionTools } from './action-tools.ts';
 export type { ActionTool, ActionToolsOptions } from './action-tools.ts';
-export { clearPlan, confidence, error, finding, output, propose } from './events.ts';
-export type { Action, ActionOf, AllowedAction, Cleared, Decision, Finding, Proposal, Recorded, Turn } from './types.ts';
+export { clearPlan, confidence, error, finding, output, propose, read } from './events.ts';
+export type {
+  Action,
+  ActionOf,
+  AllowedAction,
+  AllowedRead,
+  Cleared,
+  Decision,
+  Finding,
+  Proposal,
+  ReadResult,
+  Recorded,
+  Turn,
+} from './types.ts';

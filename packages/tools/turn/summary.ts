@@ -11,7 +11,14 @@ export function summarizeProposal({ title, action }: Proposal<unknown>): string 
   const { kind, target, payload } = Object(action) as Record<string, unknown>;
   const values = [target, payload].flatMap((part) => Object.entries(Object(part) as object));
   const details = values.map(([name, value]) => `${name}: ${toLabel(value)}`).join(', ');
-  const text = typeof title === 'string' ? title : `${toLabel(kind)} (${details})`;
+  return toSummary(typeof title === 'string' ? title : `${toLabel(kind)} (${details})`);
+}
+
+export function summarizeRead(tool: unknown): string {
+  return toSummary(`read ${toLabel(tool)}`);
+}
+
+function toSummary(text: string): string {
   // JSON needs six bytes for a control character or a lone surrogate.
   const line = text.slice(0, 1_000).replace(/[\p{Cc}\p{Cs}]+/gu, ' ');
   // The Temporal UI would render Markdown links and HTML.

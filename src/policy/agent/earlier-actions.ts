@@ -1,3 +1,4 @@
+import { toModelCall } from '../../contract/agent/model-names.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { truncate } from '../../contract/text.ts';
@@ -83,7 +84,7 @@ export function describeEarlierStatus(status: DraftStatus): string {
 /** Many programs pass only the reason on to their model, so it repeats the details. */
 export function explainTakenId({ action, status, receipt, reason }: EarlierAction): string {
   const sentences = [
-    `Another action was already proposed with this id. It ${describeEarlierStatus(status)}: ${quoteJson(action)}.`,
+    `Another action was already proposed with this id. It ${describeEarlierStatus(status)}: ${quoteJson(toModelCall(action))}.`,
     ...(receipt === undefined ? [] : [`Receipt: ${quoteJson(receipt)}.`]),
     ...(reason === undefined ? [] : [`Reason: ${quoteJson(reason)}.`]),
     mayTakeEffect(status) || status === 'rejected'

@@ -13,10 +13,22 @@ const items = ['first', 'second', 'third', 'fourth', 'planned', 'listed', 'withd
 const ANA = { approvers: [{ id: 'ana' }] };
 
 export const AGENTS_PATH = fileURLToPath(new URL('fixtures/agents.ts', import.meta.url));
-export const AGENT_WORKFLOWS = ['callEverything', 'closeItem', 'planItems', 'withdraw'].map((name) => ({
+export const AGENT_WORKFLOWS = ['callEverything', 'closeItem', 'planItems', 'withdraw', 'readTwice'].map((name) => ({
   name,
   taskQueue,
 }));
+
+export const AGENT_SERVERS = {
+  bank: {
+    command: ['node', fileURLToPath(new URL('../../integrations/mcp/fixtures/bank.mjs', import.meta.url))],
+    read: ['balance'],
+  },
+};
+/** The files beside the configuration that {@link AGENT_SERVERS} need. */
+export const AGENT_FILES = {
+  'mandate.mcp.json': JSON.stringify({ 'bank/balance': { inputSchema: { type: 'object' } } }),
+  'mandate.rules.yaml': 'version: 2\nextends: built-in\n',
+};
 
 export const WORKFLOW_AGENTS: Record<string, Path> = {
   'workflow-agent-calls': withWorker(async ({ mandate }) => {
@@ -56,6 +68,34 @@ export const WORKFLOW_AGENTS: Record<string, Path> = {
     await run.cancel();
     await run.agent.result().catch(() => undefined);
     return [{ workflowId: run.agent.workflowId }, event];
+  }),
+  'workflow-agent-reads': withWorker(async ({ mandate }) => {
+    const run = await start(mandate, 'readTwice', { reads: ['bank'] }, 120);
+    const { agents, pauses } = mandate.store;
+    const tool = { scope: 'tool', tool: 'bank/balance' } as const;
+    const order = { by: 'gus', reason: 'a drill', time: new Date().toISOString() };
+    const readWhilePaused = async () => {
+      await pauses.pause(tool, order);
+      await until('the turn', () =>
+        run
+          .turn(1)
+          .signal('read')
+          .then(
+            () => true,
+            () => false,
+          ),
+      );
+      await until('the hold', async () => (await agents.get(run.agent.workflowId))?.workflowTurn?.heldRead);
+    };
+    await readWhilePaused();
+    await pauses.resume(tool, order);
+    const held = await run.findEvent(1, 0);
+    await mandate.client.workflow.getHandle(held.workflowId).result();
+    await readWhilePaused();
+    await run.turn(1).signal('withdraw');
+    await run.turn(1).result();
+    await pauses.resume(tool, order);
+    return [held, await run.findEvent(1, 1), { workflowId: run.turn(1).workflowId }];
   }),
 };
 

@@ -59,8 +59,13 @@ export class World {
     return path.join(this.folder, 'config.json');
   }
 
-  /** `config` adds sections to the configuration file. Call `startWorker` for the user's worker. */
-  async open({ config, env, ...options }: MandateOptions & { readonly config?: object } = {}): Promise<void> {
+  /** `config` adds sections to the configuration file, and `files` go beside it. Call `startWorker` for the user's worker. */
+  async open({
+    config,
+    files = {},
+    env,
+    ...options
+  }: MandateOptions & { readonly config?: object; readonly files?: Record<string, string> } = {}): Promise<void> {
     this.folder = await mkdtemp(path.join(os.tmpdir(), 'workflow-agent-'));
     const effects = path.join(this.folder, 'effects');
     await writeFile(effects, '');
@@ -76,6 +81,7 @@ export class World {
       { name: 'undeployed', taskQueue: 'nobody-polls' },
     ];
     await writeFile(this.configFile, JSON.stringify({ kinds, workflows, ...config }));
+    for (const [name, text] of Object.entries(files)) await writeFile(path.join(this.folder, name), text);
     await this.model.listen();
     this.mandate = await startMandate({
       roles: ['worker', 'executor'],

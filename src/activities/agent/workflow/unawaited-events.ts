@@ -4,6 +4,7 @@ import { EVENT_WORKFLOW } from '../../../contract/ids.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { readPayload } from '../../../lib/read-payload.ts';
 import { describeWorkflow } from '../../../lib/read-workflows.ts';
+import { isRecord } from '../../../values/own-value.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
 import type { PlanDeps } from '../../plan/record-step.ts';
 import { judgeWorkflowEvent } from './events.ts';
@@ -33,6 +34,8 @@ export async function handleUnawaitedEvents(workflowId: string, deps: PlanDeps):
     }
     const sender = await requireSender({ parent, historyEventId, eventWorkflowId: command.workflowId });
     const event = await readPayload(client, command.input?.payloads?.[0]).catch(toUndecodable);
+    // Nobody is left to get a read's result.
+    if (isRecord(event) && event['type'] === 'read') continue;
     await judgeWorkflowEvent(event, sender, deps);
   }
 }

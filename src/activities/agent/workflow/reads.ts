@@ -1,0 +1,117 @@
+// A read goes straight to an executor, which judges it, records it and calls its tool. It changes nothing, so each of
+// these activities may be repeated. If a process dies:
+//
+// - before the read is recorded, the next attempt starts over.
+// - after that, the next attempt judges the read again and calls the tool again, without a second entry.
+// - while the read is held, the turn's clock stays stopped, and `holdRead` is retried.
+//
+// Any workflow can start these activities, so they ask Temporal for the sender, and the database for what it may read.
+import { ApplicationFailure, Context } from '@temporalio/activity';
+import { applyPendingRevocation } from '../../../agent-runtime/agent-record.ts';
+import { useModelNames } from '../../../contract/agent/model-names.ts';
+import type { ReadAnswer, ReadCaller, ReadRefusal } from '../../../contract/agent/reads.ts';
+import { recordRead, setHeldRead, type CitedRead } from '../../../policy/agent/reads.ts';
+import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { isTurnOpen, TURN_ENDED } from '../../../policy/agent/workflow-turn.ts';
+import type { Store } from '../../../store/open.ts';
+import { toSafeText } from '../../../values/plain-text.ts';
+import { runWithHeartbeats } from '../../heartbeats.ts';
+import { failAfterRestore, wakeAgentRun } from './events.ts';
+import { citeRead, judgeRead, type ReadJudgeDeps, type RefusedRead } from './judge-read.ts';
+import { requireCallingSender, type IdentifiedSender } from './sender.ts';
+
+// Well below the heartbeat timeout.
+const HEARTBEAT_MS = 5_000;
+const MAX_REASON = 2_000;
+
+export interface ToolReadDeps extends ReadJudgeDeps {
+  readonly store: Store;
+  /** Missing if the configuration has no MCP servers. */
+  readonly caller: ReadCaller | undefined;
+}
+
+/** The activity of the role `executor`. */
+export interface ToolReadActivities {
+  readTool(event: unknown): Promise<ReadAnswer | { readonly outcome: 'held' }>;
+}
+
+/** The activities of the role `worker`, for a read that no executor has answered. */
+export interface UnansweredReadActivities {
+  /** Fails, and is retried, while a stop holds the read. Returns whether it had to wait. */
+  holdRead(event: unknown): Promise<boolean>;
+  dropRead(event: unknown, refusal: Extract<ReadRefusal, 'cancelled' | 'no_executor'>): Promise<void>;
+}
+
+export function createToolReadActivities(deps: ToolReadDeps): ToolReadActivities {
+  return { readTool: (event) => runWithHeartbeats(HEARTBEAT_MS, () => readTool(event, deps)) };
+}
+
+async function readTool(event: unknown, deps: ToolReadDeps): ReturnType<ToolReadActivities['readTool']> {
+  const { store, caller } = deps;
+  const { sender, agent } = await identifyReader(store);
+  if (!isTurnOpen(agent, sender.turnNumber)) return { outcome: 'refused', reason: TURN_ENDED };
+
+  const refuse = async (outcome: 'refused' | 'failed', refused: RefusedRead): Promise<ReadAnswer> => {
+    const cited = citeRead(event, refused);
+    const reason = (await saveRead(sender, cited, store)) ?? useModelNames(refused.reason, [cited.tool]);
+    return { outcome, reason: toSafeText(reason, MAX_REASON) };
+  };
+  const read = await judgeRead(event, agent.spec.stage, deps);
+  if ('refusal' in read) return refuse('refused', read);
+  if (caller === undefined) throw new Error('This executor has no MCP servers.');
+
+  // A server may take long to start, so the stops are read after that.
+  const obstacle = await caller.findObstacle(read.tool);
+  if (await isReadHeld(agent, read.tool, store)) return { outcome: 'held' };
+  if (obstacle !== undefined) return refuse('failed', { refusal: 'unavailable', reason: obstacle });
+  const reason = await saveRead(sender, citeRead(read), store);
+  return reason === undefined ? caller.call(read.tool, read.input) : { outcome: 'refused', reason };
+}
+
+export function createUnansweredReadActivities(store: Store): UnansweredReadActivities {
+  return {
+    async holdRead(event) {
+      const { sender, agent } = await identifyReader(store);
+      const { tool } = citeRead(event);
+      const isHeld = isTurnOpen(agent, sender.turnNumber) && (await isReadHeld(agent, tool, store));
+      await saveHold(sender, isHeld ? tool : undefined, store);
+      if (!isHeld) return Context.current().info.attempt > 1;
+      const message = 'A pause or a stop holds this read. Mandate checks again until it has ended.';
+      throw ApplicationFailure.create({ message, category: 'BENIGN' });
+    },
+
+    async dropRead(event, refusal) {
+      const { sender } = await identifyReader(store);
+      await saveHold(sender, undefined, store);
+      await saveRead(sender, citeRead(event, { refusal: refusal === 'cancelled' ? refusal : 'no_executor' }), store);
+    },
+  };
+}
+
+async function identifyReader(store: Store): Promise<{ sender: IdentifiedSender; agent: AgentRecord }> {
+  const sender = await requireCallingSender();
+  const agent = await applyPendingRevocation(sender.id, store);
+  if ((agent.workflowTurn?.number ?? 0) < sender.turnNumber) return failAfterRestore(sender.id, { store });
+  return { sender, agent };
+}
+
+/** An overdue request only holds effects. A revocation holds the read until it has ended the turn. */
+export async function isReadHeld({ spec }: AgentRecord, kind: string, store: Store): Promise<boolean> {
+  const stop = await store.claims.findStopOfEffects({ run: spec.runId, agent: spec.stage.agent.id, kind });
+  return stop !== undefined && stop.kind !== 'overdue';
+}
+
+async function saveHold(
+  { id, turnNumber }: IdentifiedSender,
+  tool: string | undefined,
+  { agents }: Store,
+): Promise<void> {
+  await wakeAgentRun(id, await agents.update(id, (changing) => setHeldRead(changing, turnNumber, tool, Date.now())));
+}
+
+async function saveRead(sender: IdentifiedSender, read: CitedRead, { agents }: Store): Promise<string | undefined> {
+  let obstacle: string | undefined;
+  const agent = await agents.update(sender.id, (changing) => void (obstacle = recordRead(changing, sender, read)));
+  await wakeAgentRun(sender.id, agent);
+  return obstacle;
+}

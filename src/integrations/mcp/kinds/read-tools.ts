@@ -1,0 +1,39 @@
+import type { ReadTool } from '../../../contract/agent/reads.ts';
+import type { RunServer } from '../../../contract/dispatch/mcp-server.ts';
+import { errorMessage } from '../../../contract/text.ts';
+import { toArgumentsSchema } from '../../../kinds/input-schema.ts';
+import { parseWithSchema } from '../../../kinds/read-with.ts';
+import { createToolSchemas, readToolArguments } from './arguments.ts';
+import { readPinnedTool } from './pins.ts';
+
+// Compiling a schema is slow, and each role of a process asks.
+const toolsByServer = new WeakMap<RunServer, readonly ReadTool[]>();
+
+/** Throws an Error that names the tool and the problem. */
+export function loadReadTools(servers: readonly RunServer[]): ReadTool[] {
+  return servers.flatMap((server) => {
+    const tools = toolsByServer.get(server) ?? [...new Set(server.read)].map((name) => loadReadTool(server, name));
+    toolsByServer.set(server, tools);
+    return tools;
+  });
+}
+
+function loadReadTool(server: RunServer, name: string): ReadTool {
+  const tool = `${server.name}/${name}`;
+  const { description = `Reads with the tool ${name}.`, inputSchema } = readPinnedTool(server, name);
+  try {
+    const { payload } = createToolSchemas(readToolArguments(inputSchema), []);
+    return {
+      tool,
+      server: server.name,
+      description,
+      schema: toArgumentsSchema(payload),
+      validate(input) {
+        const parsed = parseWithSchema(payload, input);
+        return parsed.ok ? undefined : parsed.reason;
+      },
+    };
+  } catch (cause) {
+    throw new Error(`The MCP tool ${tool} can't be used: ${errorMessage(cause)}`, { cause });
+  }
+}
