@@ -60,7 +60,7 @@ it('creates a playground whose agents do nothing until they are under rules', as
   ]);
 });
 
-it.each(['pipeline', 'playground', 'workflow'])('refuses a folder with files for a %s', async (template) => {
+it.each(['pipeline', 'playground', 'workflow', 'mcp'])('refuses a folder with files for a %s', async (template) => {
   const file = join(cli.folder, 'pipeline.yaml');
   await writeFile(file, 'mine');
 

@@ -131,8 +131,8 @@ describe("the template's loop", () => {
 
     const calls = received.at(-1)?.messages.flatMap((each) => ('tool_calls' in each ? each.tool_calls : []));
     expect(calls).toMatchObject(['{}', '{}', '{}', '{}', PAY].map((json) => ({ function: { arguments: json } })));
-    const [advice, refusal] = [expect.stringContaining('valid JSON'), { outcome: 'refused' }];
-    expect(readResults()).toMatchObject([advice, advice, refusal, refusal, { outcome: 'planned' }]);
+    const [advice, refusal] = [expect.stringContaining('valid JSON object'), { outcome: 'refused' }];
+    expect(readResults()).toMatchObject([advice, refusal, advice, advice, { outcome: 'planned' }]);
   });
 
   it('tells the model to send an integer above 2^53 as a string', async () => {

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { extract } from 'tar';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { parse, stringify } from 'yaml';
 import type { InboxRow } from '../../src/client.ts';
 import { built } from '../cli/support/built.ts';
 import { HAS_TERMINAL } from '../cli/support/narrow-terminal.ts';
@@ -56,6 +57,15 @@ function edit(file: string, before: string, after: string): void {
   expect(original).toContain(before);
   writeFileSync(join(project, file), original.replace(before, after));
   onTestFinished(() => writeFileSync(join(project, file), original));
+}
+
+/** Only a pipeline with stages can do without `replan`. */
+function turnOffReplan(): void {
+  const { name, title, inputs, workflow, objective, actions, approvers, approval } = parse(read('pipeline.yaml'));
+  const plan = { agent: true, exact: true, approval: { ...approval, approvers: [{ id: approvers[0] }] } };
+  const ruled = (actions as string[]).map((kind) => ({ kind, approval: 'rules' }));
+  const stage = { kind: 'agent', name, agent: { id: name, workflow, objective }, plan, actions: ruled };
+  edit('pipeline.yaml', read('pipeline.yaml'), stringify({ name, title, inputs, stages: [stage] }));
 }
 
 async function extractReleased(version: string): Promise<string> {
@@ -159,7 +169,7 @@ it('continues on a new worker after kill -9, on its own server, and leaves no pr
 
 describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
   it('fails its replay test after a nondeterministic change, until the run is recorded again', async () => {
-    edit('src/workflows.ts', 'const tools =', 'await readMetrics(); const tools =');
+    edit('src/workflows.ts', 'return runToolLoop', 'await readMetrics(); return runToolLoop');
 
     expect(await npm('test', 'replay')).toMatchObject({ exitCode: 1, all: expect.stringMatching(/nondeterminism/i) });
     expect(await npm('run', 'record')).toMatchObject({ exitCode: 0 });
@@ -262,12 +272,12 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
 
   it('explains a missing credential, and a change that breaks a waiting run', async () => {
     // Between two plans, no workflow of the agent is open that a change could break.
-    edit('pipeline.yaml', 'replan: true', '');
+    turnOffReplan();
     const first = start();
     first.type('approve');
     await first.waitFor(/Post a status for checkout: Back to normal.*mandate approve/s);
     await stop();
-    edit('src/workflows.ts', 'const tools =', 'await readMetrics(); const tools =');
+    edit('src/workflows.ts', 'return runToolLoop', 'await readMetrics(); return runToolLoop');
     edit('src/actions/post-status.ts', 'undo:', "credentials: ['BOARD_TOKEN'], undo:");
 
     const { child, waitFor } = start();
@@ -308,8 +318,8 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     expect(await child).toMatchObject({ exitCode: 0 });
     expect(results).toMatchObject([
       'There is no tool named reboot.',
-      'The arguments must be valid JSON.',
-      { outcome: 'refused' },
+      'The arguments must be a valid JSON object.',
+      'The arguments must be a valid JSON object.',
       { service: 'checkout' },
       { outcome: 'refused', reason: expect.stringContaining('at most five servers') },
       // A warning about an invented ID would name it.
@@ -332,7 +342,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
   });
 
   it('asks about the status by itself without replan, and offers no tool to clear a plan', async () => {
-    edit('pipeline.yaml', 'replan: true', '');
+    turnOffReplan();
     const post = ['post_status', JSON.stringify({ target: { service: 'checkout' }, payload: { text: 'Soon.' } })];
     const { env, results, offered } = await startModel([add(3), 'I will add servers.', post, 'Done.']);
 

@@ -1,5 +1,5 @@
 // Answers like a model, so that the project runs without an account. Set MODEL_URL to use a real one.
-import type { Message, Reply } from './activities.ts';
+import type { Message, Reply } from './model.ts';
 
 export function scriptedReply(messages: Message[]): Reply {
   const prompt = messages.find(({ role }) => role === 'user')?.content as string;

@@ -11,7 +11,7 @@ import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/p
 import { CommandError, usageError } from '../errors.ts';
 import { fillPlayground } from './playground.ts';
 import { createEmptyFolder, openFolder } from './project-folder.ts';
-import { fillWorkflowProject } from './workflow-project.ts';
+import { fillWorkflowProject, PROJECT_TEMPLATES, type ProjectTemplate } from './workflow-project.ts';
 
 const ROOT = fileURLToPath(new URL('../', CODE_FOLDER));
 const TEMPLATES = path.join(ROOT, 'examples', 'new');
@@ -20,7 +20,7 @@ const PROGRAMS = ['write', 'check', 'publish'];
 type Language = 'typescript' | 'javascript' | 'python';
 
 interface Options {
-  readonly template: 'pipeline' | 'workflow' | 'tools' | 'playground';
+  readonly template: 'pipeline' | ProjectTemplate | 'tools' | 'playground';
   readonly language: Language;
 }
 
@@ -39,9 +39,9 @@ export function addCreatePipelineCommand(program: Command): void {
     .addOption(
       new Option(
         '--template <template>',
-        'workflow: a Temporal project with an agent; playground: a repository with scripted agents; tools: a copy of govern(), by default in the current folder',
+        'workflow: a Temporal project with an agent; mcp: the same, with the tools of an MCP server; playground: a repository with scripted agents; tools: a copy of govern(), by default in the current folder',
       )
-        .choices(['pipeline', 'workflow', 'playground', 'tools'])
+        .choices(['pipeline', 'workflow', 'mcp', 'playground', 'tools'])
         .default('pipeline'),
     )
     .addOption(
@@ -51,13 +51,14 @@ export function addCreatePipelineCommand(program: Command): void {
     )
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate new oncall --template workflow\n  mandate new release-notes\n  mandate new work/release-notes --language python\n  mandate new shop --template playground\n  mandate new src --template tools',
+      '\nExamples:\n  mandate new oncall --template workflow\n  mandate new invoices --template mcp\n  mandate new release-notes\n  mandate new work/release-notes --language python\n  mandate new shop --template playground\n  mandate new src --template tools',
     )
     .action(async (name: string | undefined, options: Options, command: Command) => {
       if (options.template === 'tools') return copyToolsClient(name ?? '.', options.language);
       if (name === undefined)
         command.error("error: missing required argument 'name'", { code: 'commander.missingArgument' });
-      if (options.template === 'workflow') return createWorkflowProject(name, options);
+      if (options.template === 'workflow' || options.template === 'mcp')
+        return createWorkflowProject(name, options.template, options.language);
       return options.template === 'playground' ? createPlayground(name) : createPipelineFolder(name, options);
     });
 }
@@ -84,21 +85,21 @@ async function copyToolsClient(folderPath: string, language: Language): Promise<
   process.stdout.write(`Created ${files.join(', ')}\nUse it: ${usage}\nGet a key: mandate keys create NAME\n`);
 }
 
-async function createWorkflowProject(folderPath: string, { language }: Options): Promise<void> {
+async function createWorkflowProject(folderPath: string, template: ProjectTemplate, language: Language): Promise<void> {
   if (language !== 'typescript') {
-    throw usageError('The workflow template is only available in TypeScript. Remove --language.', {
+    throw usageError(`The ${template} template is only available in TypeScript. Remove --language.`, {
       field: 'language',
       given: language,
     });
   }
   const folder = path.resolve(expandHome(folderPath));
   const pipeline = path.basename(folder);
-  requireValidPipelineName(folderPath, pipeline, ' --template workflow');
+  requireValidPipelineName(folderPath, pipeline, ` --template ${template}`);
   await createEmptyFolder(folder);
-  await fillWorkflowProject(folder, ROOT);
+  await fillWorkflowProject(folder, ROOT, template);
   const pipelineFile = path.join(folder, 'pipeline.yaml');
   await writeFile(pipelineFile, setPipelineName(await readFile(pipelineFile, 'utf8'), pipeline));
-  printCreated(folder, 'a Temporal project with an on-call agent, its actions and tests', 'npm install && npm start');
+  printCreated(folder, PROJECT_TEMPLATES[template].contents, 'npm install && npm start');
 }
 
 async function createPlayground(folderPath: string): Promise<void> {

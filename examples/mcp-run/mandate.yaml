@@ -1,0 +1,8 @@
+workflows:
+  - { name: agent, taskQueue: agent }
+mcp: # after a change here, run: npm run pin
+  files:
+    command: [mcp-server-filesystem, invoices]
+    read: [list_directory, read_text_file] # the agent calls these without approval
+    actions: [move_file, create_directory] # these only run as steps of an approved plan
+    nothingHappened: ['^(Error: )?(ENOENT|Parent directory does not exist)'] # any other error waits for an operator

@@ -1,0 +1,69 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { extract } from 'tar';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { built } from '../cli/support/built.ts';
+import { installRealServers } from '../integrations/mcp/support/real-servers.ts';
+import { listProcessesIn } from '../support/processes.ts';
+import { until } from '../support/until.ts';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+
+let folder: string;
+let project: string;
+
+// Unpacks the project's tarball, but borrows the other packages.
+beforeAll(async () => {
+  await built();
+  folder = mkdtempSync(join(tmpdir(), "ana's work "));
+  project = join(folder, 'books');
+  await execa(join(ROOT, 'bin', 'mandate.js'), ['new', project, '--template', 'mcp']);
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  const modules = join(project, 'node_modules');
+  for (const name of ['mandate', '.bin']) mkdirSync(join(modules, name), { recursive: true });
+  const tarball = JSON.parse(read('package.json')).dependencies.mandate.replace('file:', '');
+  await extract({ file: join(project, tarball), cwd: join(modules, 'mandate'), strip: 1 });
+  symlinkSync('../mandate/bin/mandate.js', join(modules, '.bin', 'mandate'));
+  symlinkSync((await installRealServers()).filesystem, join(modules, '.bin', 'mcp-server-filesystem'));
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const read = (file: string) => readFileSync(join(project, file), 'utf8');
+
+function npm(...args: string[]) {
+  const child = execa('npm', args, { cwd: project, env: { NO_COLOR: '1', MODE: undefined }, all: true, reject: false });
+  onTestFinished(() => void child.kill());
+  return child;
+}
+
+it('has the pins that its server gives', async () => {
+  const committed = read('mandate.mcp.json');
+
+  expect(await npm('run', 'pin')).toMatchObject({ exitCode: 0 });
+
+  expect(read('mandate.mcp.json')).toBe(committed);
+});
+
+it('passes its type check and its tests', async () => {
+  expect(await npm('run', '--silent', 'typecheck')).toMatchObject({ all: '', exitCode: 0 });
+  expect(await npm('test')).toMatchObject({ all: expect.stringContaining('3 passed (3)'), exitCode: 0 });
+});
+
+it('files the invoices in two plans, and leaves no process behind', async () => {
+  const child = npm('start');
+  let printed = '';
+  child.all.on('data', (part: Buffer) => (printed += part.toString()));
+
+  child.stdin.write('approve\n');
+  await until('the second plan', () => /Plan 2: .*mandate approve/s.test(printed) || child.exitCode !== null, 180);
+  child.stdin.write('approve\n');
+
+  expect(await child).toMatchObject({ exitCode: 0, all: expect.stringContaining('all invoices are filed') });
+  const names = readdirSync(join(project, 'invoices'), { recursive: true, encoding: 'utf8' });
+  const invoices = names.filter((name) => name.endsWith('.txt')).toSorted();
+  expect(invoices).toEqual(['acme/A-1041.txt', 'acme/A-1042.txt', 'globex/G-2207.txt']);
+  await until('all processes to exit', () => listProcessesIn(project).length === 0);
+});
