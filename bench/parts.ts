@@ -45,8 +45,10 @@ export const PARTS: Readonly<Record<string, Measure>> = {
     (await import('./measure-workflow-agents.ts')).measureWorkflowAgents(environment, workflowAgents, progress),
   proposals: async (environment, { workflowAgents }) =>
     (await import('./measure-proposals.ts')).measureProposals(environment, workflowAgents),
-  plans: async (environment, { planSteps }) =>
-    (await import('./measure-plans.ts')).measurePlans(environment, planSteps),
+  plans: async (environment, { planSteps }) => [
+    ...(await (await import('./measure-plans.ts')).measurePlans(environment, planSteps)),
+    ...(await (await import('./measure-run-tools.ts')).measureRunTools(environment, planSteps)),
+  ],
   inbox: async (environment, { inbox }) => ({
     scaled: await (await import('./measure-inbox.ts')).measureInbox(environment, inbox, progress),
     scale: { few: inbox.few, many: inbox.many, things: 'open' },

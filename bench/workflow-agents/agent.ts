@@ -22,6 +22,18 @@ export async function notifyNext(): Promise<string> {
   return notify(received[0] as Notices);
 }
 
+/** Plans payments with the kind in its inputs. */
+export async function payAll({ inputs: { count, kind = '' }, phase, runId }: Turn): Promise<string> {
+  if (phase === 'EXECUTE') return 'Every vendor was paid.';
+  const vendors = Array.from({ length: Number(count) }, (_, index) => `${runId}-${1_000 + index}`);
+  await Promise.all(
+    vendors.map((to) =>
+      propose({ action: { kind: kind as string, target: {}, payload: { to, amount: 5 } }, seen: to }),
+    ),
+  );
+  return 'One payment for each vendor.';
+}
+
 /** Each proposal has an ID that the agent has read. */
 async function notify({ first, count, url }: Notices): Promise<string> {
   const customers = Array.from({ length: count }, (_, index) => `customer-${1_000 + first + index}`);

@@ -15,6 +15,7 @@ export interface AgentSetup {
 export async function withAgentSetup<T>(
   environment: BenchEnvironment,
   measure: (setup: AgentSetup) => Promise<T>,
+  sections?: object,
 ): Promise<T> {
   const store = await openStore(getStoreLocation(readConfig(environment.settings)));
   const services = new Services();
@@ -22,7 +23,7 @@ export async function withAgentSetup<T>(
   try {
     await store.migrate();
     await services.listen();
-    workers = await prepareWorkers(environment, services);
+    workers = await prepareWorkers(environment, services, sections);
     return await measure({ environment, store, services, workers });
   } finally {
     await workers?.kill();

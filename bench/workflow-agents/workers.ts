@@ -10,7 +10,7 @@ import type { BenchEnvironment } from '../bench-environment.ts';
 import type { Services } from './services.ts';
 
 const MANDATE_WORKER = fileURLToPath(new URL('../../dist/worker.js', import.meta.url));
-const TASK_QUEUE = 'oncall';
+export const TASK_QUEUE = 'oncall';
 const REPORT_USAGE = 'data:text/javascript,process.on("message", () => process.send(process.cpuUsage()))';
 
 /** Resident memory in MB. */
@@ -33,10 +33,15 @@ interface WorkerProcess {
   kill(): Promise<void>;
 }
 
-export async function prepareWorkers({ folder, settings }: BenchEnvironment, services: Services): Promise<Workers> {
+/** `sections` are added to the configuration file. */
+export async function prepareWorkers(
+  { folder, settings }: BenchEnvironment,
+  services: Services,
+  sections: object = {},
+): Promise<Workers> {
   const config = path.join(folder, 'workflow-agents.json');
-  const workflows = ['oncall', 'notifyAll', 'notifyNext'].map((name) => ({ name, taskQueue: TASK_QUEUE }));
-  await writeFile(config, JSON.stringify({ workflows }));
+  const workflows = ['oncall', 'notifyAll', 'notifyNext', 'payAll'].map((name) => ({ name, taskQueue: TASK_QUEUE }));
+  await writeFile(config, JSON.stringify({ workflows, ...sections }));
   const env = {
     ...settings,
     PATH: process.env['PATH'] ?? '',

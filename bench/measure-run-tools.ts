@@ -1,0 +1,77 @@
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { createMandate } from '../src/client.ts';
+import { approveSignal } from '../src/workflows/messages.ts';
+import { BANK_COMMAND, declareTools, pinBank } from '../test/integrations/mcp/runs/bank.ts';
+import type { BenchEnvironment } from './bench-environment.ts';
+import type { Figure } from './figure.ts';
+import type { Size } from './sizes.ts';
+import { waitForRequests } from './workflow-agents/batches.ts';
+import { withAgentSetup, type AgentSetup } from './workflow-agents/setup.ts';
+import { TASK_QUEUE } from './workflow-agents/workers.ts';
+
+const [ACTIVITY, MCP] = ['pay', 'bank/pay'];
+
+/** Compares a step that calls an MCP tool with one that runs an activity kind. */
+export async function measureRunTools(environment: BenchEnvironment, { many }: Size['planSteps']): Promise<Figure[]> {
+  const measure = async (setup: AgentSetup): Promise<Figure[]> => {
+    await setup.workers.start();
+    // Warms the worker up.
+    for (const kind of [ACTIVITY, MCP]) await measureStep(kind, many, setup);
+
+    // In this order, a steady drift affects both alike.
+    const first = await measureStep(ACTIVITY, many, setup);
+    const mcpMs = ((await measureStep(MCP, many, setup)) + (await measureStep(MCP, many, setup))) / 2;
+    const activityMs = (first + (await measureStep(ACTIVITY, many, setup))) / 2;
+    return [
+      {
+        name: "processor time of an MCP tool's step against an activity kind's",
+        unit: 'ms',
+        bare: activityMs,
+        mandate: mcpMs,
+        goal: { atMost: 1 },
+        note: `"bare" is Mandate with an activity kind. Each plan has ${many} steps, and includes planning`,
+      },
+    ];
+  };
+  return withAgentSetup(environment, measure, await prepareKinds(environment.folder));
+}
+
+/** Returns the sections of the configuration. */
+async function prepareKinds(folder: string): Promise<object> {
+  pinBank(folder);
+  const file = path.join(folder, 'run-tools.rules.yaml');
+  await writeFile(file, `version: 2\nextends: built-in\nallow: [{ tool: ${ACTIVITY} }, { tool: ${MCP} }]\n`);
+  const payload = declareTools(folder)[0]?.inputSchema;
+  return {
+    kinds: [{ name: ACTIVITY, activity: 'readMetrics', taskQueue: TASK_QUEUE, payload }],
+    mcp: { bank: { command: BANK_COMMAND, actions: ['pay'] } },
+    rules: { kinds: 'all', file },
+  };
+}
+
+/** Runs one plan, and returns the processor time of Mandate's worker per step. */
+async function measureStep(kind: string, count: number, { environment, store, workers }: AgentSetup): Promise<number> {
+  const { client } = environment;
+  const mandate = createMandate(client);
+  const usedBefore = await workers.measureProcessorMs();
+  const agent = { id: 'payer', workflow: 'payAll', objective: 'Pay every vendor.' };
+  const plan = { agent: true as const, exact: true, approval: { approvers: [{ id: 'ana' }] } };
+  const { runId } = await mandate.start({
+    requester: 'gus',
+    inputs: { count, kind },
+    pipeline: {
+      name: 'payments',
+      inputs: { count: { type: 'number' }, kind: { type: 'string' } },
+      stages: [{ kind: 'agent', name: 'work', agent, plan, actions: [{ kind, approval: 'rules' }] }],
+    },
+  });
+  const [request = ''] = await waitForRequests(runId, 1, store);
+  await client.workflow.getHandle(request).signal(approveSignal, 'ana');
+  const { effects, stages } = await mandate.result(runId);
+  const usedMs = (await workers.measureProcessorMs()) - usedBefore;
+
+  const done = effects.filter(({ status }) => status === 'completed').length;
+  if (done !== count) throw new Error(`Run ${runId} completed ${done} of ${count} steps: ${JSON.stringify(stages)}`);
+  return usedMs / count;
+}
