@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Tool } from '@modelcontextprotocol/server';
 import { listServerCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { JsonObject } from '../../../contract/json.ts';
-import { mapTexts } from '../../../contract/mcp.ts';
+import { isRecord } from '../../../values/own-value.ts';
 import { listSecretSpellings, redactKnownSecrets } from '../../../values/secrets.ts';
 import { readToolPages } from '../catalog.ts';
 import { PIN_COMMAND, readPinnedTool } from '../kinds/pins.ts';
@@ -97,7 +97,7 @@ export class ServerSession {
     const hasSecret = this.secrets.some((secret) =>
       JSON.stringify(answer.rpc).includes(JSON.stringify(secret).slice(1, -1)),
     );
-    return hasSecret ? changePacket(answer, (rpc) => mapTexts(rpc, (text) => this.redact(text))) : answer;
+    return hasSecret ? changePacket(answer, (rpc) => this.redactAll(rpc)) : answer;
   }
 
   close(): Promise<void> {
@@ -111,7 +111,11 @@ export class ServerSession {
     }
     const failure = this.isOpen ? undefined : await this.open();
     const tools = failure ?? (await readToolPages(this.upstream));
-    return 'why' in tools ? this.explain(tools) : tools;
+    if ('why' in tools) return this.explain(tools);
+    // A description is committed with the pins, and models read it.
+    return tools.map((tool) =>
+      typeof tool.description === 'string' ? { ...tool, description: this.redact(tool.description) } : tool,
+    );
   }
 
   /** `Upstream` repeats the handshake by itself for each later process or session. */
@@ -141,6 +145,15 @@ export class ServerSession {
   private explain(failure: NoAnswer): ToolObstacle {
     const isTemporary = failure.isFinal !== true || failure.isTemporary === true;
     return { reason: this.redact(this.upstream.explain(failure)), isTemporary };
+  }
+
+  /** A secret can be a field's name too, as in a usage report by key. */
+  private redactAll(message: object): object {
+    return JSON.parse(JSON.stringify(message), (_, value: unknown) => {
+      if (typeof value === 'string') return this.redact(value);
+      if (!isRecord(value)) return value;
+      return Object.fromEntries(Object.entries(value).map(([name, member]) => [this.redact(name), member]));
+    }) as object;
   }
 
   private redact(text: string): string {
