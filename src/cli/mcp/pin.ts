@@ -2,14 +2,17 @@ import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Tool } from '@modelcontextprotocol/server';
-import { readConfig, type Config } from '../../config/config.ts';
+import { readConfig } from '../../config/config.ts';
 import { takeCredentials } from '../../config/kinds.ts';
 import { listServerCredentials, PINS_FILE, type RunServer } from '../../contract/dispatch/mcp-server.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
+import { errorMessage } from '../../contract/text.ts';
 import { isReadingTool } from '../../integrations/mcp/judgement.ts';
+import { readToolArguments } from '../../integrations/mcp/kinds/arguments.ts';
 import { PinnedTool, readPins, type Pins } from '../../integrations/mcp/kinds/pins.ts';
 import { ServerSession } from '../../integrations/mcp/runs/session.ts';
 import { countText } from '../../policy/review/phrases.ts';
+import { findClosestName } from '../../values/closest-name.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { invalidInput } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
@@ -23,10 +26,10 @@ interface ListedServer {
 /** Starts each server, saves the definitions of its listed tools, and names the others. */
 export async function pinTools({ json = false }: { readonly json?: boolean }): Promise<void> {
   const { env } = process;
-  const { mcpServers } = readProjectConfig(env);
+  const configFile = findConfigFile(env);
+  const { mcpServers } = readConfig({ ...env, MANDATE_CONFIG: configFile });
   const folder = mcpServers[0]?.folder;
-  if (folder === undefined)
-    throw invalidInput('The configuration has no servers under "mcp", so there is nothing to pin.', { field: 'mcp' });
+  if (folder === undefined) throw refusePinning(`${configFile} has no servers under "mcp".`);
 
   const credentials = takeCredentials(env, mcpServers.flatMap(listServerCredentials));
   const listed: ListedServer[] = [];
@@ -37,10 +40,12 @@ export async function pinTools({ json = false }: { readonly json?: boolean }): P
   writeFileSync(file, `${JSON.stringify(pins, null, 2)}\n`);
 
   const lines = [...listed.map(describeServer), ...(changed.length > 0 ? [`Changed: ${changed.join(', ')}`] : [])];
+  const nextStep =
+    Object.keys(pins).length === 0
+      ? 'List the tools that you need under "read" or "actions", and run this command again.'
+      : `Saved ${PINS_FILE}. Review and commit it, and restart Mandate if it's running.`;
   printAnswer(json, { file, tools: Object.keys(pins), changed }, () =>
-    [...lines, `Saved ${PINS_FILE}. Review and commit it, and restart Mandate if it's running.`]
-      .map((line) => fitText('', escapeControls(line)))
-      .join('\n'),
+    [...lines, nextStep].map((line) => fitText('', escapeControls(line))).join('\n'),
   );
   const doubtful = listed.flatMap(({ server, tools }) =>
     tools
@@ -54,9 +59,13 @@ export async function pinTools({ json = false }: { readonly json?: boolean }): P
 }
 
 /** A project's own commands find its configuration without any variable. */
-function readProjectConfig(env: NodeJS.ProcessEnv): Config {
+function findConfigFile(env: NodeJS.ProcessEnv): string {
   const own = path.resolve('mandate.yaml');
-  return readConfig(env['MANDATE_CONFIG'] || !existsSync(own) ? env : { ...env, MANDATE_CONFIG: own });
+  if (env['MANDATE_CONFIG']) return env['MANDATE_CONFIG'];
+  if (existsSync(own)) return own;
+  throw refusePinning(
+    "This folder has no mandate.yaml. Run the command in your project's folder, or set MANDATE_CONFIG.",
+  );
 }
 
 async function readLiveTools(
@@ -65,7 +74,8 @@ async function readLiveTools(
   env: NodeJS.ProcessEnv,
 ): Promise<readonly Tool[]> {
   const session = new ServerSession(server, credentials, env);
-  const tools = await session.listTools().finally(() => session.close());
+  const tools = await session.listTools();
+  await session.close();
   if ('reason' in tools) throw refusePinning(tools.reason);
   return tools;
 }
@@ -77,17 +87,33 @@ function listToolNames({ read, actions }: RunServer): string[] {
 function selectPins({ server, tools }: ListedServer): [string, PinnedTool][] {
   return listToolNames(server).map((name) => {
     const tool = tools.find((each) => each.name === name);
-    if (tool === undefined)
-      throw refusePinning(
-        `The MCP server ${server.name} has no tool ${name}. It has: ${tools.map((each) => each.name).join(', ')}`,
-      );
+    if (tool === undefined) throw refusePinning(explainMissingTool(name, { server, tools }));
     const { data, error } = PinnedTool.safeParse({
       description: tool.description ?? undefined,
       inputSchema: tool.inputSchema,
     });
     if (error !== undefined) throw refusePinning(`${server.name}/${name} is invalid: ${summarizeIssues(error, tool)}`);
-    return [`${server.name}/${name}`, JSON.parse(JSON.stringify(data)) as PinnedTool];
+    const pinned = JSON.parse(JSON.stringify(data)) as PinnedTool;
+    requireUsable(server, name, pinned);
+    return [`${server.name}/${name}`, pinned];
   });
+}
+
+function explainMissingTool(name: string, { server, tools }: ListedServer): string {
+  const names = tools.map((each) => each.name);
+  const meant = findClosestName(name, names);
+  const advice = meant === undefined ? `It has: ${names.join(', ') || 'no tools'}` : `Did you mean ${meant}?`;
+  return `The MCP server ${server.name} has no tool ${name}. ${advice}`;
+}
+
+/** Refuses now what would stop the worker's start. */
+function requireUsable(server: RunServer, name: string, { inputSchema }: PinnedTool): void {
+  const settings = server.actions.find(({ tool }) => tool === name);
+  try {
+    readToolArguments(inputSchema, settings);
+  } catch (cause) {
+    throw refusePinning(`The MCP tool ${server.name}/${name} can't be used: ${errorMessage(cause)}`);
+  }
 }
 
 function listChanged(folder: string, pins: Pins): string[] {
