@@ -8,10 +8,13 @@ import { CODING_AGENTS, installCodingAgent } from './agents/support/coding-agent
 import { installFrameworks } from './agents/support/frameworks.ts';
 import { installCompose } from './docker/install-compose.ts';
 import {
+  installApiServers,
   installConformanceSuite,
+  installGitServer,
   installOAuthExample,
   installPlaywrightServer,
   installRealServers,
+  installSqliteServer,
 } from './integrations/mcp/support/real-servers.ts';
 import { COMMONJS_TOOLS } from './package/commonjs.ts';
 import { installNpmPackages } from './support/npm-packages.ts';
@@ -38,6 +41,9 @@ const INSTALLATIONS: readonly (() => Promise<unknown>)[] = [
   () => installCodingAgent(CODING_AGENTS.claude),
   installRealServers,
   installPlaywrightServer,
+  installApiServers,
+  installGitServer,
+  installSqliteServer,
   installConformanceSuite,
   installOAuthExample,
   installTemporal,

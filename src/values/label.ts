@@ -11,3 +11,12 @@ export function labelTool(tool: string): { readonly label: string; readonly serv
   const [, server, name = tool] = /^(?:mcp__)?(.+?)(?:__|\/)(.+)$/s.exec(tool) ?? [];
   return { label: toLabel(name), server };
 }
+
+/** Returns `Create payout 25.50 in billing` for `billing/create_payout`. */
+export function nameToolInWords(tool: string, amount?: string): string {
+  const { label, server } = labelTool(tool);
+  // Notion's tools have names such as `API-post-page`.
+  const [, hyphenated] = /^(?:API-)?([a-z\d]+(?:-[a-z\d]+)+)$/.exec(label) ?? [];
+  const words = hyphenated === undefined ? label : toLabel(hyphenated.replaceAll('-', '_'));
+  return [words, amount, server && `in ${server}`].filter((part) => part !== undefined).join(' ');
+}

@@ -18,7 +18,7 @@ import {
   type ProposedAction,
 } from '../../policy/run/proposed-actions.ts';
 import type { Store } from '../../store/open.ts';
-import { toLabel } from '../../values/label.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { asText } from '../../values/own-value.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { findActionTitle, summarizeByKind } from '../run/action-titles.ts';
@@ -156,7 +156,7 @@ function findProblem({ status, restoredFrom, errorCause }: DraftState): RunActio
 }
 
 function summarize(action: Action, adjustments?: Adjustments): string {
-  return summarizeByKind(action, adjustments) ?? redactSecrets(toLabel(action.kind));
+  return summarizeByKind(action, adjustments) ?? redactSecrets(nameToolInWords(action.kind));
 }
 
 function listRefused(refusals: readonly LedgerEntry[], uncorrected: readonly ProposedAction[]): RunAction[] {

@@ -1,6 +1,6 @@
 import type { RunEndWording } from '../../contract/notification.ts';
 import type { EffectRecord, RunReport } from '../../contract/run/run.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { formatMessageTime } from '../../policy/notification/message-request.ts';
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import { getRunStanding } from '../../policy/run/standing.ts';

@@ -46,7 +46,7 @@ const ServerFields = z.strictObject({
   /** The tools that agents may call without approval. The server's own annotations don't count. */
   read: z.array(ToolName).max(200).default([]),
   /** The tools that become kinds of action. */
-  actions: z.array(ActionTool).max(100).default([]),
+  actions: z.array(ActionTool).max(200).default([]),
   /** Results that are errors, although the server doesn't mark them. */
   errors: Patterns.default([]),
   /** Errors that certainly had no effect. */

@@ -3,7 +3,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import type { CallToShow } from '../../policy/call/call-to-show.ts';
 import { addGapWarning, removeGapWarning } from '../../policy/dispatch/gap.ts';
-import { labelTool, toLabel } from '../../values/label.ts';
+import { nameToolInWords, toLabel } from '../../values/label.ts';
 import { isRecord, ownValue } from '../../values/own-value.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import type { RuleLine } from '../rule-line.ts';
@@ -32,13 +32,6 @@ export function nameShownCall(naming: Naming): CallName {
   const original = removeGapWarning(titleBeforeEdit);
   const { name, namedBy } = renameCall(original, naming);
   return { name: removeGapWarning(title) === title ? name : addGapWarning(name), namedBy };
-}
-
-/** Returns `Create payout 25.50 in billing` for `billing/create_payout`. */
-export function nameToolInWords(tool: string, amount?: string): string {
-  const { label, server } = labelTool(tool);
-  const words = /^[a-z\d]+(?:-[a-z\d]+)+$/.test(label) ? toLabel(label.replaceAll('-', '_')) : label;
-  return [words, amount, server && `in ${server}`].filter((part) => part !== undefined).join(' ');
 }
 
 /** Returns the argument that a call without a title includes in its name. */

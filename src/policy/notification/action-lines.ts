@@ -1,6 +1,6 @@
 import type { ShownArgument } from '../../contract/call/shown-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { toLabel } from '../../values/label.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { readJudgedCall } from '../approval/agent-call-request.ts';
 import { listFindingLines } from '../approval/finding-text.ts';
@@ -26,7 +26,7 @@ function listValueLines(request: MessageRequest): string[] {
   const call = readJudgedCall(request);
   if (call === undefined || shownCall === undefined) {
     return [
-      `Action: ${escapeControls(toLabel(action.kind))}`,
+      `Action: ${escapeControls(nameToolInWords(action.kind))}`,
       ...quoteValuesUnder('Target', action.target),
       ...quoteValuesUnder('Content', action.payload),
     ];

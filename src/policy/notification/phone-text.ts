@@ -1,5 +1,5 @@
 import { truncate } from '../../contract/text.ts';
-import { toLabel } from '../../values/label.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { truncateBeforeNumber } from '../../values/truncate.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
@@ -74,7 +74,7 @@ export function phoneText(
 /** Says what kind of thing is asked for, without any of its values. */
 function listKindLines(request: MessageRequest): (string | undefined)[] {
   const { shownPlan, shownCall, kind } = request;
-  if (shownPlan === undefined) return [formatLine('Action: ', shownCall?.toolName ?? toLabel(kind), MAX_NAME)];
+  if (shownPlan === undefined) return [formatLine('Action: ', shownCall?.toolName ?? nameToolInWords(kind), MAX_NAME)];
   const { kinds, undoNote } = summarizeDisplayedPlan(shownPlan, request);
   const more = kinds.length > MAX_KINDS ? `- ${countText(kinds.length - MAX_KINDS, 'more kind')} of action` : undefined;
   return [

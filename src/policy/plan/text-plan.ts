@@ -3,7 +3,7 @@ import type { Plan } from '../../contract/agent/plan.ts';
 import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
 import { readApproval, type ActionRule } from '../../contract/run/pipeline.ts';
 import { ANY_REVERSIBLE_KIND, type StandingApproval } from '../../contract/standing-approval.ts';
-import { toLabel } from '../../values/label.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { doesPlanAllowKind } from '../agent/plan.ts';
 
 type Stage = Pick<AgentRunInput, 'runId' | 'stage'>;
@@ -13,7 +13,7 @@ type Standing = Pick<StandingApproval, 'scope'>;
 export function explainTextPlan(plan: Plan, spec: Stage, standing: readonly Standing[]): string {
   const allowed = spec.stage.actions.filter(({ kind }) => doesPlanAllowKind(plan, kind));
   const list = (lead: string, matches: (rule: ActionRule) => boolean): string[] => {
-    const names = allowed.filter(matches).map(({ kind }) => toLabel(kind));
+    const names = allowed.filter(matches).map(({ kind }) => nameToolInWords(kind));
     return names.length === 0 ? [] : [`${lead}: ${names.join(', ')}.`];
   };
   return [

@@ -1,6 +1,6 @@
 import type { AppliedPlan, AppliedStep } from '../../contract/run/applied-plan.ts';
 import type { EffectRecord, RunState, RunWarning, StageResult } from '../../contract/run/run.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { namePlan, omitPlanSteps } from '../../policy/run/step-text.ts';
 
 // These fit on a phone's first screen, below the run's outcome.

@@ -1,5 +1,5 @@
 import type { RunWarning } from '../../contract/run/run.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 
 const LABELS: Partial<Record<RunWarning['code'], string>> = {
   action_failed: 'Failed',

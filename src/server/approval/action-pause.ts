@@ -1,7 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { includesSubject, subjectOf, isHookCall } from '../../contract/dispatch/subject.ts';
 import type { PauseView } from '../../contract/pause.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { findAgentNamedInRequest } from './request-summary.ts';
 
 export function describePauseDelayingAction(item: InboxItem, pauses: readonly PauseView[]): string | undefined {

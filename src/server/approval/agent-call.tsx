@@ -2,7 +2,7 @@ import type { Action } from '../../contract/action.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import {
   createAllowForSessionEdit,
   sessionPagePath,

@@ -4,7 +4,7 @@ import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { describePausedScope } from '../../policy/pause.ts';

@@ -2,7 +2,7 @@ import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { REQUEST_RESULTS } from '../../contract/request-table.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';

@@ -1,6 +1,6 @@
 import type { LimitView } from '../../contract/dispatch/limits.ts';
 import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { formatRoughDuration } from '../frame/clock.ts';

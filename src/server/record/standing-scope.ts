@@ -1,10 +1,9 @@
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { isSessionLedgerRun } from '../../contract/ids.ts';
 import type { StandingApprovalScope } from '../../contract/standing-approval.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { showCall } from '../../judge/display/show-call.ts';
 import { nameAgent } from '../../policy/display-names.ts';
-import { toLabel } from '../../values/label.ts';
+import { nameToolInWords, toLabel } from '../../values/label.ts';
 import { toAudience, type Clock } from '../frame/clock.ts';
 import type { ServerOptions } from '../routes.ts';
 

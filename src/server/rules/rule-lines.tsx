@@ -1,6 +1,6 @@
 import { describeBudgetLeft, describeBudgetScope } from '../../judge/budget-words.ts';
 import { describeBudget, listBudgets } from '../../judge/budget.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { shortenValue } from '../../judge/display/shown-values.ts';
 import type { RuleLine } from '../../judge/rule-line.ts';
 import { RULES, type Permission, type RuleName } from '../../judge/rules.ts';
@@ -31,7 +31,7 @@ interface RuleLinesProps {
 
 /** Shows the rules in the order of the file. Below a file, its built-in rules are folded. */
 export function RuleLines({ sort, record, viewer }: RuleLinesProps): Html {
-  const isFolded = ({ line }: LineRecord): boolean => sort === 'project' && line.line === undefined;
+  const isFolded = ({ line }: LineRecord): boolean => sort !== 'built-in' && line.line === undefined;
   const folded = record.lines.filter(isFolded);
   return (
     <ul class="rows">

@@ -2,7 +2,7 @@ import type { Context } from 'hono';
 import pLimit from 'p-limit';
 import { GlobalStopStep, type RunStopProgress, type GlobalStopView } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { requestPath } from '../approval/request-summary.ts';

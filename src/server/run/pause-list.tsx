@@ -1,5 +1,5 @@
 import type { PauseView } from '../../contract/pause.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
 import { describeOverdueHold, describePausedScope, isOverdueHold } from '../../policy/pause.ts';
 import { dropFullStop } from '../../values/plain-text.ts';

@@ -1,6 +1,6 @@
 import type { DecisionRecord, EffectRecord, RunReport } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { createReportTables, formatEffectApprovers, OTHER_STEPS } from '../../policy/run/report-tables.ts';

@@ -1,6 +1,6 @@
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import type { AppliedPlan } from '../../contract/run/applied-plan.ts';
-import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { noteLaterPlan } from '../../policy/run/step-text.ts';
 import { isSuperseded, type MissedItem, type MissedWork } from '../../rules/display/missed-work.ts';
 import { Fold } from '../frame/fold.tsx';

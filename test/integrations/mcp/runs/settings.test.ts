@@ -4,6 +4,7 @@ import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseWrittenConfig, readConfigFile } from '../../../../src/config/file.ts';
 import { listServerCredentials, type McpKind } from '../../../../src/contract/dispatch/mcp-server.ts';
+import type { JsonObject } from '../../../../src/contract/json.ts';
 import { readToolArguments } from '../../../../src/integrations/mcp/kinds/arguments.ts';
 import { loadMcpKind } from '../../../../src/integrations/mcp/kinds/define.ts';
 import { titleToolCall } from '../../../../src/integrations/mcp/kinds/title.ts';
@@ -42,6 +43,10 @@ describe('the section mcp', () => {
     [{ url: 'https://db.example', credentials: ['DB_TOKEN'] }, 'only gets it if a header has it'],
   ])('refuses %j', (server, message) => {
     expect(() => parse(server)).toThrow(message);
+  });
+
+  it("takes more than a hundred actions, as GitHub's server has", () => {
+    expect(parse({ ...LOCAL, actions: Array.from({ length: 120 }, (_, n) => `tool_${n}`) }).kinds).toHaveLength(120);
   });
 
   it("keeps a module from taking an MCP tool's name", () => {
@@ -110,7 +115,10 @@ describe("a call's title", () => {
   const kind = { name: 'db/write_query', tool: 'write_query', hasNamesake: false };
   const INSERT = 'INSERT INTO invoices (number, customer, amount, currency, due_date) VALUES';
 
-  it.each([
+  const REPO = { owner: 'kestrel-labs', repo: 'checkout-service' };
+  const SPEC = 'spec:\n  replicas: 3\n  template:\n    spec:\n      containers:\n        - image: nginx:1.27';
+
+  it.each<[JsonObject, JsonObject]>([
     [{ query: `${INSERT} ('A-1', 'Kestrel', 120)` }, { query: `${INSERT} ('A-2', 'Kestrel', 120)` }],
     [
       { source: '/home/ana/projects/books/inbox/2026/invoice-17.pdf', destination: '/home/ana/projects/books/archive' },
@@ -121,11 +129,28 @@ describe("a call's title", () => {
       { body: 'Thanks! '.repeat(200), owner: 'kestrel', repo: 'shop', issue_number: 13 },
     ],
     [{ entities: [{ name: 'Ana', type: 'person' }] }, { entities: [{ name: 'Ben', type: 'person' }] }],
+    ...[
+      (n: number) => ({ query: `${INSERT} ('A-${n}', 'Kestrel Labs GmbH', 120.50, 'EUR', '2026-11-30')` }),
+      (n: number) => ({ method: 'update', ...REPO, state: 'closed', state_reason: 'duplicate', of: 7, issue: n }),
+      (n: number) => ({ method: 'run', ...REPO, workflow_id: 'deploy.yml', ref: 'main', inputs: { stage: `s${n}` } }),
+      (n: number) => ({ ...REPO, pull: 8, path: 'a.ts', body: 'Why? '.repeat(50), on: 'LINE', side: 'RIGHT', line: n }),
+      (n: number) => ({ manifest: `apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: web${n}\n${SPEC}` }),
+    ].map((create): [JsonObject, JsonObject] => [create(1), create(2)]),
   ])('is short, and differs from its neighbour: %#', (first, second) => {
     const titles = [first, second].map((payload) => titleToolCall(kind, [], payload));
 
     expect(titles[0]).not.toBe(titles[1]);
-    expect(titles[0]!.length).toBeLessThan(120);
+    expect(titles[0]!.length).toBeLessThanOrEqual(120);
+  });
+
+  it("reads as words for GitHub's and Notion's tools", () => {
+    const issue = { method: 'create', ...REPO, title: 'Checkout is slow', body: 'Steps to reproduce' };
+    const block = { children: [{ type: 'paragraph', paragraph: { text: 'Agenda' } }] };
+
+    expect(titleToolCall({ ...kind, tool: 'issue_write' }, [], issue)).toBe(
+      'Issue write: create, kestrel-labs/checkout-service, Checkout is slow, …',
+    );
+    expect(titleToolCall({ ...kind, tool: 'API-patch-block' }, [], block)).toBe('Patch block: children Agenda');
   });
 
   it('has only the key, if there is one, and the server, if another has the same tool', () => {

@@ -21,6 +21,22 @@ export async function installSqliteServer(): Promise<string> {
   return join(dirname(python), 'mcp-server-sqlite');
 }
 
+export async function installGitServer(): Promise<string> {
+  return join(dirname(await installPythonPackages(['mcp-server-git==2026.10.19'])), 'mcp-server-git');
+}
+
+/** Returns the programs of two servers for other people's APIs. */
+export async function installApiServers(): Promise<Record<'notion' | 'kubernetes', string>> {
+  const modules = await installNpmPackages({
+    '@notionhq/notion-mcp-server': '2.5.2',
+    'mcp-server-kubernetes': '4.1.7',
+  });
+  return {
+    notion: join(modules, '.bin', 'notion-mcp-server'),
+    kubernetes: join(modules, '.bin', 'mcp-server-kubernetes'),
+  };
+}
+
 export async function installPlaywrightServer(): Promise<string> {
   return join(await installNpmPackages({ '@playwright/mcp': '0.0.86' }), '@playwright', 'mcp', 'cli.js');
 }
