@@ -1,6 +1,8 @@
 import { z } from 'zod';
+import { ownValue } from '../values/own-value.ts';
 import { KindFields } from './field-shape.ts';
 import { JsonObject } from './json.ts';
+import type { ServerTool } from './mcp.ts';
 import { RowDecision } from './request-table.ts';
 
 /** The owner of a source that is for all agents. No agent can have this name. */
@@ -36,22 +38,51 @@ export const RuleSource = z.object({
 });
 export type RuleSource = z.infer<typeof RuleSource>;
 
+/** What the built-in rules need to know about a run's MCP server, as in {@link ServerTool}. */
+const ServerPlace = z.object({
+  folder: z.string(),
+  dataFolder: z.string().exactOptional(),
+  variables: z.record(z.string(), z.string()).exactOptional(),
+  ownFiles: z.array(z.string()).readonly().exactOptional(),
+  roots: z.array(z.string()).readonly().exactOptional(),
+});
+export type ServerPlace = z.infer<typeof ServerPlace>;
+
 /** The kinds that aren't built in, by whether `rules.kinds` lists them. */
 export const ConfiguredKinds = z.object({
   ruled: z.array(z.string()).readonly(),
   unlisted: z.array(z.string()).readonly(),
   /** The fields of the kinds in `ruled`. Missing up to 0.7.0. */
   fields: z.record(z.string(), KindFields).exactOptional(),
+  /** The names in `ruled` that are the `read` tools of MCP servers, and not kinds. */
+  reads: z.array(z.string()).readonly().exactOptional(),
+  /** The MCP servers by their names, so that a trial elsewhere protects the same files as the workers. */
+  servers: z.record(z.string(), ServerPlace).exactOptional(),
 });
 export type ConfiguredKinds = z.infer<typeof ConfiguredKinds>;
 
 export const NO_KINDS: ConfiguredKinds = { ruled: [], unlisted: [] };
+
+/** Returns the kinds that the rules govern, without the reads. */
+export function listRuledActions({ ruled, reads = [] }: ConfiguredKinds): string[] {
+  return ruled.filter((name) => !reads.includes(name));
+}
+
+/** Returns undefined unless the name is that of an MCP tool which runs may use. */
+export function findConfiguredTool(fullName: string, kinds: ConfiguredKinds): ServerTool | undefined {
+  const [server = '', name] = fullName.split('/');
+  if (name === undefined || !kinds.ruled.includes(fullName)) return undefined;
+  const place = ownValue(kinds.servers ?? {}, server) ?? { folder: '/' };
+  return { ...place, server, name, isReading: kinds.reads?.includes(fullName) === true };
+}
 
 /** What the rules read of an input that somebody has written in a test, a command or a form. */
 export interface TrialInput {
   readonly input: JsonObject;
   /** Set if a real action might be judged differently. */
   readonly caveat?: string;
+  /** Set for an MCP tool of the runs, to which the built-in rules apply too. */
+  readonly runTool?: ServerTool;
 }
 
 export type TrialReader = (tool: string, input: JsonObject) => TrialInput;

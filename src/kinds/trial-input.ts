@@ -1,6 +1,6 @@
 import { getKindInputs } from '../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../contract/json.ts';
-import type { TrialInput, TrialReader } from '../contract/rules.ts';
+import { findConfiguredTool, type ConfiguredKinds, type TrialInput, type TrialReader } from '../contract/rules.ts';
 import { isRecord, ownValue } from '../values/own-value.ts';
 import { findAdjustments } from './adjustments/find.ts';
 import type { ReadResult } from './read-with.ts';
@@ -8,14 +8,25 @@ import { readRuleInput } from './rule-input.ts';
 import { describeKindForModel, findConfiguredValuesParser } from './table.ts';
 
 /** Returns a function that applies the schemas of these kinds, as a run does. It leaves the input of a tool alone. */
-export function createTrialReader(kinds: readonly string[]): TrialReader {
+export function createTrialReader(kinds: ConfiguredKinds): TrialReader {
   return (tool, input) => {
-    if (!kinds.includes(tool)) return { input };
+    if (!kinds.ruled.includes(tool)) return { input };
+    const runTool = findConfiguredTool(tool, kinds);
+    if (runTool !== undefined) return { input, runTool, ...warnAboutArguments(tool, input) };
     const read = applySchemas(tool, input);
     if (read.ok) return { input: read.value.input };
     const caveat = `the input was judged as written, without the defaults and transforms of ${tool} (${read.reason})`;
     return { input, caveat };
   };
+}
+
+/** An MCP tool has no defaults or transforms, so its schema only matters if it refuses the input. */
+function warnAboutArguments(kind: string, input: JsonObject): Pick<TrialInput, 'caveat'> {
+  if (findConfiguredValuesParser(kind) === undefined) return {};
+  const read = applySchemas(kind, input);
+  return read.ok
+    ? {}
+    : { caveat: `a run would refuse these arguments of ${kind} before the rules see them (${read.reason})` };
 }
 
 function applySchemas(kind: string, input: JsonObject): ReadResult<TrialInput> {

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import type { ServerTool } from '../contract/mcp.ts';
 import type { Context } from '../judge/context.ts';
 import { createExampleContext } from '../integrations/coding-judge/corpus.ts';
 import { explainCall, explainTool, type LineNote } from '../integrations/coding-judge/explain.ts';
@@ -7,6 +8,7 @@ import { decideCall } from '../integrations/coding-judge/hook/decide.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
 import type { RuleSet } from '../judge/loaded-rules.ts';
 import { judgeInTime, weighParts } from '../integrations/coding-judge/rule-set.ts';
+import { predictRunTool } from '../integrations/coding-judge/run-call.ts';
 import { judgeServerCall } from '../integrations/coding-judge/server-call.ts';
 import { judgeTool, listToolLines, weighTool, type ToolJudgement } from '../judge/tool-rules.ts';
 import { isClientTool, type ClientToolCall } from '../judge/tool-names.ts';
@@ -23,8 +25,8 @@ export interface JudgedTest {
   readonly notes: readonly LineNote[];
 }
 
-/** Judges the call of a test as its hook, its relay or `govern` would, in the example project. */
-export function judgeTestCall(test: RuleTest, rules: RuleSet): JudgedTest {
+/** Judges the call of a test as its hook, its relay or `govern` would in the example project, or as a run would. */
+export function judgeTestCall(test: RuleTest, rules: RuleSet, runTool?: ServerTool): JudgedTest {
   const { kind, text, input, context, branch } = test;
   const example = createExampleContext(branch === undefined ? {} : { context: { branch } });
   if (kind === 'run') return tryClientCall({ tool: 'Bash', input: { command: text } }, example, rules);
@@ -33,6 +35,8 @@ export function judgeTestCall(test: RuleTest, rules: RuleSet): JudgedTest {
     return tryClientCall({ tool: kind === 'read' ? 'Read' : 'Write', input: { file_path: path } }, example, rules);
   }
   if (isClientTool(text)) return tryClientCall({ tool: text, input }, example, rules);
+  if (runTool !== undefined)
+    return { ...tryServerCall(test, example, rules), judgement: predictRunTool(runTool, input, { rules }) };
   return text.includes('/') ? tryServerCall(test, example, rules) : tryTool({ tool: text, input, context }, rules);
 }
 

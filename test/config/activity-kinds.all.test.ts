@@ -120,7 +120,7 @@ describe('an action of an activity kind', () => {
   it("has its inputs and defaults in a rule's test", async () => {
     await load({ inputs: ['tenant'], payload: { properties: { currency: { default: 'EUR' } } } });
 
-    expect(createTrialReader(['pay'])('pay', { tenant: 'acme' })).toEqual({
+    expect(createTrialReader({ ruled: ['pay'], unlisted: [] })('pay', { tenant: 'acme' })).toEqual({
       input: { tenant: 'acme', currency: 'EUR' },
     });
   });

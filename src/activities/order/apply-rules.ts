@@ -1,7 +1,7 @@
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { findClosestName } from '../../values/closest-name.ts';
 import type { OrderAnswer } from '../../contract/orders.ts';
-import { ACTIONS_OWNER, ALL_AGENTS } from '../../contract/rules.ts';
+import { ACTIONS_OWNER, ALL_AGENTS, NO_KINDS } from '../../contract/rules.ts';
 import { shortenVersion } from '../../policy/rule-source.ts';
 import { describeFailures, runRuleTests } from '../../rules/run-tests.ts';
 import { createTrialReader } from '../../kinds/trial-input.ts';
@@ -27,7 +27,7 @@ export async function applyRules(order: Verified<'orderRules'>, store: Store): P
   }
   if (text === undefined) return { outcome: 'Invalid', message: 'text: is missing; send the contents of a rules file' };
   const { faults, version = '' } = loadRulesText(file, text);
-  const readInput = createTrialReader((await readKinds(store))?.ruled ?? []);
+  const readInput = createTrialReader((await readKinds(store)) ?? NO_KINDS);
   const refusal = faults ?? describeFailures(runRuleTests(file, text, readInput));
   if (refusal !== undefined) return { outcome: 'Invalid', message: `${refusal}\nNothing was applied.` };
   const isNew = await store.rules.save({ ...key, file, folder: null, version, faults: null, text }, order);

@@ -163,7 +163,7 @@ async function replay(
   const config = readConfig(process.env);
   const inForce = await readRulesInForce(config);
   const { sources } = inForce;
-  const kinds = findKindsToCheck(inForce);
+  const kinds = findKindsToCheck(config, inForce);
   warnings.push(...warnAboutKinds(options.file ?? RULES_FILE, loaded, kinds.unlisted, kinds));
   const file = options.file ?? findRulesFile(project);
   const choose = (call: PastToolCall): (Candidate & { readonly source: string }) | undefined => {
@@ -181,6 +181,7 @@ async function replay(
   return replayPastCalls(config, {
     days,
     agent,
+    kinds,
     inspect,
     choose(call) {
       // No rules would judge it today.

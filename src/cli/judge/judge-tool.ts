@@ -5,6 +5,7 @@ import { readConfig } from '../../config/config.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 import { JsonObject } from '../../contract/json.ts';
+import type { TrialInput } from '../../contract/rules.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { describeUses, toBudgetFields } from '../../judge/budget.ts';
@@ -15,8 +16,9 @@ import { findProjectFolder } from '../../judge/project.ts';
 import { atTime } from '../../integrations/coding-judge/rule-set.ts';
 import { DEFAULT_RULES } from '../../judge/default-rules.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
+import { predictRunTool } from '../../integrations/coding-judge/run-call.ts';
 import { judgeServerCall } from '../../integrations/coding-judge/server-call.ts';
-import { judgeTool, listFacts, weighTool } from '../../judge/tool-rules.ts';
+import { judgeTool, listFacts, weighTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { isClientTool } from '../../judge/tool-names.ts';
 import { findWrappedTool } from '../../integrations/mcp/wrapped-tool.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
@@ -24,7 +26,7 @@ import { loadHookRules } from '../../integrations/project-rules/hook-rules.ts';
 import { ensureEndPunctuation, escapeControls } from '../../values/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { rewordForAuthor } from '../../judge/display/author-reason.ts';
-import { BUILT_IN_COVERAGE, OWN_TOOL_COVERAGE } from '../../judge/display/coverage.ts';
+import { BUILT_IN_COVERAGE, OWN_TOOL_COVERAGE, RUN_TOOL_COVERAGE } from '../../judge/display/coverage.ts';
 import { explainSkippedRules } from '../../judge/skipped-rules.ts';
 import { EXIT, invalidInput } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr, formatFields } from '../output.ts';
@@ -80,20 +82,25 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   }
 
   const isLocal = agent === undefined || client !== undefined;
-  const kinds = findKindsToCheck(inForce);
+  const kinds = findKindsToCheck(config, inForce);
   const isAction = !hasKey && kinds.ruled.includes(tool);
-  const trial = isAction ? (await prepareTrialReader(config, inForce))(tool, input) : { input };
-  const call = { tool, input: trial.input, context: facts };
+  const trial: TrialInput = isAction ? (await prepareTrialReader(config, inForce))(tool, input) : { input };
+  const { runTool } = trial;
+  const call = { tool, input: trial.input, context: runTool ? undefined : facts };
   const ofActions = isAction ? inForce.actions : undefined;
   const source = tried ?? ofActions ?? (isLocal ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
   const wrapped = isLocal && !isAction ? findWrapped() : undefined;
   const kept = wrapped !== undefined && tried === undefined ? findKeptRules(config.dataFolder) : undefined;
   const loaded = atTime(kept?.loaded ?? source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, now);
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
-  const judgement = wrapped ? judgeServerCall(wrapped, { given: input, ...call }, loaded) : judgeTool(call, loaded);
+  const judge = (): ToolJudgement => {
+    if (runTool) return predictRunTool(runTool, input, loaded);
+    return wrapped ? judgeServerCall(wrapped, { given: input, ...call }, loaded) : judgeTool(call, loaded);
+  };
+  const judgement = judge();
   const { verdict, rule, fault, title, isIrreversible, budget, terms } = judgement;
   const matching = explainTool(call, loaded.rules);
-  const unset = context === undefined ? listFacts(loaded.rules, tool) : [];
+  const unset = context === undefined && !runTool ? listFacts(loaded.rules, tool) : [];
   const others = inForce.agents.filter((each) => agent === undefined && each.source?.loaded.version !== loaded.version);
   const names = abbreviateNameList(others.map((each) => each.agent));
   const asked = verdict === 'deny' || (verdict === 'allow' && budget === undefined) ? {} : terms;
@@ -130,14 +137,21 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
     return [
       fitText('', escapeControls(headline)),
       formatFields(rows.map(([name, text]) => [name, text && escapeControls(text)])),
-      fitText('', isAction ? ACTION_COVERAGE : describeCoverage(tool, wrapped)),
+      fitText('', isAction ? describeRunCoverage(runTool) : describeCoverage(tool, wrapped)),
       ...errors.map(formatConditionError),
     ].join('\n\n');
   });
   const warnings = wrapped ? [] : warnAboutKinds(basename(source?.file ?? RULES_FILE), loaded, [tool], kinds);
+  if (runTool && context !== undefined)
+    warnings.push("--context was ignored, because runs don't fetch facts for MCP tools");
   if (trial.caveat !== undefined) warnings.push(trial.caveat);
   for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;
+}
+
+function describeRunCoverage(runTool: ServerTool | undefined): string {
+  if (runTool === undefined) return ACTION_COVERAGE;
+  return `${runTool.isReading ? 'Judged as a read in a run.' : ACTION_COVERAGE} ${RUN_TOOL_COVERAGE}`;
 }
 
 function describeCoverage(tool: string, wrapped: ServerTool | undefined): string {

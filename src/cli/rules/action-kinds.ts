@@ -1,19 +1,21 @@
 import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import { readConfigFile, type ConfigFile } from '../../config/file.ts';
-import { sortKinds } from '../../config/kind-names.ts';
 import type { KindFields } from '../../contract/field-shape.ts';
 import { NO_KINDS, type ConfiguredKinds, type TrialReader } from '../../contract/rules.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { loadRulesFile } from '../../rules/file.ts';
 import { checkKind } from '../../rules/lint/lint-kinds.ts';
-import type { RulesInForce } from './agent-rules.ts';
+import { describeOwnKinds, type RulesInForce } from './agent-rules.ts';
 
 /** Returns the kinds to check rules against. A project's configuration counts even if this shell doesn't name it. */
-export function findKindsToCheck({ kinds }: RulesInForce): ConfiguredKinds {
+export function findKindsToCheck(config: Config, { kinds }: RulesInForce): ConfiguredKinds {
   if (kinds !== undefined) return kinds;
   const file = readProjectConfig();
-  return (file && sortKinds({ kinds: file.kinds, ruled: file.rules })) ?? NO_KINDS;
+  return (
+    (file && describeOwnKinds({ ...config, kinds: file.kinds, ruled: file.rules, mcpServers: file.mcpServers })) ??
+    NO_KINDS
+  );
 }
 
 /** Returns the rules that govern actions, from the same configuration as {@link findKindsToCheck}. */
@@ -25,7 +27,7 @@ export function findActionRules({ kinds, actions }: RulesInForce): LoadedRules |
 
 /** Returns the fields of the kinds that the rules govern. A kind that can't be loaded is left out. */
 export async function readKindFields(config: Config, inForce: RulesInForce): Promise<Record<string, KindFields>> {
-  const { ruled, fields } = findKindsToCheck(inForce);
+  const { ruled, fields } = findKindsToCheck(config, inForce);
   if (fields !== undefined || ruled.length === 0) return fields ?? {};
   // Slow to load.
   const { loadConfiguredKind } = await import('../../config/kinds.ts');
@@ -33,7 +35,7 @@ export async function readKindFields(config: Config, inForce: RulesInForce): Pro
   // Loading a module runs its code, so only a configuration that this shell names may do that.
   const sources =
     inForce.kinds === undefined
-      ? (readProjectConfig()?.kinds ?? []).filter((kind) => 'activity' in kind)
+      ? (readProjectConfig()?.kinds ?? []).filter((kind) => !('module' in kind))
       : config.kinds;
   const results = await Promise.allSettled(sources.filter(({ name }) => ruled.includes(name)).map(loadConfiguredKind));
   const loaded = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
@@ -50,13 +52,13 @@ function readProjectConfig(): ConfigFile | undefined {
 
 /** Loads the modules that the configuration names. Without them, the reader says that it judges the written input. */
 export async function prepareTrialReader(config: Config, inForce: RulesInForce): Promise<TrialReader> {
-  const { ruled } = findKindsToCheck(inForce);
-  if (ruled.length === 0) return (_tool, input) => ({ input });
+  const kinds = findKindsToCheck(config, inForce);
+  if (kinds.ruled.length === 0) return (_tool, input) => ({ input });
   // Slow to load.
   const { loadConfiguredKinds } = await import('../../config/kinds.ts');
   const { createTrialReader } = await import('../../kinds/trial-input.ts');
   await loadConfiguredKinds(config).catch(() => undefined);
-  return createTrialReader(ruled);
+  return createTrialReader(kinds);
 }
 
 /** Returns a warning for each rule that names one of these kinds without governing it. */

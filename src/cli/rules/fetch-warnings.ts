@@ -2,7 +2,7 @@ import { readKnownServer } from '../../config/mcp/files.ts';
 import { followWrappedFiles } from '../../config/mcp/moved.ts';
 import { identifyServer } from '../../config/mcp/wrapped.ts';
 import { isReadingName } from '../../contract/reading-name.ts';
-import { listToolGlobs } from '../../contract/tool-name.ts';
+import { listToolGlobs, toServerName } from '../../contract/tool-name.ts';
 import { planFacts } from '../../judge/facts/plan.ts';
 import type { Arguments, FactSource, NamedSource } from '../../judge/facts/source.ts';
 import { adviseOnUnmarked } from '../../judge/facts/unmarked.ts';
@@ -30,8 +30,10 @@ export function warnAboutFetches(
   // Beside a mistake, the facts are those of an earlier version.
   if (sources === undefined || loaded.faults !== undefined) return [];
   const servers = listPinnedServers(project, dataFolder);
-  // A kind looks up its own facts, so its rules need no wrapped server.
-  const lines = loaded.rules.lines.filter(({ text }) => !listToolGlobs(text).every((glob) => kinds.includes(glob)));
+  // A kind looks up its own facts, and wrapping a run's MCP server wouldn't give it any.
+  const ofRuns = kinds.map((kind) => kind.replace(/\/.*/, '/'));
+  const isForRuns = (glob: string): boolean => ofRuns.includes(toServerName(glob).replace(/\/.*/, '/'));
+  const lines = loaded.rules.lines.filter(({ text }) => !listToolGlobs(text).every(isForRuns));
   const rules = { ...loaded.rules, lines };
   return Object.entries(sources).flatMap(([name, source]) => {
     const causes = servers

@@ -49,7 +49,7 @@ export async function prepareFindings(config: Config, given?: RulesInForce): Pro
     facts: new Map(Object.entries(facts)),
     tools: new Map(tools.map((each) => [each.tool, new Set(each.arguments)])),
   };
-  const { ruled, unlisted } = findKindsToCheck(inForce);
+  const { ruled, unlisted } = findKindsToCheck(config, inForce);
   const fields = await readKindFields(config, inForce);
   const actions = findActionRules(inForce);
   return (file, loaded, isForActions = actions !== undefined && areSameRules(loaded, actions)) => {

@@ -43,7 +43,7 @@ export function checkKindFields(
   return [...new Set([...messages, ...checkEditable(owner, payloads, editable)])];
 }
 
-function appliesTo(line: RuleLine, tool: string): boolean {
+export function appliesTo(line: RuleLine, tool: string): boolean {
   return namesTool(line, tool) && !line.except?.some(({ text }) => matchesTool(text, tool));
 }
 

@@ -1,8 +1,10 @@
+import { isMcpKind } from '../../contract/dispatch/kinds.ts';
 import type { ConfiguredKinds } from '../../contract/rules.ts';
 import { parseYaml } from '../../files/yaml.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { isEmptyRulesFile, RULES_FILE } from '../file.ts';
 import { checkKindFields } from './lint-fields.ts';
+import { checkRunFacts } from './lint-kinds.ts';
 import { lintApprovers, lintRules, type Finding, type KnownNames } from './lint.ts';
 
 /** Returns all warnings about a valid rules file. Set `known.kinds.fields` only if it governs the actions of runs. */
@@ -16,7 +18,10 @@ export function lintActionRules(loaded: LoadedRules, kinds: ConfiguredKinds): Fi
   if (loaded.faults !== undefined || kinds.ruled.length === 0) return [];
   const { fields = {} } = kinds;
   const unknown = loaded.rules.lines.flatMap((rule) =>
-    checkKindFields(rule, fields, new Map()).map((message) => ({ line: rule.line, message })),
+    [...checkKindFields(rule, fields, new Map()), ...checkRunFacts(rule, kinds)].map((message) => ({
+      line: rule.line,
+      message,
+    })),
   );
   const approvers = lintApprovers(loaded.rules, { people: [], groups: [] });
   return sortByLine([...lintText(loaded, { ...kinds, fields }), ...unknown, ...approvers]);
@@ -29,8 +34,10 @@ export function formatRuleFinding(file: string, { line, message }: Finding): str
 function lintText(loaded: LoadedRules, kinds: ConfiguredKinds | undefined): Finding[] {
   if (loaded.text === undefined) return [];
   if (!isEmptyRulesFile(loaded)) return parseYaml(RULES_FILE, loaded.text).listWarnings('rules');
-  if (kinds?.fields === undefined || kinds.ruled.length === 0) return [];
-  const message = `the file is empty, but rules.kinds lists ${kinds.ruled.join(', ')}; restore its rules, or remove rules.kinds from the configuration file`;
+  // MCP tools are under the rules without being listed.
+  const listed = kinds?.ruled.filter((kind) => !isMcpKind(kind)) ?? [];
+  if (kinds?.fields === undefined || listed.length === 0) return [];
+  const message = `the file is empty, but rules.kinds lists ${listed.join(', ')}; restore its rules, or remove rules.kinds from the configuration file`;
   return [{ line: undefined, message }];
 }
 

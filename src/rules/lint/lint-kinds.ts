@@ -1,7 +1,8 @@
-import { BuiltInKind } from '../../contract/dispatch/kinds.ts';
+import { BuiltInKind, isMcpKind } from '../../contract/dispatch/kinds.ts';
 import type { ConfiguredKinds } from '../../contract/rules.ts';
 import { listToolGlobs } from '../../contract/tool-name.ts';
 import { namesTool, type RuleLine } from '../../judge/rule-line.ts';
+import { appliesTo } from './lint-fields.ts';
 
 /** Returns the kinds that the rules don't govern. A tool can have a built-in kind's name, such as `git_push`. */
 export function listUngovernedKinds({ ruled, unlisted }: ConfiguredKinds, seenTools: readonly string[]): string[] {
@@ -21,4 +22,15 @@ export function checkKind(line: RuleLine, kind: string, { ruled, unlisted }: Con
   return BuiltInKind.safeParse(kind).success && globs.includes(kind)
     ? `${problem}, and built-in kinds can't be listed in rules.kinds; restrict them in the pipeline or with approval rules`
     : undefined;
+}
+
+/** Returns a warning if a rule reads facts about an MCP tool of the runs. */
+export function checkRunFacts(line: RuleLine, { ruled }: ConfiguredKinds): string[] {
+  const fact = line.facts?.[0];
+  const tool = fact && ruled.find((name) => isMcpKind(name) && appliesTo(line, name));
+  if (fact === undefined || tool === undefined) return [];
+  const effect = line.verdict === 'allow' ? 'may never allow it' : 'can stop every call to it';
+  return [
+    `runs don't fetch facts for MCP tools, so ${['context', ...fact].join('.')} is always missing for ${tool}, and this rule ${effect}; only use "input" for that tool`,
+  ];
 }

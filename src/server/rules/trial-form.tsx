@@ -42,7 +42,7 @@ export function TrialForm({ viewer, shown, tried }: TrialProps): Html {
               name="tool"
               value={tool}
               required
-              placeholder={isAgent ? (shown.kinds?.[0] ?? 'refund') : 'git push --force'}
+              placeholder={isAgent ? (shown.kinds?.ruled[0] ?? 'refund') : 'git push --force'}
               {...LITERAL}
               {...(errors.tool && INVALID_FIELD)}
             />

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { MAX_CALL_BYTES } from '../../contract/call/call.ts';
 import { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
+import { NO_KINDS } from '../../contract/rules.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { Context } from '../../judge/context.ts';
 import { explainCall, explainTool, formatLineNotes } from '../../integrations/coding-judge/explain.ts';
@@ -10,6 +11,7 @@ import { createLocalContext } from '../../integrations/coding-judge/local-contex
 import { judgeCall, judgeInTime, weighParts } from '../../integrations/coding-judge/rule-set.ts';
 import { toCodedReason } from '../../judge/grounds.ts';
 import type { Permission } from '../../judge/rules.ts';
+import { predictRunTool } from '../../integrations/coding-judge/run-call.ts';
 import { judgeServerCall } from '../../integrations/coding-judge/server-call.ts';
 import { judgeTool, weighTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { findWrappedTool, type Machine } from '../../integrations/mcp/wrapped-tool.ts';
@@ -52,20 +54,26 @@ export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, mac
   if (typeof input === 'string') return { field: 'input', problem: input };
   if (typeof context === 'string') return { field: 'facts', problem: context };
   const { sort, id, source, loaded, kinds } = shown;
-  if (kinds?.includes(tool) === false)
-    return { field: 'tool', problem: `These rules only govern ${kinds.join(', ')}.` };
+  if (kinds?.ruled.includes(tool) === false)
+    return { field: 'tool', problem: `These rules only govern ${kinds.ruled.join(', ')}.` };
   if (!isForCodingAgents(sort)) {
-    const read = createTrialReader(kinds ?? [])(tool, input ?? {});
+    const read = createTrialReader(kinds ?? NO_KINDS)(tool, input ?? {});
+    const { runTool } = read;
+    if (runTool && context)
+      return { field: 'facts', problem: "Runs don't fetch facts for MCP tools. Leave this empty." };
     const [call, faults] = [{ tool, input: read.input, context }, source?.faults ?? undefined];
-    const verdict = toVerdict(judgeTool(call, { ...loaded, faults }));
+    const verdict = toVerdict(
+      runTool
+        ? predictRunTool(runTool, read.input, { ...loaded, faults }, () => createPlace(runTool.folder, mayReadFiles))
+        : judgeTool(call, { ...loaded, faults }),
+    );
     if (faults !== undefined) return verdict;
     const errors = explainSkippedRules(loaded.rules, (each, evaluate) => weighTool(call, each, evaluate));
     const notes = formatLineNotes(explainTool(call, loaded.rules));
     return { ...verdict, notes: read.caveat === undefined ? notes : [...notes, read.caveat], errors };
   }
   const folder = sort === 'project' ? dirname(id) : '/project';
-  const local = createLocalContext(folder, true);
-  const place: Context = mayReadFiles ? local : { ...local, readFile: () => undefined };
+  const place = createPlace(folder, mayReadFiles);
   const explain = (call: ClientToolCall): Pick<TrialVerdict, 'notes' | 'errors'> => {
     const commands = judgeInTime(call, place);
     return {
@@ -92,6 +100,11 @@ export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, mac
   const [, server, name] = SERVER_TOOL.exec(tool) ?? [];
   if (server === undefined || name === undefined) return judgeOfClient({ tool, input });
   return judgeOfServer({ server, name, isReading: false, folder }, input);
+}
+
+function createPlace(folder: string, mayReadFiles: boolean): Context {
+  const local = createLocalContext(folder, true);
+  return mayReadFiles ? local : { ...local, readFile: () => undefined };
 }
 
 /** Returns undefined for an empty field, and a text for a mistake. */

@@ -1,5 +1,6 @@
 import { listMcpKinds, listReadNames } from '../../contract/dispatch/mcp-server.ts';
-import { findRunTool, judgeRunTool } from '../../integrations/mcp/runs/judge.ts';
+import { judgeRunTool } from '../../integrations/coding-judge/run-call.ts';
+import { findRunTool } from '../../integrations/mcp/runs/judge.ts';
 import {
   createActionRules,
   followActionRules,

@@ -1,0 +1,38 @@
+import type { JsonObject } from '../../contract/json.ts';
+import type { ServerTool } from '../../contract/mcp.ts';
+import type { Context } from '../../judge/context.ts';
+import type { LoadedRules } from '../../judge/loaded-rules.ts';
+import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
+import { judgeServerCall } from './server-call.ts';
+
+type GetContext = () => Context;
+
+/** Judges a call as the relay does, by the user's rules and the built-in ones. A read that no rule matches is allowed. */
+export function judgeRunTool(
+  tool: ServerTool,
+  input: JsonObject,
+  loaded: LoadedRules,
+  getContext?: GetContext,
+): ToolJudgement {
+  const judged = judgeServerCall(tool, { given: input, input }, loaded, getContext);
+  if (judged.rule === 'reading-tool')
+    return { ...judged, because: 'the configuration lists this tool under "read", and no rule matches' };
+  // For a run, an action that no rule matches is like that of any other kind.
+  return judged.rule === 'changing-tool' ? judgeTool({ tool: `${tool.server}/${tool.name}`, input }, loaded) : judged;
+}
+
+/** For trials and tests. A run refuses a read that would need an approval or a budget, so that's a denial here. */
+export function predictRunTool(
+  tool: ServerTool,
+  input: JsonObject,
+  loaded: LoadedRules,
+  getContext?: GetContext,
+): ToolJudgement {
+  const judged = judgeRunTool(tool, input, loaded, getContext);
+  const { verdict, rule, line, budget = [] } = judged;
+  if (!tool.isReading || verdict === 'deny' || (verdict === 'allow' && budget.length === 0)) return judged;
+  const cause =
+    budget.length === 0 ? "needs an approval, which a read can't get" : 'has a budget, which only counts actions';
+  const because = `the rule ${cause}; list the tool under "actions" instead of "read", or change the rule`;
+  return { verdict: 'deny', rule, because, terms: {}, ...(line !== undefined && { line }) };
+}
