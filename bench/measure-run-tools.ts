@@ -12,7 +12,7 @@ import { TASK_QUEUE } from './workflow-agents/workers.ts';
 
 const [ACTIVITY, MCP] = ['pay', 'bank/pay'];
 
-/** Compares a step that calls an MCP tool with one that runs an activity kind. */
+/** Compares a step that calls an MCP tool with one that runs an activity kind, and a read with that step. */
 export async function measureRunTools(environment: BenchEnvironment, { many }: Size['planSteps']): Promise<Figure[]> {
   const measure = async (setup: AgentSetup): Promise<Figure[]> => {
     await setup.workers.start();
@@ -23,6 +23,9 @@ export async function measureRunTools(environment: BenchEnvironment, { many }: S
     const first = await measureStep(ACTIVITY, many, setup);
     const mcpMs = ((await measureStep(MCP, many, setup)) + (await measureStep(MCP, many, setup))) / 2;
     const activityMs = (first + (await measureStep(ACTIVITY, many, setup))) / 2;
+    // The first run warms up the code for reads.
+    await measureRead(many, setup);
+    const readMs = await measureRead(many, setup);
     return [
       {
         name: "processor time of an MCP tool's step against an activity kind's",
@@ -31,6 +34,14 @@ export async function measureRunTools(environment: BenchEnvironment, { many }: S
         mandate: mcpMs,
         goal: { atMost: 1 },
         note: `"bare" is Mandate with an activity kind. Each plan has ${many} steps, and includes planning`,
+      },
+      {
+        name: "processor time of a read against an MCP tool's step",
+        unit: 'ms',
+        bare: mcpMs,
+        mandate: readMs,
+        goal: { atMost: 1 },
+        note: `"bare" is that step. The run makes ${many} reads, one after another`,
       },
     ];
   };
@@ -45,7 +56,7 @@ async function prepareKinds(folder: string): Promise<object> {
   const payload = declareTools(folder)[0]?.inputSchema;
   return {
     kinds: [{ name: ACTIVITY, activity: 'readMetrics', taskQueue: TASK_QUEUE, payload }],
-    mcp: { bank: { command: BANK_COMMAND, actions: ['pay'] } },
+    mcp: { bank: { command: BANK_COMMAND, read: ['hold'], actions: ['pay'] } },
     rules: { kinds: 'all', file },
   };
 }
@@ -74,4 +85,22 @@ async function measureStep(kind: string, count: number, { environment, store, wo
   const done = effects.filter(({ status }) => status === 'completed').length;
   if (done !== count) throw new Error(`Run ${runId} completed ${done} of ${count} steps: ${JSON.stringify(stages)}`);
   return usedMs / count;
+}
+
+async function measureRead(count: number, { environment, workers }: AgentSetup): Promise<number> {
+  const mandate = createMandate(environment.client);
+  const usedBefore = await workers.measureProcessorMs();
+  const agent = { id: 'reader', workflow: 'readAll', objective: 'Read every balance.' };
+  const { runId } = await mandate.start({
+    requester: 'gus',
+    inputs: { count },
+    pipeline: {
+      name: 'balances',
+      inputs: { count: { type: 'number' } },
+      stages: [{ kind: 'agent', name: 'work', agent, reads: ['bank'] }],
+    },
+  });
+  const { status, stages } = await mandate.result(runId);
+  if (status !== 'completed') throw new Error(`Run ${runId} ended as ${status}: ${JSON.stringify(stages)}`);
+  return ((await workers.measureProcessorMs()) - usedBefore) / count;
 }

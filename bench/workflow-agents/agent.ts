@@ -1,5 +1,5 @@
-import { condition, setHandler } from '@temporalio/workflow';
-import { propose, type Turn } from '../../src/turn.ts';
+import { ApplicationFailure, condition, setHandler } from '@temporalio/workflow';
+import { propose, read, type Turn } from '../../src/turn.ts';
 import { oncall as runToolLoop } from '../../test/workflows/workflow-agent/fixtures/workflows.ts';
 import { planSignal, type Notices } from './messages.ts';
 
@@ -32,6 +32,15 @@ export async function payAll({ inputs: { count, kind = '' }, phase, runId }: Tur
     ),
   );
   return 'One payment for each vendor.';
+}
+
+/** Reads one after another, as a model does. */
+export async function readAll({ inputs: { count } }: Turn): Promise<string> {
+  for (let index = 0; index < Number(count); index += 1) {
+    const result = await read('bank/hold', { to: `vendor-${index}` });
+    if (result.outcome !== 'read') throw ApplicationFailure.nonRetryable(JSON.stringify(result));
+  }
+  return 'Every balance was read.';
 }
 
 /** Each proposal has an ID that the agent has read. */

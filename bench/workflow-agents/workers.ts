@@ -40,7 +40,10 @@ export async function prepareWorkers(
   sections: object = {},
 ): Promise<Workers> {
   const config = path.join(folder, 'workflow-agents.json');
-  const workflows = ['oncall', 'notifyAll', 'notifyNext', 'payAll'].map((name) => ({ name, taskQueue: TASK_QUEUE }));
+  const workflows = ['oncall', 'notifyAll', 'notifyNext', 'payAll', 'readAll'].map((name) => ({
+    name,
+    taskQueue: TASK_QUEUE,
+  }));
   await writeFile(config, JSON.stringify({ workflows, ...sections }));
   const env = {
     ...settings,
