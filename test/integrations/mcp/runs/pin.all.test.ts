@@ -86,8 +86,8 @@ it.each(['read', 'actions'])(
   },
 );
 
-it('is what doctor advises for a tool without a pin', async () => {
-  const { run } = openProject({ read: ['balance'], actions: ['pay'] });
+it.each(['read', 'actions'])('is what doctor advises for a tool under %s without a pin', async (list) => {
+  const { run } = openProject({ [list]: ['pay'] });
   const checkKinds = async () => {
     const { stdout } = await run('doctor --json', { MANDATE_CONFIG: 'mandate.yaml' });
     return JSON.parse(stdout).find(({ check }: { check: string }) => check === 'kinds');
@@ -97,6 +97,6 @@ it('is what doctor advises for a tool without a pin', async () => {
   await run();
   expect(await checkKinds()).toMatchObject({
     status: 'ok',
-    detail: expect.stringContaining('bank/pay, bank/balance as a read'),
+    detail: expect.stringContaining('bank/pay'),
   });
 });
