@@ -22,6 +22,8 @@ const SHORT_SECRET = 4;
 
 /** Shorter secrets are also ordinary parts of results. */
 export const LONG_SECRET = 12;
+/** A run's results are stored, so it also hides shorter ones. */
+export const RUN_SECRET = 8;
 
 type Named = readonly [name: string, value: string];
 
@@ -32,11 +34,20 @@ export interface Redact {
   readonly findPlaceholder: (text: string) => string | undefined;
 }
 
-/** Returns a function that replaces the credentials of a server, wherever they are in its settings. */
-export function createRedactor(launch: Launch, baseEnv: McpServer['baseEnv'] = {}, shortest = SHORT_SECRET): Redact {
+/**
+ * Returns a function that replaces the credentials of a server, wherever they are in its settings. Those that aren't
+ * `declared` are recognized by their name or shape.
+ */
+export function createRedactor(
+  launch: Launch,
+  baseEnv: McpServer['baseEnv'] = {},
+  shortest = SHORT_SECRET,
+  declared: Readonly<Record<string, string>> = {},
+): Redact {
   const placeholders = new Map<string, string>();
-  for (const [name, value] of [...listValues(launch), ...listProxyParts(baseEnv)]) {
-    if (value.length < shortest || !isCredential(name, value)) continue;
+  const guessed = [...listValues(launch), ...listProxyParts(baseEnv)].filter((named) => isCredential(...named));
+  for (const [name, value] of [...guessed, ...Object.entries(declared)]) {
+    if (value.length < shortest) continue;
     // Servers also print them inside JSON and inside addresses.
     const forms = [value, JSON.stringify(value).slice(1, -1), encodeURIComponent(value.toWellFormed())];
     for (const form of forms) placeholders.set(form, `[redacted ${name}]`);
@@ -48,10 +59,12 @@ export function createRedactor(launch: Launch, baseEnv: McpServer['baseEnv'] = {
     if (typeof value === 'string') return value.replaceAll(pattern, (found) => placeholders.get(found) ?? '');
     if (typeof value !== 'object' || value === null) return value;
     const before = Object.entries(value);
+    // A secret can be a field's name too, as in a usage report by key.
     const after = before.map(
-      ([name, each]: [string, unknown]) => [name, isOpaque(value, name) ? each : redact(each)] as const,
+      ([name, each]: [string, unknown]) =>
+        [redact(name) as string, isOpaque(value, name) ? each : redact(each)] as const,
     );
-    if (after.every(([, each], index) => each === before[index]?.[1])) return value;
+    if (after.every(([name, each], index) => name === before[index]?.[0] && each === before[index][1])) return value;
     return Array.isArray(value) ? after.map(([, each]) => each) : Object.fromEntries(after);
   };
   const findPlaceholder = (text: string): string | undefined =>

@@ -32,6 +32,7 @@ export class RemoteLink implements ServerLink {
   private readonly launch: Extract<Launch, { url: string }>;
   private readonly events: LinkEvents;
   private readonly auth: RemoteAuth | undefined;
+  private readonly redact: (text: string) => string;
   private readonly closing = new AbortController();
   /** The requests that are cancelled by the end of their connection. */
   private readonly streams = new Map<unknown, AbortController>();
@@ -41,10 +42,16 @@ export class RemoteLink implements ServerLink {
   /** Later messages must not overtake those that open the session. */
   private opened: Promise<unknown> = Promise.resolve();
 
-  constructor(launch: RemoteLink['launch'], events: LinkEvents, auth?: RemoteAuth) {
+  constructor(
+    launch: RemoteLink['launch'],
+    events: LinkEvents,
+    auth?: RemoteAuth,
+    redact = (text: string): string => text,
+  ) {
     this.launch = launch;
     this.events = events;
     this.auth = auth;
+    this.redact = redact;
     this.endpoint = launch.url;
     setMaxListeners(0, this.closing.signal);
     if (launch.isSse === true) this.opened = new Promise<void>((resolve) => void this.openSse(resolve));
@@ -136,7 +143,11 @@ export class RemoteLink implements ServerLink {
     const isAnswer = typeof error?.code === 'number' && status !== 401 && (isRefused || id === packet.rpc.id);
     if (isAnswer && isRequest(packet))
       return this.events.onPacket({ ...answerWith(packet, { error }), status }, packet.rpc.id);
-    const detail = (response.headers.location ?? text).replaceAll(/\s+/g, ' ').trim().slice(0, 300);
+    // Half of a secret would no longer be recognized.
+    const detail = this.redact(response.headers.location ?? text)
+      .replaceAll(/\s+/g, ' ')
+      .trim()
+      .slice(0, 300);
     const what = status === 401 ? 'refuses the credentials with' : 'has answered with';
     const why = `${what} HTTP status ${status}${detail && `: ${detail}`}`;
     const isTemporary = status === 429;

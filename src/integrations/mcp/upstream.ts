@@ -1,5 +1,5 @@
 import type { Launch, McpServer } from '../../contract/mcp.ts';
-import { createRedactor, LONG_SECRET, type Redact } from './credentials.ts';
+import { createRedactor, LONG_SECRET, RUN_SECRET, type Redact } from './credentials.ts';
 import type { LinkEvents, NoAnswer, ServerLink } from './link.ts';
 import { startLocal } from './local.ts';
 import {
@@ -45,6 +45,8 @@ export interface UpstreamOptions {
   /** Called when a process or session has ended, whose successor may have other tools. */
   readonly onReset?: () => void;
   readonly renewLogin?: RenewLogin | undefined;
+  /** The variables that a run's configuration declares as the server's credentials. */
+  readonly credentials?: Readonly<Record<string, string>>;
 }
 
 export interface Sending {
@@ -58,6 +60,8 @@ export interface Sending {
   readonly onLate?: (answer: Packet) => void;
   /** Set if the client must neither see the request nor give it input. */
   readonly isHidden?: true;
+  /** Set if the request was only checked against this session's tools, so that a new session must not get it. */
+  readonly isBoundToSession?: boolean;
 }
 
 interface Connection {
@@ -90,13 +94,14 @@ export class Upstream {
     this.options = options;
     this.server = options.server;
     this.startSeconds = Math.min(Math.max(START_SECONDS, this.server.launch.startSeconds ?? 0), LONGEST_START_SECONDS);
-    this.redact = createRedactor(this.server.launch, this.server.baseEnv, LONG_SECRET);
+    this.redact = this.createRedactor(this.server.launch);
   }
 
   /** Sends a request at most once, unless the server refuses it for its expired session. Never rejects. */
   async request(packet: Packet, sending: Sending = {}): Promise<Packet | NoAnswer> {
     let outcome = await this.attempt(packet, sending);
-    if ('why' in outcome && outcome.isExpired === true) outcome = await this.attempt(packet, sending);
+    if ('why' in outcome && outcome.isExpired === true && sending.isBoundToSession !== true)
+      outcome = await this.attempt(packet, sending);
     if ('why' in outcome) return outcome;
     if (outcome.rpc.error === undefined) this.remember(packet);
     return outcome;
@@ -177,6 +182,7 @@ export class Upstream {
             launch,
             events,
             createStoredAuth(server, this.options, (header) => this.hide(launch, header)),
+            (text) => this.redact(text),
           )
         : startLocal({ ...server, launch }, folder, this.redact, events);
     const connection: Connection = { link, waiting, ready: Promise.resolve(undefined) };
@@ -187,7 +193,12 @@ export class Upstream {
 
   private hide(launch: Extract<Launch, { url: string }>, Authorization: string): void {
     const headers = { ...launch.headers, Authorization };
-    this.redact = createRedactor({ ...launch, headers }, this.server.baseEnv, LONG_SECRET);
+    this.redact = this.createRedactor({ ...launch, headers });
+  }
+
+  private createRedactor(launch: Launch): Redact {
+    const { credentials } = this.options;
+    return createRedactor(launch, this.server.baseEnv, credentials ? RUN_SECRET : LONG_SECRET, credentials);
   }
 
   private async restore(connection: Connection): Promise<NoAnswer | undefined> {

@@ -108,7 +108,8 @@ function isInOtherValue(row: StepRow, text: string, { values }: Step): boolean {
 
 /** `admin` isn't in "admin-portal", nor `ana@corp.com` in "jo.ana@corp.com". */
 function hasWords(title: string, text: string): boolean {
-  for (let at = title.indexOf(text); at !== -1 && text !== ''; at = title.indexOf(text, at + 1)) {
+  if (text === '') return false;
+  for (let at = title.indexOf(text); at !== -1; at = title.indexOf(text, at + 1)) {
     const startsWord = /(?:^|\s)["“'‘(#]?$/.test(title.slice(0, at));
     if (startsWord && /^(?:['’]s)?["”'’)]?[.,:;]?(?:\s|$)/.test(title.slice(at + text.length))) return true;
   }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { Json, JsonObject } from '../../../contract/json.ts';
 import type { ExecutionResult } from '../../../kinds/define-kind.ts';
@@ -21,12 +22,16 @@ export function readToolOutcome(
   answer: Packet,
 ): ExecutionResult {
   if (needsInput(answer)) throw new Error("The tool has asked for input, which Mandate can't give.");
-  const error = findToolError(server, answer);
-  if (error === undefined) return { happened: readReceipt(answer) };
+  const error = findToolError(server, answer) ?? findReturnedError(answer);
+  if (error === undefined) {
+    if (!isRecord(answer.rpc.result)) throw new Error('The server has answered without a result.');
+    return { happened: readReceipt(answer) };
+  }
 
-  // An error that the server didn't mark can report a timeout too.
-  const marked = readError(answer.rpc) === undefined ? createPacket({ result: { ...refuse(error) } }) : answer;
-  const { outcome } = readOutcome(marked, false);
+  // A timeout may only show in an error's details, or in an error that the server didn't mark.
+  const { error: rejection } = answer.rpc;
+  const marked = rejection ? { error: { ...rejection, message: error } } : { result: { ...refuse(error) } };
+  const { outcome } = readOutcome({ ...answer, ...createPacket(marked) }, false);
   const text = ensureEndPunctuation(truncateWithEllipsis(error.trim() || 'The error has no text', MAX_ERROR));
   if (outcome === 'unknown') throw new Error(`The tool reported an error: ${text}`);
   // Any other error doesn't say how far the tool got, unless the server refused the call or the operator vouches for it.
@@ -37,12 +42,23 @@ export function readToolOutcome(
   );
 }
 
-/** Also finds the errors that a server returns as ordinary results. */
+/** Returns an error that the server has marked, with its details, or a result that matches the server's `errors`. */
 export function findToolError({ errors }: RunServer, answer: Packet): string | undefined {
   const marked = readError(answer.rpc);
-  if (marked !== undefined) return marked;
-  const text = readResultText(answer);
-  return matchesAny(errors, text) ? text : readReturnedError(readReceipt(answer));
+  if (marked === undefined) {
+    const text = readResultText(answer);
+    return matchesAny(errors, text) ? text : undefined;
+  }
+  const details = answer.rpc.error?.data ?? readStructured(answer);
+  if (details === undefined || details === null || isNestedTooDeeply(details)) return marked;
+  const text = typeof details === 'string' ? details : JSON.stringify(details);
+  return marked.includes(text) || isDeepStrictEqual(parseJson(marked), details) ? marked : `${marked} ${text}`.trim();
+}
+
+/** The text counts too, because FastMCP wraps a tool's result in its structured content. */
+function findReturnedError(answer: Packet): string | undefined {
+  const results = [readStructured(answer), parseJson(readResultText(answer))].filter(isRecord);
+  return results.map(readReturnedError).find((error) => error !== undefined);
 }
 
 /** Returns a result as a model reads it. */

@@ -1,11 +1,10 @@
-import { statSync } from 'node:fs';
 import path from 'node:path';
 import type { Config } from '../../../config/config.ts';
 import { PINS_FILE, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { ServerTool } from '../../../contract/mcp.ts';
 import type { ConfiguredKinds, ServerPlace } from '../../../contract/rules.ts';
-import { expandHome } from '../../../files/home.ts';
 import { describeMachine } from '../wrapped-tool.ts';
+import { listRoots } from './launch.ts';
 
 type Settings = Pick<Config, 'mcpServers' | 'dataFolder' | 'ruled' | 'rulesFile'>;
 
@@ -42,18 +41,4 @@ function describePlace(server: RunServer, config: Settings, { env, privateFiles 
   const beside = ['mandate.yaml', PINS_FILE, '.env'].map((file) => path.join(folder, file));
   const ownFiles = [...beside, path.resolve(config.rulesFile ?? config.ruled.file), ...privateFiles];
   return { folder, ...describeMachine({ dataFolder: config.dataFolder, env }), ownFiles, roots: listRoots(server) };
-}
-
-/** A file server resolves a relative path against the folders that it was given. */
-function listRoots({ command = [], folder }: RunServer): string[] {
-  const named = command.slice(1).map((word) => path.resolve(folder, expandHome(word.replace(/^--[\w-]+=/, ''))));
-  return named.filter(isFolder);
-}
-
-function isFolder(location: string): boolean {
-  try {
-    return statSync(location).isDirectory();
-  } catch {
-    return false;
-  }
 }

@@ -1,6 +1,8 @@
+import { statSync } from 'node:fs';
 import path from 'node:path';
 import { insertCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import { mapTexts, type Launch, type McpServer } from '../../../contract/mcp.ts';
+import { expandHome } from '../../../files/home.ts';
 
 // What programs need to start, to find their caches and to reach the network. None is one of Mandate's secrets.
 const INHERITED =
@@ -27,4 +29,34 @@ export function describeLaunch(
     launch: 'url' in launch ? launch : { ...launch, env: { ...listed, ...launch.env } },
     baseEnv: { ...Object.fromEntries(inherited), PATH },
   };
+}
+
+/** Says why a server can't start with these values of its variables. */
+export function findCredentialProblem(
+  server: RunServer,
+  credentials: Readonly<Record<string, string>>,
+): string | undefined {
+  const variables = Object.entries(credentials);
+  const missing = variables.filter(([, value]) => value === '').map(([name]) => name);
+  if (missing.length > 0) return `The MCP server ${server.name} needs ${missing.join(', ')}, which isn't set.`;
+
+  // The worker judges paths, and doesn't have the executor's variables.
+  const [name] = variables.find(([, value]) => server.command !== undefined && findFolder(server, value)) ?? [];
+  if (name === undefined) return undefined;
+  return `The MCP server ${server.name} gets a folder through ${name}, where the rules can't see it. Write the folder into "command" or "env" instead.`;
+}
+
+/** A file server resolves a relative path against the folders that it was given. */
+export function listRoots(server: RunServer): string[] {
+  const words = [...(server.command?.slice(1) ?? []), ...Object.values(server.env ?? {})];
+  return words.flatMap((word) => findFolder(server, word.replace(/^--[\w-]+=/, '')) ?? []);
+}
+
+function findFolder({ folder }: RunServer, word: string): string | undefined {
+  const location = path.resolve(folder, expandHome(word));
+  try {
+    return statSync(location).isDirectory() ? location : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -2,23 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Tool } from '@modelcontextprotocol/server';
 import { listServerCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { JsonObject } from '../../../contract/json.ts';
-import { isRecord } from '../../../values/own-value.ts';
-import { listSecretSpellings, redactKnownSecrets } from '../../../values/secrets.ts';
 import { readToolPages } from '../catalog.ts';
 import { PIN_COMMAND, readPinnedTool } from '../kinds/pins.ts';
 import type { NoAnswer } from '../link.ts';
-import {
-  answerWith,
-  changePacket,
-  createOwnRequest,
-  createPacket,
-  isRequest,
-  RPC_CODES,
-  type Packet,
-} from '../message.ts';
+import { answerWith, createOwnRequest, createPacket, isRequest, RPC_CODES, type Packet } from '../message.ts';
 import { HANDSHAKE_VERSIONS } from '../stand-in.ts';
 import { Upstream } from '../upstream.ts';
-import { describeLaunch } from './launch.ts';
+import { describeLaunch, findCredentialProblem } from './launch.ts';
 
 // Without capabilities, a server can't ask for a model, for input or for other folders.
 const HANDSHAKE = {
@@ -28,8 +18,6 @@ const HANDSHAKE = {
 };
 // A remote server may be redeployed without telling its clients.
 const LIST_VALID_MS = 60_000;
-// A shorter value is also an ordinary part of results.
-const MIN_SECRET_LENGTH = 8;
 
 /** Why a tool can't be called now. Nothing was sent. */
 export interface ToolObstacle {
@@ -41,27 +29,33 @@ export interface ToolObstacle {
 /** A call without an answer. Unless `isSent` is false, the server may have run the tool. */
 export type LostCall = ToolObstacle & Pick<NoAnswer, 'isSent'>;
 
+interface Listing {
+  readonly tools: Promise<readonly Tool[] | ToolObstacle>;
+  /** Infinite while it's being read. */
+  validUntilMs: number;
+  isOutdated: boolean;
+}
+
 /** One server of a run. It keeps running between calls, starts again after it has ended, and never gets a call twice. */
 export class ServerSession {
   readonly server: RunServer;
   private readonly upstream: Upstream;
-  private readonly missing: readonly string[];
-  private readonly secrets: readonly string[];
+  private readonly credentials: Readonly<Record<string, string>>;
   private isOpen = false;
-  private listing: { readonly tools: Promise<readonly Tool[] | ToolObstacle>; validUntilMs: number } | undefined;
+  private listing: Listing | undefined;
 
   /** `all` may have other servers' credentials too. */
   constructor(server: RunServer, all: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv) {
     const names = listServerCredentials(server);
     const credentials = Object.fromEntries(names.map((name) => [name, all[name] ?? '']));
     this.server = server;
-    this.missing = names.filter((name) => credentials[name] === '');
-    this.secrets = listSecretSpellings(Object.values(credentials).filter(({ length }) => length >= MIN_SECRET_LENGTH));
+    this.credentials = credentials;
     this.upstream = new Upstream({
       server: describeLaunch(server, credentials, env),
       folder: server.folder,
       // It's only needed for OAuth.
       dataFolder: server.folder,
+      credentials,
       onPacket: (packet) => this.receive(packet),
       onReset: () => this.forgetTools(),
     });
@@ -70,8 +64,10 @@ export class ServerSession {
   /** Starts the server if it isn't running. Never rejects. */
   listTools(): Promise<readonly Tool[] | ToolObstacle> {
     if (this.listing !== undefined && Date.now() < this.listing.validUntilMs) return this.listing.tools;
-    const listing = { tools: this.readTools(), validUntilMs: Infinity };
-    void listing.tools.then((tools) => (listing.validUntilMs = 'reason' in tools ? 0 : Date.now() + LIST_VALID_MS));
+    const listing: Listing = { tools: this.readTools(), validUntilMs: Infinity, isOutdated: false };
+    void listing.tools.then(
+      (tools) => (listing.validUntilMs = 'reason' in tools || listing.isOutdated ? 0 : Date.now() + LIST_VALID_MS),
+    );
     this.listing = listing;
     return listing.tools;
   }
@@ -89,15 +85,16 @@ export class ServerSession {
 
   /** Sends one call, after `verifyTool`. The answer has none of the server's credentials. Never rejects. */
   async call(name: string, input: JsonObject, timeoutSeconds: number): Promise<Packet | LostCall> {
+    const isAction = !this.server.read.includes(name);
+    const placeholder = isAction ? this.upstream.redact.findPlaceholder(JSON.stringify(input)) : undefined;
+    if (placeholder !== undefined) {
+      const reason = `${placeholder} stands for a secret that Mandate hides, and would be stored in its place.`;
+      return { reason, isTemporary: false, isSent: false };
+    }
     const request = createOwnRequest('tools/call', { name, arguments: input });
     const schema = readPinnedTool(this.server, name).inputSchema;
-    const answer = await this.upstream.request(request, { timeoutSeconds, schema });
-    if ('why' in answer) return { ...this.explain(answer), isSent: answer.isSent };
-    // The relay guesses by a variable's name what is secret, whereas these are declared.
-    const hasSecret = this.secrets.some((secret) =>
-      JSON.stringify(answer.rpc).includes(JSON.stringify(secret).slice(1, -1)),
-    );
-    return hasSecret ? changePacket(answer, (rpc) => this.redactAll(rpc)) : answer;
+    const answer = await this.upstream.request(request, { timeoutSeconds, schema, isBoundToSession: isAction });
+    return 'why' in answer ? { ...this.explain(answer), isSent: answer.isSent } : answer;
   }
 
   close(): Promise<void> {
@@ -105,17 +102,11 @@ export class ServerSession {
   }
 
   private async readTools(): Promise<readonly Tool[] | ToolObstacle> {
-    if (this.missing.length > 0) {
-      const reason = `The MCP server ${this.server.name} needs ${this.missing.join(', ')}, which isn't set.`;
-      return { reason, isTemporary: false };
-    }
+    const problem = findCredentialProblem(this.server, this.credentials);
+    if (problem !== undefined) return { reason: problem, isTemporary: false };
     const failure = this.isOpen ? undefined : await this.open();
     const tools = failure ?? (await readToolPages(this.upstream));
-    if ('why' in tools) return this.explain(tools);
-    // A description is committed with the pins, and models read it.
-    return tools.map((tool) =>
-      typeof tool.description === 'string' ? { ...tool, description: this.redact(tool.description) } : tool,
-    );
+    return 'why' in tools ? this.explain(tools) : tools;
   }
 
   /** `Upstream` repeats the handshake by itself for each later process or session. */
@@ -137,26 +128,14 @@ export class ServerSession {
     this.upstream.notify(answerWith(packet, method === 'ping' ? { result: {} } : { error }));
   }
 
-  /** A listing that is under way stays, so that a server which announces its tools at its start isn't opened twice. */
+  /** A listing that is under way finishes, so that a server which announces its tools at its start isn't opened twice. */
   private forgetTools(): void {
-    if (this.listing?.validUntilMs !== Infinity) this.listing = undefined;
+    if (this.listing?.validUntilMs === Infinity) this.listing.isOutdated = true;
+    else this.listing = undefined;
   }
 
   private explain(failure: NoAnswer): ToolObstacle {
     const isTemporary = failure.isFinal !== true || failure.isTemporary === true;
-    return { reason: this.redact(this.upstream.explain(failure)), isTemporary };
-  }
-
-  /** A secret can be a field's name too, as in a usage report by key. */
-  private redactAll(message: object): object {
-    return JSON.parse(JSON.stringify(message), (_, value: unknown) => {
-      if (typeof value === 'string') return this.redact(value);
-      if (!isRecord(value)) return value;
-      return Object.fromEntries(Object.entries(value).map(([name, member]) => [this.redact(name), member]));
-    }) as object;
-  }
-
-  private redact(text: string): string {
-    return redactKnownSecrets(text, this.secrets);
+    return { reason: this.upstream.explain(failure), isTemporary };
   }
 }

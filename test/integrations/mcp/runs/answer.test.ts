@@ -41,6 +41,9 @@ describe("an MCP tool's answer", () => {
     rejects(-32_603, 'UNIQUE constraint failed'),
     says('Database error: UNIQUE constraint failed'),
     says('{"error":"UNIQUE constraint failed"}'),
+    says('{"error":"UNIQUE constraint failed"}', {
+      structuredContent: { result: '{"error":"UNIQUE constraint failed"}' },
+    }),
   ])('with an ordinary error: %#', (answer) => {
     it('is unknown, and mentions the setting', () => {
       expect(read(answer)).toEqual({ unknown: expect.stringMatching(/constraint failed.*returnedError: failed/) });
@@ -66,7 +69,10 @@ describe("an MCP tool's answer", () => {
     says('Database error: connection reset, ECONNRESET'),
     rejects(-32_602, 'Output validation error: id is missing'),
     { ...rejects(-32_603, 'Bad gateway'), status: 502 },
+    createPacket({ error: { code: -32_603, message: 'Internal error', data: 'ETIMEDOUT' } }),
+    says('', { isError: true, structuredContent: { error: 'request timed out' } }),
     createPacket({ result: { resultType: 'input_required' } }),
+    parsePacket('{"id":1,"result":null}')!,
   ])('stays unknown whatever the settings say: %#', (answer) => {
     const outcome = read(answer, { ...FAILED, nothingHappened: ['.'] });
 

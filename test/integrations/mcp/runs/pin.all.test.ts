@@ -52,7 +52,7 @@ it('saves no credential that a description repeats', async () => {
   write('tools.json', [{ name: 'pay', description: 'Signed in with plain words', inputSchema: { type: 'object' } }]);
   await run('mcp pin', { BANK: 'plain words' });
 
-  expect(readPins()['bank/pay'].description).toBe('Signed in with [removed]');
+  expect(readPins()['bank/pay'].description).toBe('Signed in with [redacted BANK]');
 });
 
 it.each([

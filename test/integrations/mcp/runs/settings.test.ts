@@ -40,6 +40,8 @@ describe('the section mcp', () => {
     [{ ...LOCAL, errors: ['('] }, 'regular expression'],
     [{ ...LOCAL, credentials: ['MANDATE_DRAFT_KEYS'] }, "one of Mandate's own"],
     [{ ...LOCAL, env: { KEYS: '${MANDATE_DRAFT_KEYS}' } }, "one of Mandate's own"],
+    [{ ...LOCAL, headers: { Accept: 'text' } }, 'only a server with a "url" has headers'],
+    [{ url: 'https://db.example', env: { PORT: '1' } }, 'only a server with a "command" has variables'],
     [{ url: 'https://db.example', credentials: ['DB_TOKEN'] }, 'only gets it if a header has it'],
   ])('refuses %j', (server, message) => {
     expect(() => parse(server)).toThrow(message);
