@@ -27,7 +27,14 @@ async function load(changed: object) {
   const fields = Object.entries({ ...SHORT, ...changed }).filter(([, value]) => value !== undefined);
   const write = (value: unknown) => stringify(value, { collectionStyle: 'flow', lineWidth: 0 });
   await writeFile(file, fields.map(([name, value]) => `${name}: ${write(value)}`).join(''));
-  const settings = parseWrittenConfig({ workflows: [{ name: 'clerk', taskQueue: 'books' }] }, folder);
+  await writeFile(
+    join(folder, 'mandate.mcp.json'),
+    JSON.stringify({ 'wiki/search': { inputSchema: { type: 'object' } } }),
+  );
+  const settings = parseWrittenConfig(
+    { workflows: [{ name: 'clerk', taskQueue: 'books' }], mcp: { wiki: { command: ['wiki'], read: ['search'] } } },
+    folder,
+  );
   return readValidPipeline(file, readConfig({ MANDATE_DATA: folder }, settings));
 }
 
@@ -55,6 +62,8 @@ it.each([
   [{ actions: ['webhook', 'webhook'] }, /:4:\d+: actions\[1\]: .*listed twice/],
   [{ actions: undefined, reads: ['wiki'] }, /: actions: is missing; .*use "stages"/],
   [{ actions: [{ kind: 'webhook', approval: 'rules' }] }, /:4:\d+: actions\[0\]: write only the name/],
+  [{ actions: ['git/git_status'] }, /actions\[0\]: .*under its server's "actions"/],
+  [{ reads: ['git/git_status'] }, /reads\[0\]: must be a server's name/],
   [{ approvers: undefined }, /: approvers: is missing/],
   [{ approvers: ['lea', '{{inputs.boss}}'], approval: { title: 'Pay' } }, /:5:\d+: approvers\[1\]: /],
   [{ approvers: ['clerk'] }, /:5:1: approvers: .*acting agent/],
@@ -72,6 +81,15 @@ it.each([
   expect(message).toMatch(expected);
   expect(message).not.toContain('stages[');
 });
+
+it.each([{ read: ['wiki'] }, { approval: { titel: 'Pay' } }, { approvers: [{ id: 'lea', rol: 'boss' }] }])(
+  'reports the unknown field in %j, and nothing else',
+  async (changed) => {
+    const message = await load(changed).then(String, (error: Error) => error.message);
+
+    expect(message.split('\n')).toEqual([expect.stringContaining('unknown field')]);
+  },
+);
 
 it('keeps pointing there after it was loaded', async () => {
   const refused = validateRunRequest({ pipeline: await load({}), requester: 'lea' }, 'run');

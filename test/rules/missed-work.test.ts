@@ -45,3 +45,24 @@ it("doesn't name a step that a later plan has changed, even if the stage then fa
   const { named } = findMissedWork({ endedAt: '2026-01-01T00:00:00Z', stages: [], effects: [], plans });
   expect(named).toMatchObject([{ step: { title: 'dinner' } }]);
 });
+
+it('says that a step was replaced, if the run only warns of steps that a later plan has changed', () => {
+  const aPlan = (number: number, message: string, lastDone: number): ApprovedPlan => {
+    const action = { kind: 'git/commit', target: {}, payload: { repository: 'shop', message } };
+    const steps = [{ title: `Commit ${message}`, digest: message, action }];
+    return { ...aFinishedPlan(number, [], []), lastDone, steps: steps as unknown as ApprovedPlan['steps'] };
+  };
+  const plans = viewAppliedPlans(
+    agent,
+    [aPlan(1, 'Raise prices', 0), aPlan(2, 'PRICE-7 Raise prices', 1)],
+    [],
+    () => undefined,
+  );
+  const warnings = [{ code: 'action_not_run', message: '', step: { planId: 'plan-1', number: 1 } }] as never;
+
+  const missed = findMissedWork({ endedAt: '2026-01-01T00:00:00Z', stages: [], effects: [], plans, warnings });
+  expect(missed).toMatchObject({
+    heading: 'Replaced in a later plan',
+    named: [{ step: { title: 'Commit Raise prices' } }],
+  });
+});

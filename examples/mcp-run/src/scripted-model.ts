@@ -1,4 +1,5 @@
 // Answers like a model, so that the project runs without an account. Set MODEL_URL to use a real one.
+import { ApplicationFailure } from '@temporalio/activity';
 import type { Message, Reply } from './model.ts';
 
 interface Answer {
@@ -11,6 +12,10 @@ type Call = readonly [tool: string, input: object];
 
 export function scriptedReply(messages: Message[]): Reply {
   const prompt = messages.find(({ role }) => role === 'user')?.content as string;
+  if (!prompt.includes('files__move_file'))
+    throw ApplicationFailure.nonRetryable(
+      'The scripted model can only file invoices. Set MODEL_URL to use a real one.',
+    );
   const answers: Answer[] = messages
     .filter(({ role }) => role === 'tool')
     .map(({ content }) => JSON.parse(content as string));

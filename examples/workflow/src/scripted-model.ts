@@ -1,8 +1,11 @@
 // Answers like a model, so that the project runs without an account. Set MODEL_URL to use a real one.
+import { ApplicationFailure } from '@temporalio/activity';
 import type { Message, Reply } from './model.ts';
 
 export function scriptedReply(messages: Message[]): Reply {
   const prompt = messages.find(({ role }) => role === 'user')?.content as string;
+  if (!prompt.includes('add_servers'))
+    throw ApplicationFailure.nonRetryable('The scripted model can only add servers. Set MODEL_URL to use a real one.');
   const results = messages.filter(({ role }) => role === 'tool').map(({ content }) => content as string);
 
   // The prompt says what has become of each earlier plan, with the result of each step that ran.

@@ -35,10 +35,7 @@ export const ExpandedPipeline = z.preprocess(expandShortForm, Pipeline);
 
 /** Accepts either form. A plain union couldn't tell whose mistakes to report. */
 export const WrittenPipeline = z.preprocess(
-  (written, context) => {
-    for (const issue of ExpandedPipeline.safeParse(written).error?.issues ?? []) addFinalIssue(context, issue);
-    return written;
-  },
+  (written, context) => reportIssues(written, ExpandedPipeline.safeParse(written).error, context),
   z.union([Pipeline, ShortPipeline]),
 ) as z.ZodType as z.ZodUnion<[typeof Pipeline, typeof ShortPipeline]>;
 
@@ -65,12 +62,25 @@ function expandShortForm(written: unknown, context: z.RefinementCtx): unknown {
   if (!isShort || mixed.length > 0) return written;
 
   const { data, error } = ShortPipeline.safeParse(written);
-  for (const issue of error?.issues ?? []) addFinalIssue(context, issue);
-  return data === undefined ? written : toLongForm(data);
+  const short = data ?? ShortPipeline.safeParse(reportIssues(written, error, context)).data;
+  return short === undefined ? written : toLongForm(short);
 }
 
-function addFinalIssue(context: z.RefinementCtx, issue: z.core.$ZodIssue): void {
-  context.addIssue({ ...issue, continue: false });
+/** Returns the value without its unknown fields, because zod passes it to the next schema despite those. */
+function reportIssues(written: unknown, error: z.ZodError | undefined, context: z.RefinementCtx): unknown {
+  const issues = error?.issues ?? [];
+  for (const issue of issues) context.addIssue({ ...issue, continue: false });
+  return issues.reduce(
+    (value, issue) => (issue.code === 'unrecognized_keys' ? omitAt(value, issue.path, issue.keys) : value),
+    written,
+  );
+}
+
+function omitAt(value: unknown, [first, ...rest]: readonly PropertyKey[], keys: readonly string[]): unknown {
+  if (Array.isArray(value)) return value.map((each: unknown, at) => (at === first ? omitAt(each, rest, keys) : each));
+  if (!hasFields(value)) return value;
+  if (first !== undefined) return { ...value, [first]: omitAt(value[String(first)], rest, keys) };
+  return Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)));
 }
 
 function toLongForm(short: z.output<typeof ShortPipeline>): z.input<typeof Pipeline> {

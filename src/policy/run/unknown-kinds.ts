@@ -1,5 +1,5 @@
 import { findClosestName } from '../../values/closest-name.ts';
-import { getKindInputs, isKnownKind, listKindNames } from '../../contract/dispatch/kinds.ts';
+import { getKindInputs, isKnownKind, isMcpKind, listKindNames } from '../../contract/dispatch/kinds.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { quoteInvalidValue } from '../../values/plain-text.ts';
@@ -14,14 +14,20 @@ export function findUnknownActionKinds(pipeline: Pipeline, { onlyTypos = false }
     (stage.kind === 'agent' ? stage.actions : []).flatMap(({ kind }, index) => {
       const meant = findClosestName(kind, listKindNames());
       if (isKnownKind(kind) || (onlyTypos && meant === undefined)) return [];
-      const advice =
-        meant === undefined
-          ? 'define the kind under "kinds" in the configuration file, then restart Mandate with this file in MANDATE_CONFIG'
-          : `did you mean ${meant}?`;
+      const advice = meant === undefined ? adviseOnNewKind(kind) : `did you mean ${meant}?`;
       const message = `the kind of action must be one of ${listKindNames().join(', ')}, given ${quoteInvalidValue(kind)}; ${advice}`;
       return [createFault([...toPipelineSegments(path), 'actions', index, 'kind'], message)];
     }),
   );
+}
+
+function adviseOnNewKind(kind: string): string {
+  const example = listKindNames().find((name) => name.startsWith(`${kind}/`));
+  if (example !== undefined) return `name each of the server's tools, as in ${example}`;
+  const step = isMcpKind(kind)
+    ? 'list the tool under its server\'s "actions" in the configuration file, run "mandate mcp pin"'
+    : 'define the kind under "kinds" in the configuration file';
+  return `${step}, then restart Mandate with this file in MANDATE_CONFIG`;
 }
 
 /** Finds actions whose kind needs an input that the pipeline doesn't have. */

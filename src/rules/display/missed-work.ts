@@ -52,7 +52,7 @@ export function findMissedWork<E extends Effect>(run: ShownRun<E>): MissedWork<E
     undone.some(({ plan, step }) => isAboutStep(warning, step, plan)) ||
     effects.some(({ draftId }) => draftId === warning.actionId);
   return {
-    heading: items.some(mayHaveRun) ? 'Not done, or not confirmed' : 'Not done',
+    heading: chooseHeading(items),
     named,
     counted,
     counts: `${counted.length} ${named.length === 0 ? 'actions' : 'more'}: ${countByKind(counted)}`,
@@ -94,6 +94,13 @@ function isMissed(
   const isCompleted = stages.some(({ name, status }) => name === plan.stage && status === 'completed');
   const isWarnedOf = warnings.some((warning) => isAboutStep(warning, step, plan));
   return isWarnedOf || (!isCompleted && step.changedIn === undefined);
+}
+
+function chooseHeading(items: readonly MissedItem<Effect>[]): string {
+  if (items.some(mayHaveRun)) return 'Not done, or not confirmed';
+  // Without a target or a key, Mandate can't tell whether the changed step has made up for the first one.
+  const areAllChanged = items.length > 0 && items.every((item) => 'step' in item && item.step.changedIn !== undefined);
+  return areAllChanged ? 'Replaced in a later plan' : 'Not done';
 }
 
 function isAboutMissedAction({ code }: RunWarning): boolean {

@@ -4,7 +4,7 @@ import { parseYaml } from '../../files/yaml.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { isEmptyRulesFile, RULES_FILE } from '../file.ts';
 import { checkKindFields } from './lint-fields.ts';
-import { checkRunFacts } from './lint-kinds.ts';
+import { checkKindSpelling, checkRunFacts } from './lint-kinds.ts';
 import { lintApprovers, lintRules, type Finding, type KnownNames } from './lint.ts';
 
 /** Returns all warnings about a valid rules file. Set `known.kinds.fields` only if it governs the actions of runs. */
@@ -18,10 +18,12 @@ export function lintActionRules(loaded: LoadedRules, kinds: ConfiguredKinds): Fi
   if (loaded.faults !== undefined || kinds.ruled.length === 0) return [];
   const { fields = {} } = kinds;
   const unknown = loaded.rules.lines.flatMap((rule) =>
-    [...checkKindFields(rule, fields, new Map()), ...checkRunFacts(rule, kinds)].map((message) => ({
-      line: rule.line,
-      message,
-    })),
+    [...checkKindSpelling(rule, kinds), ...checkKindFields(rule, fields, new Map()), ...checkRunFacts(rule, kinds)].map(
+      (message) => ({
+        line: rule.line,
+        message,
+      }),
+    ),
   );
   const approvers = lintApprovers(loaded.rules, { people: [], groups: [] });
   return sortByLine([...lintText(loaded, { ...kinds, fields }), ...unknown, ...approvers]);

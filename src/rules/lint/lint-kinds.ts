@@ -1,6 +1,7 @@
 import { BuiltInKind, isMcpKind } from '../../contract/dispatch/kinds.ts';
 import type { ConfiguredKinds } from '../../contract/rules.ts';
 import { listToolGlobs } from '../../contract/tool-name.ts';
+import { findMeant } from '../../judge/meant-name.ts';
 import { namesTool, type RuleLine } from '../../judge/rule-line.ts';
 import { appliesTo } from './lint-fields.ts';
 
@@ -22,6 +23,17 @@ export function checkKind(line: RuleLine, kind: string, { ruled, unlisted }: Con
   return BuiltInKind.safeParse(kind).success && globs.includes(kind)
     ? `${problem}, and built-in kinds can't be listed in rules.kinds; restrict them in the pipeline or with approval rules`
     : undefined;
+}
+
+/** Returns a warning for each name in a rule that nearly matches a kind or a read of the runs. */
+export function checkKindSpelling(line: RuleLine, { ruled, unlisted }: ConfiguredKinds): string[] {
+  if (line.kind !== 'tool') return [];
+  const spellings = ruled.flatMap((name) => [name, name.replace(/.*\//s, '')]);
+  return listToolGlobs(line.text).flatMap((text) => {
+    const isKnown = text.includes('*') || [...ruled, ...unlisted].some((kind) => namesTool({ ...line, text }, kind));
+    const meant = isKnown ? undefined : findMeant(text, spellings);
+    return meant === undefined ? [] : [`runs have no action or read "${text}"; did you mean ${meant}?`];
+  });
 }
 
 /** Returns a warning if a rule reads facts about an MCP tool of the runs. */

@@ -131,7 +131,7 @@ const templates = readdirSync(EXAMPLES).filter((name) => existsSync(join(EXAMPLE
 it.each(templates)('accepts the template %s', async (folder) => {
   const config = join(EXAMPLES, folder, 'mandate.yaml');
   const env = existsSync(config) ? { MANDATE_CONFIG: config } : {};
-  const name = folder === 'workflow' ? 'oncall' : folder;
+  const name = { workflow: 'oncall', 'mcp-run': 'invoices' }[folder] ?? folder;
 
   const { exitCode, stdout, stderr } = await cli.run(['check', join(EXAMPLES, folder, 'pipeline.yaml')], { env });
 

@@ -181,10 +181,12 @@ export class Run {
   }
 
   /** Waits until one of the run's actions has this status. */
-  action(status: string) {
+  action(status: string, seconds?: number) {
     const { agents } = this.world.mandate.store;
-    return until(`an action to be ${status}`, async () =>
-      (await agents.listAcceptedProposals(this.agentId)).find((each) => each.status === status),
+    return until(
+      `an action to be ${status}`,
+      async () => (await agents.listAcceptedProposals(this.agentId)).find((each) => each.status === status),
+      seconds,
     );
   }
 

@@ -12,9 +12,7 @@ import { createPacket, type Packet, type Rpc } from '../message.ts';
 import { needsInput, readError, readOutcome } from '../outcome.ts';
 import { refuse } from '../results.ts';
 
-// The advice after an error has to fit into an action's record too.
-const MAX_ERROR = 600;
-const MAX_MATCHED = 10_000;
+const MAX_ERROR = 10_000;
 
 /** Returns the outcome of a call that the server has answered. Throws if it's unknown. */
 export function readToolOutcome(
@@ -37,9 +35,8 @@ export function readToolOutcome(
   // Any other error doesn't say how far the tool got, unless the server refused the call or the operator vouches for it.
   if (outcome === 'failed' || returnedError === 'failed' || matchesAny(server.nothingHappened, error))
     return { failed: text };
-  throw new Error(
-    `The tool reported an error: ${text} If this tool's errors never change anything, an operator can set "returnedError: failed" for it.`,
-  );
+  // The setting comes first, because the record only keeps the start of a long error.
+  throw new Error(`The tool reported an error, and "returnedError: failed" isn't set for it: ${text}`);
 }
 
 /** Returns an error that the server has marked, with its details, or a result that matches the server's `errors`. */
@@ -97,5 +94,5 @@ function parseJson(text: string): Json | undefined {
 }
 
 function matchesAny(patterns: readonly string[], text: string): boolean {
-  return patterns.some((pattern) => new RegExp(pattern).test(text.slice(0, MAX_MATCHED)));
+  return patterns.some((pattern) => new RegExp(pattern).test(text.slice(0, MAX_ERROR)));
 }

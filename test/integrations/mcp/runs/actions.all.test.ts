@@ -153,7 +153,8 @@ describe.concurrent("an MCP server's tools in a plan", () => {
     const to = someone();
     const { run } = await plan([call('hold', { to, until: to })]);
     await run.decide('approve');
-    const { draftId } = await run.action('needs_reconciliation');
+    // An attempt has 30 more seconds to record its outcome.
+    const { draftId } = await run.action('needs_reconciliation', 120);
     const denial = world.client.reconcile(draftId, { outcome: 'did_not_happen', by: 'ana', reason: 'Not there' });
     const answer = await denial.finally(() => writeFileSync(path.join(world.folder, to), ''));
 

@@ -46,7 +46,7 @@ describe("an MCP tool's answer", () => {
     }),
   ])('with an ordinary error: %#', (answer) => {
     it('is unknown, and mentions the setting', () => {
-      expect(read(answer)).toEqual({ unknown: expect.stringMatching(/constraint failed.*returnedError: failed/) });
+      expect(read(answer)).toEqual({ unknown: expect.stringMatching(/returnedError: failed.*constraint failed/) });
     });
 
     it('fails if the operator says that nothing happened', () => {

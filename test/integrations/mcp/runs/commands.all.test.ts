@@ -96,6 +96,14 @@ describe('a rules file', () => {
     expect(all).toContain('bank/note never has this context');
   });
 
+  it('gets a warning from check about a misspelled tool', async () => {
+    write('pipeline.yaml', '{ name: pay, workflow: oncall, objective: Pay., actions: [bank/pay], approvers: [ana] }');
+    write('mandate.rules.yaml', `${RULES}deny: [{ tool: bank/pai }, { tool: send_email }]`);
+    const { all } = await run('check', 'pipeline.yaml').finally(() => write('mandate.rules.yaml', RULES));
+
+    expect(all.match(/runs have no [^?]*/g)).toEqual(['runs have no action or read "bank/pai"; did you mean bank/pay']);
+  });
+
   it('gets one warning about a fact, and no advice to wrap the server', async () => {
     const facts =
       'facts: { account: { fetch: bank/balance, with: { id: input.to } } }\ndeny: [{ tool: "bank/*", when: context.account.isFrozen }]';
