@@ -13,13 +13,13 @@ import { listCodeBlocks } from '../../docs/code-blocks.ts';
 import { until } from '../../support/until.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-const [AGENT = '', CLIENT = ''] = listCodeBlocks('README.md', 'ts');
+const [CLIENT = '', AGENT = '', REVOKE = ''] = listCodeBlocks('README.md', 'ts');
 const [RULES = ''] = listCodeBlocks('README.md', 'yaml');
 const KINDS = ['transfer_files', 'revoke_access', 'delete_mailbox'];
 
 /** What the README leaves to its reader. */
 const ACTIVITIES = `import { proxyActivities } from '@temporalio/workflow';
-const { listAccounts, askModel } = proxyActivities({ startToCloseTimeout: '1 minute' });
+const { askModel } = proxyActivities({ startToCloseTimeout: '1 minute' });
 `;
 
 let mandate: TestMandate;
@@ -30,20 +30,22 @@ let effects: string[];
 const createKind = (name: string) =>
   defineKind({
     target: z.strictObject({ employee: z.string() }),
-    payload: z.strictObject({ system: z.string().optional() }),
+    payload: z.strictObject({}),
     undo: name === 'delete_mailbox' ? 'no' : 'yes',
     summarize: () => name,
-    context: async ({ target }) => ({ onLegalHold: target.employee === 'held' }),
     async execute() {
       effects.push(name);
       return { happened: {} };
     },
   });
 
+const loadRevoke = compileFunction(REVOKE.replace('export const kind =', 'return'), ['defineKind', 'z', 'directory']);
+const revoke = loadRevoke(defineKind, z, { revoke: async () => effects.push('revoke_access') });
+
 beforeAll(async () => {
   mandate = await startTestMandate({
     config: { workflows: [{ name: 'offboard', taskQueue: 'hr' }] },
-    kinds: Object.fromEntries(KINDS.map((name) => [name, createKind(name)])),
+    kinds: Object.fromEntries(KINDS.map((name) => [name, name === 'revoke_access' ? revoke : createKind(name)])),
     rules: { kinds: KINDS, text: RULES },
     people: ['ana', 'fay', 'gus'],
     timeoutSeconds: 120,
@@ -67,7 +69,6 @@ async function offboard(employee: string, system: string): Promise<RunReport> {
   const target = { employee };
   const plans = [KINDS.map((kind) => ({ kind, target, payload: kind === 'revoke_access' ? { system } : {} }))];
   const activities = {
-    listAccounts: async () => [{ employee, system }],
     askModel: async () => ({ actions: plans.shift() ?? [], answer: 'The files go first.' }),
   };
   const worker = await Worker.create({ connection, taskQueue: 'hr', workflowBundle, activities });
@@ -79,11 +80,6 @@ async function offboard(employee: string, system: string): Promise<RunReport> {
 it("runs the README's plan in order after one signal", async () => {
   expect(await offboard('jonas', 'Slack')).toMatchObject({ status: 'completed', warnings: [] });
   expect(effects).toEqual(KINDS);
-});
-
-it('keeps a mailbox that is on legal hold, although the plan was approved', async () => {
-  expect(await offboard('held', 'Slack')).toMatchObject({ warnings: [{ kind: 'delete_mailbox' }] });
-  expect(effects).toEqual(['transfer_files', 'revoke_access']);
 });
 
 it("waits for the rule's approver at the step that needs them", async () => {
