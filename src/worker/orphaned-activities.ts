@@ -6,6 +6,8 @@ import { NOT_REPEATABLE } from '../activities/agent/end-agent.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { readPayload } from '../lib/read-payload.ts';
 import { listWorkflows } from '../lib/read-workflows.ts';
+import { needsAgentsRole } from '../policy/agent/workflow-turn.ts';
+import type { Store } from '../store/open.ts';
 
 // Running agents send a heartbeat every second.
 const SILENT_MS = 5_000;
@@ -14,6 +16,8 @@ const AT_WORK = 'WorkflowType = "agentRun" AND ExecutionStatus = "Running"';
 const STARTED: readonly number[] = [2, 3];
 /** How often workers look at the heartbeats of agents within `heartbeatSeconds`. */
 export const LOOKS = 4;
+
+type Execution = Pick<AgentActivity['activity'], 'workflowId' | 'runId'>;
 
 interface AgentActivity {
   readonly activity: { readonly workflowId: string; readonly runId: string; readonly activityId: string };
@@ -27,12 +31,23 @@ interface AgentActivity {
  * Returns a check that fails the activities of agents whose machine has sent no heartbeat since {@link LOOKS} checks.
  * It counts checks instead of seconds, so that time in which this machine slept or the server was away does not count.
  */
-export function createSilenceWatch(client: Client): () => Promise<void> {
+export function createSilenceWatch(client: Client, { agents }: Pick<Store, 'agents'>): () => Promise<void> {
   let silentLooks = new Map<string, number>();
+  // A workflow agent without checks sends no heartbeats, and can wait for weeks. Its record is only read once.
+  let beatsByRun = new Map<string, boolean | undefined>();
+
+  async function listBeating(): Promise<Execution[]> {
+    const [executions, known] = [await listRunningAgents(client), beatsByRun];
+    beatsByRun = new Map();
+    for (const { workflowId, runId } of executions)
+      beatsByRun.set(runId, known.get(runId) ?? (await sendsHeartbeats(workflowId, agents)));
+    return executions.filter(({ runId }) => beatsByRun.get(runId) !== false);
+  }
+
   return async () => {
     const before = silentLooks;
     silentLooks = new Map();
-    const working = await listAgentActivities(client);
+    const working = await listAgentActivities(client, await listBeating());
     silentLooks = new Map(working.map(({ lastBeat }) => [lastBeat, (before.get(lastBeat) ?? -1) + 1]));
     for (const { activity, lastBeat, details } of working) {
       if ((silentLooks.get(lastBeat) ?? 0) < LOOKS) continue;
@@ -43,13 +58,21 @@ export function createSilenceWatch(client: Client): () => Promise<void> {
   };
 }
 
+/** Returns undefined if the agent's record can't be read. */
+async function sendsHeartbeats(id: string, agents: Store['agents']): Promise<boolean | undefined> {
+  const agent = await agents.get(id).catch(() => undefined);
+  return agent && needsAgentsRole(agent.spec.stage);
+}
+
 /**
  * Fails the activities of killed processes on this machine, so that workers do not wait a minute for their heartbeats.
  * Ignores other machines, because their processes may be alive.
  */
 export async function failOrphanedActivities(client: Client, signal: AbortSignal): Promise<void> {
   const listLocal = async (): Promise<AgentActivity[]> =>
-    (await listAgentActivities(client)).filter(({ worker }) => isFormerProcess(worker));
+    (await listAgentActivities(client, await listRunningAgents(client))).filter(({ worker }) =>
+      isFormerProcess(worker),
+    );
   const silent = new Set((await listLocal()).map(({ lastBeat }) => lastBeat));
   if (silent.size === 0) return;
   await sleep(SILENT_MS, undefined, { signal });
@@ -70,20 +93,25 @@ async function failActivity(client: Client, activity: AgentActivity['activity'],
   }
 }
 
+async function listRunningAgents({ workflow }: Client): Promise<Execution[]> {
+  const executions: Execution[] = [];
+  for await (const { workflowId, runId } of listWorkflows(workflow, AT_WORK)) executions.push({ workflowId, runId });
+  return executions;
+}
+
 /** Returns the started activities of the role `agents`. */
-async function listAgentActivities({ workflow }: Client): Promise<AgentActivity[]> {
+async function listAgentActivities({ workflow }: Client, executions: readonly Execution[]): Promise<AgentActivity[]> {
   const started: AgentActivity[] = [];
   const { namespace } = workflow.options;
-  for await (const { workflowId, runId } of listWorkflows(workflow, AT_WORK)) {
-    const execution = { workflowId, runId };
+  for (const execution of executions) {
     const { pendingActivities } = await workflow.workflowService.describeWorkflowExecution({ namespace, execution });
     for (const pending of pendingActivities) {
       const { activityId, activityOptions, attempt, state, lastWorkerIdentity, lastHeartbeatTime } = pending;
       if (!STARTED.includes(Number(state)) || activityOptions?.taskQueue?.name !== TASK_QUEUES.agents) continue;
       started.push({
-        activity: { workflowId, runId, activityId: activityId ?? '' },
+        activity: { ...execution, activityId: activityId ?? '' },
         worker: lastWorkerIdentity ?? '',
-        lastBeat: JSON.stringify([runId, activityId, attempt, lastHeartbeatTime]),
+        lastBeat: JSON.stringify([execution.runId, activityId, attempt, lastHeartbeatTime]),
         details: pending.heartbeatDetails?.payloads?.[0],
       });
     }

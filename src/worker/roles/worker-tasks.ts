@@ -77,7 +77,7 @@ export function startWorkerTasks(
       CHECK_RULES_EVERY_MS,
     ),
     runInBackground(
-      createSilenceWatch(client),
+      createSilenceWatch(client, store),
       createWarningLogger('cannot check agent heartbeats; retrying'),
       (config.heartbeatSeconds * 1_000) / LOOKS,
     ),
