@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import os from 'node:os';
 import path from 'node:path';
 import { createHandlers } from '../src/agent-runtime/enforcement/handlers.ts';
-import { judgeWithDetectors } from '../src/agent-runtime/enforcement/enforce.ts';
+import { runDetectors } from '../src/agent-runtime/enforcement/enforce.ts';
 import { AgentRunInput } from '../src/contract/agent/agent.ts';
 import type { ProposalEvent } from '../src/contract/agent/protocol.ts';
 import { BuiltInKind } from '../src/contract/dispatch/kinds.ts';
@@ -64,7 +64,7 @@ async function measureProposals(): Promise<void> {
     for (let index = 0; index < PROPOSALS; index += 1) {
       const proposal = proposalOf(`p${index}`);
       const began = performance.now();
-      const judged = await judgeWithDetectors(
+      const judged = await runDetectors(
         { id: ID, spec, proposal },
         { store, workspaces: folder, startFolder: process.cwd(), hostEnv: process.env, enforcement },
       );

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { judgeReplyAuthenticity, type ReceivedMessage, type SentMessage } from '../../src/policy/reply/sender.ts';
+import { checkReplySender, type ReceivedMessage, type SentMessage } from '../../src/policy/reply/sender.ts';
 import { casesOf } from './cases.ts';
 
 interface SenderCase {
@@ -9,5 +9,5 @@ interface SenderCase {
 }
 
 test.each(casesOf('senders') as readonly [string, SenderCase][])('%s', (_name, each) => {
-  expect(judgeReplyAuthenticity(each.message, each.sent)).toBe(each.expect);
+  expect(checkReplySender(each.message, each.sent)).toBe(each.expect);
 });

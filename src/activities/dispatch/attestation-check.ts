@@ -1,5 +1,5 @@
 import { Attestation, type AttestationStatement, type NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import { judgeVerifiedAttestation } from '../../policy/dispatch/non-delegable.ts';
+import { checkAttestationTerms } from '../../policy/dispatch/non-delegable.ts';
 import type { Store } from '../../store/open.ts';
 import { isSignedByFounder, type FounderKeys } from './founder-keys.ts';
 
@@ -55,7 +55,7 @@ async function findValidAttestation(
       continue;
     }
     const { statement } = read.data;
-    const verdict = judgeVerifiedAttestation({ statement, scope, digest, usedBy, draftId, nowMs });
+    const verdict = checkAttestationTerms({ statement, scope, digest, usedBy, draftId, nowMs });
     if (verdict.ok) return statement;
     faults.push(`attestation ${id} is not valid: ${verdict.reason}`);
   }

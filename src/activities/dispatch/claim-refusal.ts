@@ -10,7 +10,7 @@ import type { DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
 import { awaitCheck, awaitConfirmation, awaitWorker, deferExecution } from '../../policy/dispatch/draft-delays.ts';
 import type { ClaimResult } from '../../store/dispatch/claims.ts';
 import type { Stop } from '../../store/run/stops.ts';
-import { explainRevocation, refuseReplaced, type DraftRefusal } from './judge-draft.ts';
+import { explainRevocation, refuseReplaced, type DraftRefusal } from './claim-checks.ts';
 import { refuseUnapproved } from './rules-at-claim.ts';
 
 type RefusedClaim = Extract<ClaimResult, { claimed: false }>;

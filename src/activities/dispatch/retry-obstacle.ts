@@ -6,7 +6,7 @@ import type { Charge } from '../../store/call/budgets.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import { describePause } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { checkProposingRun, judgeClaimedDraft } from './judge-draft.ts';
+import { checkProposingRun, checkBeforeRetry } from './claim-checks.ts';
 import { judgeByRules } from './rules-at-claim.ts';
 
 // Each reason in this file continues the sentence "Gave up after 2 attempts, because".
@@ -65,7 +65,7 @@ async function askDatabase(
 ): Promise<string | undefined> {
   // Facts can take seconds, so stops are checked afterwards.
   const ruled = await judgeByRules(written.request.state, draft, action, deps);
-  const judged = await judgeClaimedDraft(approved, deps);
+  const judged = await checkBeforeRetry(approved, deps);
   const request = await deps.store.requests.get(draft.id);
   if (request === undefined || request.version < version) return 'the database was restored from a backup';
   // Once the outcome is marked as unknown, an operator may record that nothing happened and propose the action again.

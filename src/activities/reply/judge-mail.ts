@@ -5,7 +5,7 @@ import { lowerCaseAsciiLetters, parseSenderAddress } from '../../policy/reply/he
 import {
   isSenderDomainAuthenticated,
   isAutomaticMail,
-  judgeReplyAuthenticity,
+  checkReplySender,
   mayAutoReplyToMail,
   parseMessageIds,
 } from '../../policy/reply/sender.ts';
@@ -61,7 +61,7 @@ export async function judgeMail(evidence: MailEvidence, { store, now, ours }: Ar
   if (sent === undefined) return createRefusal('not_a_reply');
 
   const isUsed = sent.usedBy !== null && sent.usedBy !== decisionId;
-  const judged = judgeReplyAuthenticity(
+  const judged = checkReplySender(
     {
       from: evidence.from ?? '',
       // The code identifies the message; mail servers may have changed its id.

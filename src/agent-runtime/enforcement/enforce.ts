@@ -36,7 +36,7 @@ export interface EnforcementDeps extends EvidenceDeps {
  * Judges a proposal by the findings of all detectors. Returns undefined if there are none. A detector that fails is
  * mentioned in the reason and otherwise ignored. Throws only if the database is unavailable.
  */
-export async function judgeWithDetectors(proposed: Proposed, deps: EnforcementDeps): Promise<JudgedAction | undefined> {
+export async function runDetectors(proposed: Proposed, deps: EnforcementDeps): Promise<JudgedAction | undefined> {
   const { ladder, policy } = deps.enforcement;
   const { mode, handler } = proposed.spec.enforcement;
   // Detectors look for the mistakes of a model, and no model writes a delivery.

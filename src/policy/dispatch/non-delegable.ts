@@ -34,7 +34,7 @@ export interface AttestationQuestion {
 }
 
 /** Returns whether an attestation lifts this restriction now. The caller verifies the signature first. */
-export function judgeVerifiedAttestation(question: AttestationQuestion): AttestationCheck {
+export function checkAttestationTerms(question: AttestationQuestion): AttestationCheck {
   const { statement, scope, digest, usedBy, draftId, nowMs } = question;
   if (statement.scope !== scope)
     return refuseAttestation(

@@ -22,7 +22,7 @@ export interface SentMessage {
 export type SenderJudgement = 'accepted' | 'not_a_reply' | 'bad_token' | 'not_an_approver' | 'unauthenticated';
 
 /** Returns `accepted` if a message may decide, and otherwise the first check that failed. */
-export function judgeReplyAuthenticity(message: ReceivedMessage, sent: SentMessage): SenderJudgement {
+export function checkReplySender(message: ReceivedMessage, sent: SentMessage): SenderJudgement {
   const { inReplyTo, references, token, from } = message;
   if (![...parseMessageIds(inReplyTo), ...parseMessageIds(references)].includes(sent.messageId)) return 'not_a_reply';
   if (token === undefined || token === '' || token !== sent.token || sent.tokenUsed === true) return 'bad_token';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { judgeProposal } from '../../../src/activities/agent/turn/proposals.ts';
+import { admitProposal } from '../../../src/activities/agent/turn/proposals.ts';
 import { readRunContext } from '../../../src/activities/approval/run-context.ts';
 import { skipEmptyPlan } from '../../../src/activities/plan/empty-list.ts';
 import { ensureAgentRecord } from '../../../src/agent-runtime/agent-record.ts';
@@ -26,7 +26,7 @@ async function payInAnotherStage(run: Run, action: Action) {
 
   const draftId = randomUUID();
   const seen = [JSON.stringify(action)];
-  await judgeProposal(id, spec, { type: 'proposal', id: draftId, action }, draftId, run.deps, { seen });
+  await admitProposal(id, spec, { type: 'proposal', id: draftId, action }, draftId, run.deps, { seen });
   await run.desk.propose({ draftId } as DispatchRequest, workerDeps);
   await run.proceed({ draftId });
 }

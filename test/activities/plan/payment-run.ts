@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
 import { inject, onTestFinished } from 'vitest';
-import { judgeProposal } from '../../../src/activities/agent/turn/proposals.ts';
+import { admitProposal } from '../../../src/activities/agent/turn/proposals.ts';
 import { checkWorkflowTurn } from '../../../src/activities/agent/workflow/check-turn.ts';
-import { judgeWorkflowEvent } from '../../../src/activities/agent/workflow/events.ts';
+import { handleWorkflowEvent } from '../../../src/activities/agent/workflow/events.ts';
 import { openWorkflowTurn, type WorkflowAgentDeps } from '../../../src/activities/agent/workflow/open-turn.ts';
 import { judgeMessages } from '../../../src/activities/approval/judge-messages.ts';
 import { openApprovalRequest } from '../../../src/activities/approval/open-request.ts';
@@ -109,7 +109,7 @@ export async function openPaymentRuns({
     async function send(event: object, number = (events += 1)) {
       const origin = { numbering: 'turn', historyEventId: number, lineage: [], eventWorkflowId: '' };
       const sender = { ...origin, id, turnNumber: await readTurnNumber(), eventKey: String(number) };
-      return asActivity(() => judgeWorkflowEvent(event, sender, deps)) as Promise<EventAnswer>;
+      return asActivity(() => handleWorkflowEvent(event, sender, deps)) as Promise<EventAnswer>;
     }
 
     async function open(draftId: string) {
@@ -175,7 +175,7 @@ export async function openPaymentRuns({
       async propose(action: Action) {
         const draftId = randomUUID();
         const seen = [JSON.stringify(action)];
-        await judgeProposal(id, spec, { type: 'proposal', id: draftId, action }, draftId, deps, { seen });
+        await admitProposal(id, spec, { type: 'proposal', id: draftId, action }, draftId, deps, { seen });
         return payables.proceed(await open(draftId));
       },
     };

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { getWorkspacePath } from '../../../src/agent-runtime/agent-user.ts';
-import { judgeWithDetectors } from '../../../src/agent-runtime/enforcement/enforce.ts';
+import { runDetectors } from '../../../src/agent-runtime/enforcement/enforce.ts';
 import type { JudgedAction } from '../../../src/policy/enforcement/handling.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { anAgentInput, closesItem } from '../../support/agent-record.ts';
@@ -23,7 +23,7 @@ describeOnSqlite('judging a proposal', (fresh) => {
   afterEach(() => rm(workspaces, { recursive: true }));
 
   const judge = (proposal: object, on = store): Promise<JudgedAction | undefined> =>
-    judgeWithDetectors(
+    runDetectors(
       { id: 'agent/run-1/work', spec, proposal: closesItem({ ...proposal }) },
       { store: on, workspaces, startFolder: process.cwd(), hostEnv: process.env, enforcement: ENFORCEMENT },
     );

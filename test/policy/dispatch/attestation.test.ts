@@ -1,6 +1,6 @@
 import { describe, expect, it, test } from 'vitest';
 import { AttestationStatement } from '../../../src/contract/dispatch/non-delegable.ts';
-import { judgeVerifiedAttestation, type AttestationQuestion } from '../../../src/policy/dispatch/non-delegable.ts';
+import { checkAttestationTerms, type AttestationQuestion } from '../../../src/policy/dispatch/non-delegable.ts';
 import { aStatement } from '../../support/founders.ts';
 
 const GIVEN = Date.parse('2026-03-01T10:00:00.000Z');
@@ -8,7 +8,7 @@ const MINUTE = 60_000;
 
 function judge(overrides: Partial<AttestationQuestion> = {}): string {
   const statement = aStatement();
-  const verdict = judgeVerifiedAttestation({
+  const verdict = checkAttestationTerms({
     statement,
     scope: statement.scope,
     digest: statement.digest,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseSenderAddress } from '../../../src/policy/reply/headers.ts';
-import { isSenderDomainAuthenticated, judgeReplyAuthenticity } from '../../../src/policy/reply/sender.ts';
+import { isSenderDomainAuthenticated, checkReplySender } from '../../../src/policy/reply/sender.ts';
 
 const results = (...values: string[]) => ({ from: 'ana@example.org', authenticationResults: values });
 const trusted = (value: string) => isSenderDomainAuthenticated(results(value), 'mx.example.org');
@@ -41,7 +41,7 @@ describe('the sender of a message', () => {
       trustedAuthservId: 'mx.example.org',
     };
 
-    const judged = judgeReplyAuthenticity({ from: 'mi\u212ae@example.org', inReplyTo: '<a@b>', token: 't' }, sent);
+    const judged = checkReplySender({ from: 'mi\u212ae@example.org', inReplyTo: '<a@b>', token: 't' }, sent);
 
     expect(judged).toBe('not_an_approver');
   });
@@ -110,7 +110,7 @@ describe('the results of the receiving server', () => {
 
       trusted(`mx.example.org; dkim=pass ${long}`);
       parseSenderAddress(`${long} <ana@example.org>`);
-      judgeReplyAuthenticity({ from: long, inReplyTo: long, references: long }, { ...SENT, token: 'x' });
+      checkReplySender({ from: long, inReplyTo: long, references: long }, { ...SENT, token: 'x' });
 
       // Of the processor, which a machine may give to others for a while.
       expect(process.cpuUsage(started).user).toBeLessThan(4_000_000);

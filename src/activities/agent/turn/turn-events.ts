@@ -22,7 +22,7 @@ import type { RetryIfUnavailable } from '../../../agent-runtime/turn-recorder.ts
 import type { Redirections } from '../../../agent-runtime/clarified-plans.ts';
 import { hasActionStarted } from './drafts.ts';
 import { waitForDraftOutcome } from './outcome.ts';
-import { deriveDraftId, judgeProposal, submitProposal } from './proposals.ts';
+import { deriveDraftId, admitProposal, submitProposal } from './proposals.ts';
 
 interface TurnEventsOptions {
   readonly id: string;
@@ -201,7 +201,7 @@ export class TurnEvents {
     const submitProposalWithId = (proposalId: string): Promise<ProposalAnswer> => {
       // Noted before the first wait, because proposals that arrive together are judged in any order.
       this.proposed.set(proposalId, digestOf(proposal.action));
-      return (leavesActionsToWorkflow ? judgeProposal : submitProposal)(
+      return (leavesActionsToWorkflow ? admitProposal : submitProposal)(
         id,
         agent.spec,
         { ...proposal, id: proposalId },

@@ -7,7 +7,7 @@ import { describeWorkflow } from '../../../lib/read-workflows.ts';
 import { isRecord } from '../../../values/own-value.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
 import type { PlanDeps } from '../../plan/record-step.ts';
-import { judgeWorkflowEvent } from './events.ts';
+import { handleWorkflowEvent } from './events.ts';
 import { requireSender } from './sender.ts';
 
 /**
@@ -36,7 +36,7 @@ export async function handleUnawaitedEvents(workflowId: string, deps: PlanDeps):
     const event = await readPayload(client, command.input?.payloads?.[0]).catch(toUndecodable);
     // Nobody is left to get a read's result.
     if (isRecord(event) && event['type'] === 'read') continue;
-    await judgeWorkflowEvent(event, sender, deps);
+    await handleWorkflowEvent(event, sender, deps);
   }
 }
 

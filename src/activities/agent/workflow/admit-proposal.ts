@@ -7,7 +7,7 @@ import type { AcceptedAnswer, ProposalAnswer } from '../../../policy/agent/propo
 import type { AgentRecord, WorkflowTurn } from '../../../policy/agent/record.ts';
 import { changeTurn, failWorkflowTurn, isTurnOpen } from '../../../policy/agent/workflow-turn.ts';
 import { listRemainingSteps, listStepIds } from '../../../policy/plan/progress.ts';
-import { deriveDraftId, judgeProposal } from '../turn/proposals.ts';
+import { deriveDraftId, admitProposal } from '../turn/proposals.ts';
 import { Attempts } from './attempts.ts';
 import type { IdentifiedSender } from './sender.ts';
 
@@ -20,7 +20,7 @@ export interface SentProposal {
 }
 
 /** Judges a workflow's proposal like a program's. Safe to repeat. */
-export async function judgeSentProposal(
+export async function admitSentProposal(
   sent: SentProposal,
   deps: AgentDeps,
 ): Promise<{ readonly answer: ProposalAnswer; readonly isAdopted: boolean }> {
@@ -34,7 +34,7 @@ export async function judgeSentProposal(
   const name = adopted ?? toProposalName(sent);
   // After a restore, the model may use this number for another action, which a lookup must not mistake for the lost one.
   const draftId = deriveDraftId(id, `${name}/${digestOf(event.action)}`, turn.secret);
-  const answer = await judgeProposal(id, agent.spec, { ...event, id: name }, draftId, deps, { sender, seen });
+  const answer = await admitProposal(id, agent.spec, { ...event, id: name }, draftId, deps, { sender, seen });
 
   if (answer.outcome === 'refused' && answer.isNameTaken === true) {
     const problem = `proposed two different actions with the ID ${JSON.stringify(event.id)}, probably because it was reset. Check whether the first one ran before you start a new run.`;

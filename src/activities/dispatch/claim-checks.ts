@@ -69,22 +69,22 @@ interface Refused {
 }
 
 /** Judges an approved draft before its claim. Stops and limits are checked with the claim. */
-export function judgeDraft(
+export function checkBeforeClaim(
   input: DraftToJudge,
   deps: ExecutorDeps,
   signal: AbortSignal,
 ): Promise<ExecutableDraft | Refused> {
-  return judgeWithCheck(input, deps, (action) =>
+  return runClaimChecks(input, deps, (action) =>
     action.check({ ...deps, draft: input.draft, signal, isApproved: true }),
   );
 }
 
 /** Judges a claimed draft before a retry. Skips the kind's check, which may need the provider that has just failed. */
-export function judgeClaimedDraft(input: DraftToJudge, deps: ExecutorDeps): Promise<ExecutableDraft | Refused> {
-  return judgeWithCheck(input, deps, () => Promise.resolve(undefined));
+export function checkBeforeRetry(input: DraftToJudge, deps: ExecutorDeps): Promise<ExecutableDraft | Refused> {
+  return runClaimChecks(input, deps, () => Promise.resolve(undefined));
 }
 
-async function judgeWithCheck(
+async function runClaimChecks(
   input: DraftToJudge,
   deps: ExecutorDeps,
   check: (action: ReadyAction) => Promise<string | undefined>,
