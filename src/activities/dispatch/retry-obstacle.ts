@@ -6,7 +6,7 @@ import type { Charge } from '../../store/call/budgets.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import { describePause } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { checkProposingRun, checkBeforeRetry } from './claim-checks.ts';
+import { checkBeforeRetry, checkProposingRun } from './claim-checks.ts';
 import { judgeByRules } from './rules-at-claim.ts';
 
 // Each reason in this file continues the sentence "Gave up after 2 attempts, because".

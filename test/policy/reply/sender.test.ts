@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseSenderAddress } from '../../../src/policy/reply/headers.ts';
-import { isSenderDomainAuthenticated, checkReplySender } from '../../../src/policy/reply/sender.ts';
+import { checkReplySender, isSenderDomainAuthenticated } from '../../../src/policy/reply/sender.ts';
 
 const results = (...values: string[]) => ({ from: 'ana@example.org', authenticationResults: values });
 const trusted = (value: string) => isSenderDomainAuthenticated(results(value), 'mx.example.org');

@@ -22,7 +22,7 @@ import type { RetryIfUnavailable } from '../../../agent-runtime/turn-recorder.ts
 import type { Redirections } from '../../../agent-runtime/clarified-plans.ts';
 import { hasActionStarted } from './drafts.ts';
 import { waitForDraftOutcome } from './outcome.ts';
-import { deriveDraftId, admitProposal, submitProposal } from './proposals.ts';
+import { admitProposal, deriveDraftId, submitProposal } from './proposals.ts';
 
 interface TurnEventsOptions {
   readonly id: string;

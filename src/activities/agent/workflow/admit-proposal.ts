@@ -7,7 +7,7 @@ import type { AcceptedAnswer, ProposalAnswer } from '../../../policy/agent/propo
 import type { AgentRecord, WorkflowTurn } from '../../../policy/agent/record.ts';
 import { changeTurn, failWorkflowTurn, isTurnOpen } from '../../../policy/agent/workflow-turn.ts';
 import { listRemainingSteps, listStepIds } from '../../../policy/plan/progress.ts';
-import { deriveDraftId, admitProposal } from '../turn/proposals.ts';
+import { admitProposal, deriveDraftId } from '../turn/proposals.ts';
 import { Attempts } from './attempts.ts';
 import type { IdentifiedSender } from './sender.ts';
 
