@@ -11,7 +11,7 @@ it("doesn't ask Temporal about a workflow agent, unless its record can't be read
   const run = await world.start({ stage: { plan: { agent: true, exact: true, approval: ANA } } });
   await run.next();
   const { client, store } = world.mandate;
-  const describeWorkflowExecution = vi.fn(async () => ({ pendingActivities: [] }));
+  const describeWorkflowExecution = vi.fn<() => Promise<object>>(async () => ({ pendingActivities: [] }));
   const workflowService = Object.create(client.workflow.workflowService, {
     describeWorkflowExecution: { value: describeWorkflowExecution },
   });

@@ -54,8 +54,10 @@ export function findToolError({ errors }: RunServer, answer: Packet): string | u
 
 /** The text counts too, because FastMCP wraps a tool's result in its structured content. */
 function findReturnedError(answer: Packet): string | undefined {
-  const results = [readStructured(answer), parseJson(readResultText(answer))].filter(isRecord);
-  return results.map(readReturnedError).find((error) => error !== undefined);
+  const results = [readStructured(answer), parseJson(readResultText(answer))];
+  return results
+    .map((result) => (isRecord(result) ? readReturnedError(result) : undefined))
+    .find((error) => error !== undefined);
 }
 
 /** Returns a result as a model reads it. */
