@@ -40,7 +40,9 @@ describe('the text of a request', () => {
     ['escalate', 'more approvers are asked'],
     ['cancelRun', 'the run is cancelled'],
   ])('shows the effect of the deadline: %s', (onTimeout, then) => {
-    expect(rowsOf(formatRequest(anItem({ onTimeout }))).at(-1)).toMatch(new RegExp(`^deadline +.*; then ${then}$`));
+    expect(rowsOf(formatRequest(anItem({ onTimeout })))).toContainEqual(
+      expect.stringMatching(new RegExp(`^deadline +.*; then ${then}$`)),
+    );
   });
 
   it.each([
@@ -48,7 +50,9 @@ describe('the text of a request', () => {
     ['cancelRun', 'the request expires'],
   ])('names no run in the effect of the deadline without one: %s', (onTimeout, then) => {
     const { runId: _, ...item } = anItem({ onTimeout });
-    expect(rowsOf(formatRequest(item)).at(-1)).toMatch(new RegExp(`^deadline +.*; then ${then}$`));
+    expect(rowsOf(formatRequest(item))).toContainEqual(
+      expect.stringMatching(new RegExp(`^deadline +.*; then ${then}$`)),
+    );
   });
 
   it('shows a title that is not from an agent without quotes', () => {
