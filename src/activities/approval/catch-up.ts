@@ -3,6 +3,7 @@ import { QueryNotRegisteredError, WorkflowNotFoundError, type WorkflowHandle } f
 import { ApplicationFailure } from '@temporalio/common';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import { describeWorkflow } from '../../lib/read-workflows.ts';
+import { SharedReads } from '../../lib/shared-reads.ts';
 import { isWorkflowOpen } from '../../lib/workflow-status.ts';
 import { advanceRequest } from '../../policy/approval/deadline.ts';
 import { mayObject } from '../../policy/approval/objecting-signal.ts';
@@ -27,6 +28,9 @@ const MAX_TASK_ATTEMPTS = 3;
 
 type Backlog = 'none' | 'holds decisions' | 'stuck';
 
+// By database, because one process can work for several installations.
+const RUN_BACKLOGS = new WeakMap<Store, SharedReads<Backlog>>();
+
 /**
  * Throws a failure that is retried while the run, or another of its requests, holds decisions that could change this
  * request's end. Returns `stuck` if the run cannot tell, because its workflow keeps failing.
@@ -43,7 +47,7 @@ export async function requireRunCaughtUp(
   if (!isEnded(due) && !messages.some(mayApprove)) return undefined;
   const workflowId = await store.requests.findRunWorkflowId(requestId);
   if (workflowId === undefined) return undefined;
-  const backlog = await readBacklog(workflowId, holdsDecisions);
+  const backlog = await readRunBacklog(workflowId, store);
   if (backlog === 'stuck') return backlog;
   const mustWait =
     backlog !== 'none' || (due.default === 'approve' && (await waitsForOthers(requestId, run, messages, store)));
@@ -87,6 +91,13 @@ function holdsDecisions(handle: WorkflowHandle): Promise<boolean> {
 async function holdsObjections(request: WorkflowHandle): Promise<boolean> {
   if (await holdsDecisions(request)) return true;
   return (await request.query<RequestMessage[]>('heldMessages')).some(mayObject);
+}
+
+/** Temporal only buffers one query for a busy workflow and refuses the others, so the requests of a run take turns. */
+function readRunBacklog(workflowId: string, store: Store): Promise<Backlog> {
+  const reads = RUN_BACKLOGS.get(store) ?? new SharedReads();
+  RUN_BACKLOGS.set(store, reads);
+  return reads.read(workflowId, () => readBacklog(workflowId, holdsDecisions));
 }
 
 async function readBacklog(workflowId: string, holds: (handle: WorkflowHandle) => Promise<boolean>): Promise<Backlog> {
