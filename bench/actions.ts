@@ -37,7 +37,7 @@ export async function forEachAtOnce(ids: readonly string[], work: (id: string) =
 }
 
 /** A workflow waits when it is there and has done what it was given to do. */
-async function untilWaiting({ workflow }: Client, workflowId: string): Promise<void> {
+export async function untilWaiting({ workflow }: Client, workflowId: string): Promise<void> {
   await poll(`workflow ${workflowId} to wait`, async () => {
     try {
       const { raw, historyLength } = await workflow.getHandle(workflowId).describe();

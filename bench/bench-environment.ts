@@ -7,6 +7,7 @@ import { Client, Connection } from '@temporalio/client';
 import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import { ensureTemporal } from '../src/dev/temporal-binary.ts';
+import { findFreePorts } from '../src/dev/temporal-server.ts';
 import { startTemporalServer } from '../test/support/temporal-server.ts';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { SEARCH_ATTRIBUTES } from '../src/contract/ids.ts';
@@ -20,6 +21,8 @@ export interface BenchEnvironment {
   readonly client: Client;
   readonly connection: Connection;
   readonly binaryPath: string;
+  /** Where Temporal's server publishes its metrics. */
+  readonly metricsUrl: string;
   readonly folder: string;
   /** The name of Mandate's database system. Temporal's server always uses SQLite. */
   readonly database: string;
@@ -46,10 +49,12 @@ export async function openBenchEnvironment(
     cacheFolder: getCacheFolder(process.env),
     onProgress,
   });
+  const [metricsPort] = await findFreePorts(1);
   const server = await startTemporalServer({
     binary: binary.path,
     dataFile: path.join(folder, 'temporal.db'),
     uiPort: null,
+    metricsPort,
     searchAttributes: SEARCH_ATTRIBUTES,
   });
   const connection = await Connection.connect({ address: server.address });
@@ -70,6 +75,7 @@ export async function openBenchEnvironment(
     client,
     connection,
     binaryPath: binary.path,
+    metricsUrl: `http://127.0.0.1:${metricsPort}/metrics`,
     folder,
     database: database?.name ?? 'SQLite',
     settings: { ...env, TEMPORAL_ADDRESS: server.address },

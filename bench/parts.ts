@@ -49,6 +49,8 @@ export const PARTS: Readonly<Record<string, Measure>> = {
     ...(await (await import('./measure-plans.ts')).measurePlans(environment, planSteps)),
     ...(await (await import('./measure-run-tools.ts')).measureRunTools(environment, planSteps)),
   ],
+  'run-cost': async (environment, { planSteps }) =>
+    (await import('./measure-run-cost.ts')).measureRunCost(environment, planSteps),
   inbox: async (environment, { inbox }) => ({
     scaled: await (await import('./measure-inbox.ts')).measureInbox(environment, inbox, progress),
     scale: { few: inbox.few, many: inbox.many, things: 'open' },

@@ -32,7 +32,7 @@ export async function measureBatches(batch: Batch, total: number, setup: AgentSe
   return { elapsedMs, processorMs: ((await measureProcessorMs()) - usedBefore) / made };
 }
 
-async function runBatch({ count, hasPlan }: Batch, { environment, store, services }: AgentSetup): Promise<void> {
+export async function runBatch({ count, hasPlan }: Batch, { environment, store, services }: AgentSetup): Promise<void> {
   const { client } = environment;
   const mandate = createMandate(client);
   const before = services.requests;

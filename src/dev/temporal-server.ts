@@ -26,6 +26,8 @@ export interface TemporalServerOptions {
   readonly port?: number | undefined;
   /** The port of Temporal's web interface, or null for none. Default: a free port. */
   readonly uiPort?: number | null | undefined;
+  /** The port of the server's Prometheus metrics. Default: a free port. */
+  readonly metricsPort?: number | undefined;
   /** Registered in every namespace. Default: none. */
   readonly searchAttributes?: SearchAttributeTypes | undefined;
   /** Further values of the server's dynamic configuration, as `name=value`. */
@@ -174,6 +176,7 @@ function createServerArguments(options: TemporalServerOptions, port: number, uiP
   const args = ['server', 'start-dev', '--ip', IP, '--port', String(port), '--log-level', 'warn'];
   if (uiPort === null) args.push('--headless');
   else args.push('--ui-port', String(uiPort));
+  if (options.metricsPort !== undefined) args.push('--metrics-port', String(options.metricsPort));
   // Mandate reads lists and sends notifications with standalone activities.
   args.push('--dynamic-config-value', 'activity.enableStandalone=true');
   // The version check would send requests to the internet.
