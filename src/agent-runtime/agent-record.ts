@@ -76,10 +76,20 @@ export async function requireAgentRecord(id: string, store: Pick<Store, 'agents'
 
 /** Returns an agent's record and applies a revocation that arrived before the record existed. */
 export async function applyPendingRevocation(id: string, store: Pick<Store, 'agents' | 'trust'>): Promise<AgentRecord> {
-  const agent = await requireAgentRecord(id, store);
-  const revocation = toRevocation(await store.trust.get(agent.spec.stage.agent.id));
-  if (revocation === undefined) return agent;
-  return store.agents.update(id, (changing) => changing.recordFirstRevocation(revocation));
+  return (await applyTrust(id, await requireAgentRecord(id, store), store)).agent;
+}
+
+/** Like {@link applyPendingRevocation}, for a record that the caller has just read. Also returns the agent's tier. */
+export async function applyTrust(
+  id: string,
+  agent: AgentRecord,
+  store: Pick<Store, 'agents' | 'trust'>,
+): Promise<{ readonly agent: AgentRecord; readonly tier: AgentTrust['tier'] }> {
+  const trust = await store.trust.get(agent.spec.stage.agent.id);
+  const { tier } = trust;
+  const revocation = toRevocation(trust);
+  if (revocation === undefined) return { agent, tier };
+  return { agent: await store.agents.update(id, (changing) => changing.recordFirstRevocation(revocation)), tier };
 }
 
 export async function getNextAgentStep(id: string, agent: AgentRecord, store: AgentStore): Promise<NextAgentStep> {

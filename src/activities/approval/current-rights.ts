@@ -15,12 +15,22 @@ export const GIVES_RIGHTS: readonly string[] = [MANDATE_GRANT, AGENT_PROMOTION];
 export type RightsDeps = Pick<RequestDeps, 'store' | 'approvalRules' | 'trustNamespace'> &
   Partial<Pick<RequestDeps, 'standingApprovers' | 'operators' | 'auditors'>>;
 
-/** Returns the people of each level of a request who may decide it now, by the database and the configuration. */
-export async function findEntitled({ approval, askedAs }: ApprovalQuestion, deps: RightsDeps): Promise<Approver[][]> {
+/** The approvers who aren't disabled, by ID. */
+export type ActivePeople = ReadonlyMap<string, RoleHolder>;
+
+/**
+ * Returns the people of each level of a request who may decide it now, by the database and the configuration. `known`
+ * are those that the caller has just read.
+ */
+export async function findEntitled(
+  { approval, askedAs }: ApprovalQuestion,
+  deps: RightsDeps,
+  known?: ActivePeople,
+): Promise<Approver[][]> {
   const { terms } = approval;
   const { kind } = terms.action;
   const [, ...later] = listLevels(terms);
-  const people = await readActivePeople(terms, deps.store);
+  const people = await readActivePeople(terms, deps.store, known);
   const required = await listRequiredApprovers(terms, deps);
   if (GIVES_RIGHTS.includes(kind) && deps.standingApprovers !== undefined)
     required.push([...deps.standingApprovers.approvers, ...later.flat()]);
@@ -36,10 +46,16 @@ export async function findEntitled({ approval, askedAs }: ApprovalQuestion, deps
   });
 }
 
-async function readActivePeople(terms: ApprovalTerms, { principals }: Store): Promise<Map<string, RoleHolder>> {
+export async function readActivePeople(
+  terms: ApprovalTerms,
+  { principals }: Store,
+  known?: ActivePeople,
+): Promise<ActivePeople> {
   const ids = [...new Set(listLevels(terms).flatMap((people) => people.map(({ id }) => id)))];
   const found = await Promise.all(
     ids.map(async (id): Promise<RoleHolder[]> => {
+      const person = known?.get(id);
+      if (person !== undefined) return [person];
       const principal = await principals.get(id);
       if (principal === undefined) return [toTrustedUnregisteredPerson(id)];
       return principal.disabledAt === null ? [principal] : [];

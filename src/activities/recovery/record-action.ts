@@ -77,7 +77,7 @@ async function recordStep(
 ): Promise<void> {
   const { execution, startedMs } = workflow;
   const { draftId, kind, agent, status, mandate } = outcome;
-  const request = (await store.agents.findAcceptedDispatchRequest(draftId)) ?? workflow.input;
+  const request = (await store.agents.findAcceptedProposal(draftId))?.request ?? workflow.input;
   const planned = await rebuildStep(outcome, store);
   const input = DispatchInput.safeParse(request).data ?? { ...createPlaceholderInput(outcome), ...planned?.input };
   const effect = { draftId, kind, target: input.action.target, agent, time: new Date(atMs).toISOString(), mandate };

@@ -14,6 +14,7 @@ import { hasAgentEnded, type AgentRecord, type ProposedDraft } from '../../polic
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import type { ProposalResult } from '../../policy/enforcement/repetition.ts';
 import type { Database } from '../database/database.ts';
+import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { addToTally, tallyAgentChange } from '../overview/tallies.ts';
@@ -103,12 +104,16 @@ export function createAgents(database: Database) {
       database.write(async (tx) => {
         const current = await requireAgentRow(database, tx, id);
         const digest = digestOf(proposal.action);
-        const existing = await tx
-          .selectFrom('proposals')
-          .select(['digest', 'answer', 'draftId'])
-          .where('agentId', '=', id)
-          .where('name', '=', proposal.id)
-          .executeTakeFirst();
+        const [existing, before, trust] = await Promise.all([
+          tx
+            .selectFrom('proposals')
+            .select(['digest', 'answer', 'draftId'])
+            .where('agentId', '=', id)
+            .where('name', '=', proposal.id)
+            .executeTakeFirst(),
+          countProposals(tx, id),
+          readTrust(tx, current.agent.spec.stage.agent.id),
+        ]);
         if (existing !== undefined) {
           const answer =
             existing.digest === digest
@@ -117,8 +122,6 @@ export function createAgents(database: Database) {
           await saveAgent(database, tx, id, current, markAwaitingOutcome(new AgentLifecycle(current.agent), answer));
           return answer;
         }
-        const before = await countProposals(tx, id);
-        const trust = await readTrust(tx, current.agent.spec.stage.agent.id);
         const { answer: judged, request, changed } = judgeProposal(current.agent, before, trust);
         if (changed === undefined) return judged;
         const lost = request && attempt && (await readRecoveredDigest(tx, request.draftId));
@@ -127,17 +130,17 @@ export function createAgents(database: Database) {
           return refuseTakenId(tx, request.draftId);
         }
         const answer = await markPossibleDuplicate(tx, id, proposal.action, judged, attempt, changed);
-        await tx
-          .insertInto('proposals')
-          .values({
+        await send(
+          tx,
+          tx.insertInto('proposals').values({
             agentId: id,
             name: proposal.id,
             digest,
             answer: JSON.stringify(answer),
             draftId: request?.draftId ?? null,
             request: request === undefined ? null : JSON.stringify(request),
-          })
-          .execute();
+          }),
+        );
         await saveAgent(database, tx, id, current, markAwaitingOutcome(changed, answer));
         return answer;
       }),
@@ -162,23 +165,20 @@ export function createAgents(database: Database) {
       return row && (JSON.parse(row.state) as AgentRecord);
     },
 
-    async findAcceptedDispatchRequest(draftId: string): Promise<DispatchRequest | undefined> {
+    /** Returns what an agent asked for in an accepted proposal, and that agent. */
+    async findAcceptedProposal(
+      draftId: string,
+    ): Promise<{ readonly request: DispatchRequest; readonly proposer: AgentRecord } | undefined> {
       const row = await database.read((db) =>
-        db.selectFrom('proposals').select('request').where('draftId', '=', draftId).executeTakeFirst(),
+        selectProposal(db, draftId).select(['proposals.request', 'agents.state']).executeTakeFirst(),
       );
-      return row === undefined || row.request === null ? undefined : (JSON.parse(row.request) as DispatchRequest);
+      if (row === undefined || row.request === null) return undefined;
+      return { request: JSON.parse(row.request) as DispatchRequest, proposer: JSON.parse(row.state) as AgentRecord };
     },
 
     /** Returns the agent that proposed a draft, or undefined if the draft did not come from an agent. */
     async findProposingAgent(draftId: string): Promise<AgentRecord | undefined> {
-      const row = await database.read((db) =>
-        db
-          .selectFrom('proposals')
-          .innerJoin('agents', 'agents.id', 'proposals.agentId')
-          .select('agents.state')
-          .where('proposals.draftId', '=', draftId)
-          .executeTakeFirst(),
-      );
+      const row = await database.read((db) => selectProposal(db, draftId).select('agents.state').executeTakeFirst());
       return row && (JSON.parse(row.state) as AgentRecord);
     },
 
@@ -228,6 +228,13 @@ export function createAgents(database: Database) {
       return rows.map(({ draftId, status }) => ({ draftId: draftId ?? '', status: status ?? 'cancelled' }));
     },
   };
+}
+
+function selectProposal(db: Kysely<Tables>, draftId: string) {
+  return db
+    .selectFrom('proposals')
+    .innerJoin('agents', 'agents.id', 'proposals.agentId')
+    .where('proposals.draftId', '=', draftId);
 }
 
 async function countProposals(db: Kysely<Tables>, id: string): Promise<number> {
@@ -283,11 +290,8 @@ async function saveAgent(
 ): Promise<AgentRecord> {
   if (changed.agent === current.agent && changed.facts.length === 0) return current.agent;
   const version = current.version + 1;
-  await tx
-    .updateTable('agents')
-    .set({ version, lastChange: changeId, ...toAgentColumns(changed.agent) })
-    .where('id', '=', id)
-    .execute();
+  const columns = { version, lastChange: changeId, ...toAgentColumns(changed.agent) };
+  await send(tx, tx.updateTable('agents').set(columns).where('id', '=', id));
   await appendAgentFacts(database, tx, id, version, changed);
   const { revocation, spec } = changed.agent;
   if (revocation !== undefined && current.agent.revocation === undefined) {

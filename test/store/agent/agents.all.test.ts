@@ -53,7 +53,10 @@ describeOnEachDatabase('agents', (fresh) => {
     });
 
     expect(answers).toEqual(Array.from({ length: 3 }, () => ({ outcome: 'accepted', draftId })));
-    expect(await agents.findAcceptedDispatchRequest(draftId)).toMatchObject({ draftId, action: closesItem().action });
+    expect((await agents.findAcceptedProposal(draftId))?.request).toMatchObject({
+      draftId,
+      action: closesItem().action,
+    });
     expect(another).toMatchObject({ outcome: 'refused', reason: expect.stringContaining('with this id') });
     const accepted = (await ledger.listEntries()).filter(({ type }) => type === 'proposal.accepted');
     expect(accepted).toHaveLength(1);

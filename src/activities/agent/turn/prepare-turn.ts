@@ -22,12 +22,13 @@ interface PreparedTurn {
 /** Applies what has happened since the last turn, and determines whether the next one may start. Safe to repeat. */
 export async function prepareTurn(
   id: string,
+  stored: AgentRecord,
   input: TurnInput,
   deps: AgentDeps,
   signal: AbortSignal,
 ): Promise<PreparedTurn> {
   const { store } = deps;
-  const { agent: begun, clarified } = await prepareAgentForTurn(id, input, deps);
+  const { agent: begun, clarified } = await prepareAgentForTurn(id, stored, input, deps);
   // The approvers have decided about a finding that had paused the run. Repeated signals have no effect.
   if (begun.findings.length > 0 && input.asked !== undefined) await signalRunToContinue(begun.spec.runId, store);
   const agent = isAgentWorking(begun) ? await injectDueFault(id, begun, begun.phase, store, signal) : begun;
