@@ -24,7 +24,7 @@ declare module 'vitest' {
 // One namespace per vitest process. The spare ones are for files that need several, or that run tests in parallel. Each
 // belongs to one file, since any two files may run at the same time.
 const POOLS = ['pool-1', 'pool-2', 'pool-3', 'pool-4', 'pool-5', 'pool-6', 'pool-7'];
-const KILLED = ['kill-1', 'kill-2', 'kill-3', 'kill-4', 'kill-5', 'kill-6', 'kill-7', 'kill-8', 'kill-9'];
+const KILLED = Array.from({ length: 11 }, (_, index) => `kill-${index + 1}`);
 // For tests with workers in other processes. Workflows that they leave open must not reach the next file's workers.
 const SPARE = [
   'bare',

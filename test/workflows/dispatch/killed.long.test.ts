@@ -1,10 +1,12 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createArtifactStore } from '../../../src/store/artifact-store.ts';
 import { createDirectoryRegistry } from '../../../src/kinds/publish/directory-registry.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
+import { backUp } from '../../support/backup.ts';
 import {
   aDispatch,
   approve,
@@ -17,7 +19,7 @@ import {
 } from '../../support/dispatches.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { startReceiver, type Receiver } from '../../support/receiver.ts';
-import { startChildWorker } from '../../support/start-child-worker.ts';
+import { startChildWorker, type ChildWorker } from '../../support/start-child-worker.ts';
 import { until } from '../../support/until.ts';
 
 let receiver: Receiver;
@@ -189,6 +191,35 @@ describe.concurrent('an executor that is killed', () => {
         expect((await effectsOf(mandate, request)).slice(-2)).toEqual(['effect.unknown', 'effect.reconciled']);
       },
     ));
+});
+
+describe.concurrent('an executor that is killed during its effect, whose claim is then lost in a restore', () => {
+  it.each([
+    ['before', 'kill-10', 0],
+    ['after', 'kill-11', 7_000],
+  ])("isn't followed by a second attempt: killed %s its first regular heartbeat", async (_when, namespace, runsForMs) => {
+    const mandate = await startMandate({ namespace, env: receiver.env, roles: ['worker'] });
+    let victim: ChildWorker | undefined;
+    try {
+      const request = draftTo('/hold', { timeoutSeconds: 600 });
+      const handle = await dispatchApproved(mandate.client, request);
+      await becomes(handle, 'approved');
+      const backup = backUp(path.join(mandate.folder, 'mandate.db'));
+      victim = await startChildWorker(mandate, { roles: ['executor'] });
+      await until('the delivery', () => receiver.count(request.draftId) === 1);
+      await sleep(runsForMs);
+
+      await victim.kill();
+      backup.restore();
+      await mandate.work(['executor']);
+
+      await expect(handle.result()).rejects.toMatchObject({ cause: { type: 'RequestLost' } });
+      expect(receiver.count(request.draftId)).toBe(1);
+    } finally {
+      await victim?.kill();
+      await mandate.stop();
+    }
+  });
 });
 
 describe.concurrent('a whole process that is killed', () => {
