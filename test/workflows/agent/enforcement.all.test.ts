@@ -105,7 +105,7 @@ it('warns of an uncorrected action wherever the status of its run is shown', asy
   const world = new PageWorld(mandate.store);
   await world.people('lea');
   const lea = await world.signIn('lea');
-  const pages = ['/runs', `/runs/${runId}`, `/runs/${runId}/report`];
+  const pages = [`/runs/${runId}`, `/runs/${runId}/report`];
   const ends = await mandate.store.ledger.listEntries({ run: runId, type: 'run.ended' });
   const views = [
     ...[reportText, summaryText, resultText, reportMarkdown].map((format) => format(report)),
@@ -114,6 +114,7 @@ it('warns of an uncorrected action wherever the status of its run is shown', asy
     ...(await Promise.all(pages.map(async (page) => (await world.get(page, lea)).text()))),
   ];
   for (const view of views) expect(view?.replaceAll('&#39;', "'")).toContain(warnings?.[0]?.text);
+  expect(await (await world.get('/runs', lea)).text()).toContain('Withheld: Ledger done');
 });
 
 it("accepts an identifier that the example's read tool has reported", async () => {
