@@ -4,7 +4,9 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 
-/** @typedef {{ reference: string, order: string, amount: number }} Payment */
+/** @typedef {{ reference: string, order: string, amount: number, method: 'card' | 'transfer' }} Payment */
+
+const ORDER_WITH_EXPIRED_CARD = 'order-19';
 
 /**
  * @param {string} file Stores the payments, one per line.
@@ -18,16 +20,27 @@ export async function startBank(file) {
     return lines.map((line) => JSON.parse(line));
   }
 
-  /** @param {unknown} payment */
-  function pay(payment) {
+  /**
+   * @param {Payment} payment
+   * @param {import('node:http').ServerResponse} response
+   */
+  function pay(payment, response) {
+    if (payment.method === 'card' && payment.order === ORDER_WITH_EXPIRED_CARD) {
+      response.writeHead(402).end('card_expired');
+      return;
+    }
     appendFileSync(file, `${JSON.stringify(payment)}\n`);
-    server.emit('paid', payment);
+    // The first payment never gets a response, which gives the demo time to kill its sender.
+    if (readStatement().length === 1) server.emit('paid', payment);
+    else response.end();
   }
 
   const server = createServer((request, response) => {
-    // A payment never gets a response, which gives the demo time to kill its sender.
-    if (request.method === 'POST') json(request).then(pay, () => response.writeHead(400).end());
-    else response.end(JSON.stringify(readStatement()));
+    if (request.method !== 'POST') response.end(JSON.stringify(readStatement()));
+    else
+      json(request)
+        .then((body) => pay(/** @type {Payment} */ (body), response))
+        .catch(() => response.writeHead(400).end());
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
 

@@ -1,2 +1,4 @@
+workflows:
+  - { name: refundOrders, taskQueue: shop }
 kinds:
   - { name: refund, module: ./refund.mjs }

@@ -19,14 +19,14 @@ export const folder = mkdtempSync(join(tmpdir(), 'mandate-demo-'));
 const children = [];
 
 process.on('exit', () => {
-  // Mandate's agents and its Temporal server exit with it, even after SIGKILL.
+  // Mandate's Temporal server exits with it, even after SIGKILL.
   for (const child of children) child.kill('SIGKILL');
   rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
 });
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
 
 /**
- * Starts `mandate dev`: the worker, the web UI and a Temporal server. It picks free ports, and keeps them on a restart.
+ * Starts `mandate dev`: Mandate, its web UI and a Temporal server. It picks free ports, and keeps them on a restart.
  * @param {string} bankUrl
  * @returns {Promise<{ pid: number, address: string, signIn?: string, kill: () => Promise<void> }>}
  */

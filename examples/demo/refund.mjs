@@ -2,18 +2,22 @@
 import { defineKind } from 'mandate/kinds';
 import { z } from 'zod';
 
+const METHODS = { card: 'to the card', transfer: 'by bank transfer' };
+
 export const kind = defineKind({
   target: z.strictObject({ order: z.string() }),
-  payload: z.strictObject({ amount: z.number().positive() }),
+  payload: z.strictObject({ amount: z.number().positive(), method: z.enum(['card', 'transfer']) }),
   undo: 'no: The money has left the account.',
   credentials: ['BANK_URL'],
 
-  summarize: ({ order }, { amount }) => `Refund ${amount} EUR for ${order}`,
+  summarize: ({ order }, { amount, method }) => `Refund ${amount} EUR for ${order} ${METHODS[method]}`,
 
   async execute({ draft, target, payload, credentials, signal }) {
     // The action's ID becomes the payment's reference, so that `lookUp` can find it.
-    const payment = { reference: draft.id, order: target.order, amount: payload.amount };
+    const payment = { reference: draft.id, ...target, ...payload };
     const response = await fetch(credentials.BANK_URL, { method: 'POST', body: JSON.stringify(payment), signal });
+    // A declined payment certainly didn't happen. The agent gets the bank's code as the `reason`.
+    if (response.status === 402) return { failed: await response.text() };
     if (!response.ok) throw new Error(`The bank answered ${response.status}.`);
     return { happened: payment };
   },

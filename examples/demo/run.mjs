@@ -1,62 +1,67 @@
-// Starts the governed run with a plain Temporal client, and follows its events with Mandate's client library.
+// Starts the governed run and decides with a plain Temporal client. Mandate's client library reads its progress.
 import { userInfo } from 'node:os';
-import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { createMandate } from 'mandate';
 
 /** @typedef {import('mandate').RunEvent} RunEvent */
+/** @typedef {{ steps: { title: string }[], plan: { text: string }, skip: number[] }} Plan */
 
-const RUN_ID = 'order-17';
+const RUN_ID = 'returns';
 const APPROVER = findLoginName();
 
-const stage = {
-  kind: 'agent',
-  name: 'refund',
-  agent: {
-    id: 'support',
-    command: [process.execPath, join(import.meta.dirname, 'agent.mjs')],
-    objective: 'Refund the order.',
-    // After a crash, the agent starts over and proposes again. Mandate recognizes the proposal.
-    repeatable: true,
-  },
-  actions: [
-    { kind: 'refund', approval: { approvers: [{ id: APPROVER }], timeoutSeconds: 86400, onTimeout: 'reject' } },
-  ],
+const pipeline = {
+  name: 'refunds',
+  workflow: 'refundOrders',
+  objective: 'Refund the returned orders.',
+  inputs: { returns: { type: 'list' } },
+  actions: ['refund'],
+  approvers: [APPROVER],
 };
-const input = { requester: 'demo-shop', pipeline: { name: 'return', stages: [stage] } };
+const returns = [
+  { order: 'order-17', amount: 900 },
+  { order: 'order-18', amount: 45 },
+  { order: 'order-19', amount: 120 },
+  { order: 'order-20', amount: 60 },
+];
 
 /** @param {string} address The Temporal server's host and port. */
 export async function startRun(address) {
   const client = new Client({ connection: await Connection.connect({ address }) });
-  const run = await client.workflow.start('governedRun', { taskQueue: 'mandate', workflowId: RUN_ID, args: [input] });
+  const args = [{ pipeline, inputs: { returns }, requester: 'demo-shop' }];
+  const run = await client.workflow.start('governedRun', { taskQueue: 'mandate', workflowId: RUN_ID, args });
   const mandate = createMandate(client);
 
   return {
-    /** @returns {Promise<{ requestId: string, title: string }>} */
-    async findRequest() {
-      const [request] = await mandate.inbox();
-      if (request === undefined) throw new Error('The run has no open request.');
-      return request;
-    },
-
     /**
      * @param {string} requestId
      * @param {'approve' | 'reject'} decision
      */
     decide: (requestId, decision) => run.signal(decision, { by: APPROVER, requestId, reason: 'decided in the demo' }),
 
+    /** @returns {Promise<import('mandate').RunReport>} */
+    readReport: () => run.result(),
+
+    readProgress: () => mandate.show(RUN_ID),
+
+    follow: () => mandate.follow(RUN_ID),
+
+    /** @param {string} requestId */
+    async readPlan(requestId) {
+      const { action } = await mandate.request(requestId);
+      return /** @type {Plan} */ (action.payload);
+    },
+
     /**
-     * Returns the run's events from its start, as soon as one has this type or the run has ended.
-     * @param {RunEvent['type']} type
-     * @returns {Promise<RunEvent[]>}
+     * Returns the next event of this type, or undefined if the run ends without one.
+     * @template {RunEvent['type']} Type
+     * @param {Type} type
+     * @param {number} after The position of an earlier event.
      */
-    async readUntil(type) {
-      const events = [];
-      for await (const event of mandate.follow(RUN_ID)) {
-        events.push(event);
-        if (event.type === type) break;
+    async waitFor(type, after) {
+      for await (const event of mandate.follow(RUN_ID, { after })) {
+        if (event.type === type) return /** @type {Extract<RunEvent, { type: Type }>} */ (event);
       }
-      return events;
+      return undefined;
     },
   };
 }
