@@ -39,7 +39,11 @@ const createKind = (name: string) =>
     },
   });
 
-const loadRevoke = compileFunction(REVOKE.replace('export const kind =', 'return'), ['defineKind', 'z', 'directory']);
+const loadRevoke = compileFunction(REVOKE.replace(/^.*export const kind =/s, 'return'), [
+  'defineKind',
+  'z',
+  'directory',
+]);
 const revoke = loadRevoke(defineKind, z, { revoke: async () => effects.push('revoke_access') });
 
 beforeAll(async () => {
