@@ -17,7 +17,7 @@ import { startReceiver, type Receiver } from './support/receiver.ts';
 import { startScriptedTask } from './support/scripted-task.ts';
 import { startTemplate, TEMPLATES, type TemplateRun } from './support/templates.ts';
 import { selectRepetitions } from './support/repetitions.ts';
-import { Offboarding, payExpenses, revoke } from './workflows/plan/offboarding.ts';
+import { Offboarding, payExpenses, REPLAN, revoke } from './workflows/plan/offboarding.ts';
 
 const RELEASES = new URL('releases/', import.meta.url);
 const VERSIONS = readdirSync(RELEASES).flatMap((file) => /^workflows-(.+)\.js\.gz$/.exec(file)?.[1] ?? []);
@@ -179,5 +179,32 @@ it('an exact plan that waits under 0.7.0 runs its ticked steps once', async () =
 
   expect(await run.result()).toMatchObject({ status: 'completed' });
   expect(await run.effects()).toEqual(["Revoke Jonas's access to Slack", 'Pay expense claim E-1']);
+  expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+});
+
+it('a second plan that waits under 0.8.0 runs its ticked steps once, and the report keeps the first', async () => {
+  await mandate.rest();
+  const world = new Offboarding();
+  await world.open({ roles: [] });
+  onTestFinished(() => world.close());
+  await world.startWorker();
+  await world.mandate.work(undefined, await unpackBundle('0.8.0'));
+  const { run, planId } = await world.plan([revoke('Slack'), revoke('Broken'), revoke('Jira')], REPLAN);
+  await run.decide('approve');
+  (await (await run.next()).step(revoke('Jira'), revoke('Payroll'), payExpenses('E-1', 40))).finish();
+  await run.request(planId);
+
+  await world.mandate.rest();
+  await world.mandate.work(undefined, inject('workflowBundle'));
+  await run.decide('approve', { edits: { skip: [2] } });
+  (await run.next()).finish();
+
+  expect(await run.result()).toMatchObject({ status: 'completed' });
+  expect(await run.effects()).toEqual([
+    "Revoke Jonas's access to Slack",
+    "Revoke Jonas's access to Jira",
+    'Pay expense claim E-1',
+  ]);
+  expect((await world.client.result(run.id)).plans).toMatchObject([{ number: 1, stop: { step: 2 } }, { number: 2 }]);
   expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
 });

@@ -124,7 +124,7 @@ it('passes its type check and its tests', async () => {
   expect(await npm('test')).toMatchObject({ all: expect.stringContaining('4 passed (4)'), exitCode: 0 });
 });
 
-it.each(selectRepetitions(['0.6.0', '0.7.0']))(
+it.each(selectRepetitions(['0.6.0', '0.7.0', '0.8.0']))(
   "compiles the template of %s, and a program that reads a loaded pipeline's approvers",
   async (version) => {
     const released = await extractReleased(version);
@@ -138,16 +138,24 @@ it.each(selectRepetitions(['0.6.0', '0.7.0']))(
   },
 );
 
-it("replays the runs of the template of 0.7.0, on that template's code and on the current one", async () => {
-  await extractReleased('0.7.0');
-  const program = `import { replayHistories } from 'mandate/testing';
+it.each(
+  selectRepetitions([
+    { version: '0.7.0', turns: 2 },
+    { version: '0.8.0', turns: 3 },
+  ]),
+)(
+  "replays the runs of the template of $version, on that template's code and on the current one",
+  async ({ version, turns }) => {
+    await extractReleased(version);
+    const program = `import { replayHistories } from 'mandate/testing';
     for (const workflowsPath of ['released/src/workflows.ts', 'src/workflows.ts'])
       console.log((await replayHistories('released/test/histories', { workflowsPath })).length);`;
 
-  const replayed = await launch([process.execPath, '--input-type=module', '--eval', program]).child;
+    const replayed = await launch([process.execPath, '--input-type=module', '--eval', program]).child;
 
-  expect(replayed).toMatchObject({ stdout: '2\n2', exitCode: 0 });
-});
+    expect(replayed).toMatchObject({ stdout: `${turns}\n${turns}`, exitCode: 0 });
+  },
+);
 
 it('continues on a new worker after kill -9, on its own server, and leaves no process behind', async () => {
   const others = { TEMPORAL_ADDRESS: '?', MANDATE_URL: '?', MANDATE_TOKEN: '?', MANDATE_DATA: join(folder, 'other') };

@@ -85,17 +85,20 @@ it('gives the hooks of version 0.3.0 the new judge with the first command, and l
   expect([home.read('home/.claude/settings.json'), home.read('data/judge/start.json')]).toEqual([undefined, undefined]);
 });
 
-it.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0'])('is found by a hook of %s right after an upgrade', async (version) => {
-  const home = new HookHome('.claude');
-  home.restoreRelease(version);
-  const settings = home.read('home/.claude/settings.json');
+it.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'])(
+  'is found by a hook of %s right after an upgrade',
+  async (version) => {
+    const home = new HookHome('.claude');
+    home.restoreRelease(version);
+    const settings = home.read('home/.claude/settings.json');
 
-  await install(home, 'global/node_modules/mandate', '9.0.0');
+    await install(home, 'global/node_modules/mandate', '9.0.0');
 
-  expect(await findJudge(home)).toBe('9.0.0');
-  expect(await home.call(FORCED)).toContain(RULE);
-  expect(home.read('home/.claude/settings.json')).toBe(settings);
-});
+    expect(await findJudge(home)).toBe('9.0.0');
+    expect(await home.call(FORCED)).toContain(RULE);
+    expect(home.read('home/.claude/settings.json')).toBe(settings);
+  },
+);
 
 it('starts hooks and wrapped servers when their Node is gone or broken, and an old one is first on the PATH', async () => {
   const home = new HookHome('.claude');

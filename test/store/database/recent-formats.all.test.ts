@@ -18,6 +18,7 @@ const RECORDINGS = [
   { format: 7, version: '0.5.0', recordedAt: '2026-12-31T03:12:12Z' },
   { format: 8, version: '0.6.0', recordedAt: '2027-01-01T16:17:36Z' },
   { format: 9, version: '0.7.0', recordedAt: '2027-01-02T18:21:29Z' },
+  { format: 10, version: '0.8.0', recordedAt: '2027-01-04T09:23:50Z' },
 ];
 
 describe.each(RECORDINGS)('a database of version $version', ({ format, recordedAt }) => {
