@@ -78,7 +78,7 @@ describe('mandate inbox', () => {
   it('shows all details of one request', async () => {
     const { stdout } = await cli.run(['inbox', second]);
 
-    expect(stdout).toMatch(/^request +\S+\ntitle +Send a note$/m);
+    expect(stdout).toMatch(/^title +Send a note$.*^request +\S+$/ms);
     expect(stdout).toMatch(/Ship it on Monday\./);
     expect(await cli.json(['inbox', second])).toMatchObject({ requestId: second, action: { kind: 'note' } });
   });

@@ -163,7 +163,7 @@ describe('mandate run with a running server', () => {
 
     expect({ exitCode, stderr }).toMatchObject({ exitCode: 3 });
     expect(stderr).toContain('rejected by gus: it is Friday');
-    expect(stdout).toMatch(/^POST to \S+: rejected$/m);
+    expect(stdout).toMatch(/^Not done:\n +POST to \S+: rejected$/m);
     expect(receiver.count(requestIn(stderr))).toBe(0);
   });
 
