@@ -59,7 +59,7 @@ export function addMcpCommands(program: Command): void {
     .action(async (options: WrapOptions) => (await import('./wrap.ts')).wrapProject(options));
   mcp
     .command('pin')
-    .description('save the definitions of the MCP tools that runs use, from the servers in mandate.yaml')
+    .description('record the definitions of the MCP tools that runs use, from the servers in mandate.yaml')
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
