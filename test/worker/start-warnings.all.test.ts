@@ -7,7 +7,7 @@ import { loadConfiguredKind } from '../../src/config/kinds.ts';
 import { describeLoadedKinds } from '../../src/config/warnings.ts';
 import { replaceConfiguredKinds } from '../../src/kinds/table.ts';
 import { openStore } from '../../src/store/open.ts';
-import { listStartWarnings } from '../../src/worker/start-warnings.ts';
+import { listStartWarnings, watchRulesWarnings } from '../../src/worker/start-warnings.ts';
 import { openCli } from '../cli/support/mandate-cli.ts';
 
 const CONFIG = `kinds:
@@ -19,10 +19,11 @@ rules: { kinds: [leave] }`;
 
 const RULES = 'deny: [{ tool: leave, when: has(input.day) }]';
 
-it('lists the warnings of the configuration file, of its kinds and of their rules', async () => {
+async function setUp(configText: string, rules: string) {
   const folder = mkdtempSync(join(tmpdir(), 'mandate-warnings-'));
-  writeFileSync(join(folder, 'mandate.yaml'), CONFIG);
-  writeFileSync(join(folder, 'mandate.rules.yaml'), RULES);
+  const writeRules = (text: string) => writeFileSync(join(folder, 'mandate.rules.yaml'), text);
+  writeFileSync(join(folder, 'mandate.yaml'), configText);
+  writeRules(rules);
   const config = readConfig({ MANDATE_CONFIG: join(folder, 'mandate.yaml'), MANDATE_DATA: folder });
   const store = await openStore({ file: join(folder, 'mandate.db') });
   await store.migrate();
@@ -33,6 +34,41 @@ it('lists the warnings of the configuration file, of its kinds and of their rule
   });
   const kinds = await Promise.all(config.kinds.map(loadConfiguredKind));
   replaceConfiguredKinds(kinds.map((kind) => ({ ...kind, warnings: ['about the kind'] })));
+  return { config, store, writeRules };
+}
+
+it.each([
+  [
+    'a rule for a kind that is not under the rules',
+    CONFIG.replace(/^rules:.*/m, ''),
+    RULES,
+    /add leave to rules.kinds/,
+  ],
+  [
+    'an invalid rules file',
+    CONFIG,
+    'deny: [{ tol: leave }]',
+    /^leave will be refused until the rules are fixed: .*tol/,
+  ],
+])('warns of %s', async (_name, configText, rules, warning) => {
+  const { config, store } = await setUp(configText, rules);
+
+  expect((await listStartWarnings(config, store, describeLoadedKinds(config))).at(-1)).toMatch(warning);
+});
+
+it('warns once of a mistake that an edit adds to the rules', async () => {
+  const { config, store, writeRules } = await setUp(CONFIG, RULES);
+  const listNew = watchRulesWarnings(config, store, describeLoadedKinds(config)!);
+  expect(await listNew()).toEqual([]);
+
+  writeRules('deny: [{ tool: leaves }]');
+
+  expect(await listNew()).toEqual([expect.stringContaining('did you mean leave?')]);
+  expect(await listNew()).toEqual([]);
+});
+
+it('lists the warnings of the configuration file, of its kinds and of their rules', async () => {
+  const { config, store } = await setUp(CONFIG, RULES);
 
   const ofSettings = [expect.stringMatching(/^mandate.yaml:4: the variable HR_QUEUE/), 'about the kind'];
   expect(await listStartWarnings(config, store, undefined)).toEqual(ofSettings);
@@ -56,6 +92,8 @@ it('prints them when a server starts, in the foreground or in the background', a
   });
 
   await dev.sees(/Ready\./);
+  writeFileSync(join(cli.folder, 'mandate.rules.yaml'), `${RULES}\nask: [{ tool: leaves }]`);
+  await dev.sees(/did you mean leave\?/);
   dev.kill('SIGTERM');
   expect((await dev.ended()).stderr).toMatch(warnings);
 

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { RULES_FILE } from '../../rules/file.ts';
+import { warnAboutKinds } from '../../rules/lint/lint-file.ts';
 import { readConfig } from '../../config/config.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
@@ -30,7 +31,7 @@ import { BUILT_IN_COVERAGE, OWN_TOOL_COVERAGE, RUN_TOOL_COVERAGE } from '../../j
 import { explainSkippedRules } from '../../judge/skipped-rules.ts';
 import { EXIT, invalidInput } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr, formatFields } from '../output.ts';
-import { findKindsToCheck, prepareTrialReader, warnAboutKinds } from '../rules/action-kinds.ts';
+import { findKindsToCheck, prepareTrialReader } from '../rules/action-kinds.ts';
 import {
   findSourceOfNewKey,
   readRulesIfPossible,

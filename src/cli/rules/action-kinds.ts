@@ -5,7 +5,6 @@ import type { KindFields } from '../../contract/field-shape.ts';
 import { NO_KINDS, type ConfiguredKinds, type TrialReader } from '../../contract/rules.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { loadRulesFile } from '../../rules/file.ts';
-import { checkKind } from '../../rules/lint/lint-kinds.ts';
 import { describeOwnKinds, type RulesInForce } from './agent-rules.ts';
 
 /** Returns the kinds to check rules against. A project's configuration counts even if this shell doesn't name it. */
@@ -59,16 +58,4 @@ export async function prepareTrialReader(config: Config, inForce: RulesInForce):
   const { createTrialReader } = await import('../../kinds/trial-input.ts');
   await loadConfiguredKinds(config).catch(() => undefined);
   return createTrialReader(kinds);
-}
-
-/** Returns a warning for each rule that names one of these kinds without governing it. */
-export function warnAboutKinds(
-  file: string,
-  { rules }: LoadedRules,
-  names: readonly string[],
-  kinds: ConfiguredKinds,
-): string[] {
-  return rules.lines.flatMap((rule) =>
-    names.flatMap((name) => checkKind(rule, name, kinds) ?? []).map((message) => `${file}:${rule.line}: ${message}`),
-  );
 }

@@ -5,8 +5,7 @@ import { ALL_AGENTS, NO_KINDS } from '../../contract/rules.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { findAppliedSource } from '../../policy/rule-source.ts';
 import { listAllStages } from '../../policy/run/stage-paths.ts';
-import { formatRuleFinding, lintActionRules } from '../../rules/lint/lint-file.ts';
-import { warnAboutKinds } from '../rules/action-kinds.ts';
+import { warnAboutActionRules } from '../../rules/lint/lint-file.ts';
 import { loadActionsFile, readRulesIfPossible } from '../rules/agent-rules.ts';
 
 /** Missing rules are only a warning, because they may be applied on a server that this shell doesn't know. */
@@ -17,12 +16,5 @@ export async function listRulesWarnings(pipeline: Pipeline, config: Config): Pro
   const ruled = used.filter((kind) => kinds.ruled.includes(kind));
   const sources = ruled.length === 0 ? [] : (await readRulesIfPossible(config)).sources;
   const { file, faults, loaded } = findAppliedSource(sources, ALL_AGENTS) ?? loadActionsFile(config);
-  if (faults === null) {
-    const name = basename(file ?? '');
-    const ofRules =
-      ruled.length === 0 ? [] : lintActionRules(loaded, kinds).map((each) => formatRuleFinding(name, each));
-    return [...warnAboutKinds(name, loaded, used, kinds), ...ofRules];
-  }
-  if (ruled.length === 0) return [];
-  return [`${ruled.join(', ')} will be refused until the rules are fixed: ${faults.replaceAll('\n', '; ')}`];
+  return warnAboutActionRules(basename(file ?? ''), { ...loaded, faults: faults ?? undefined }, used, kinds);
 }

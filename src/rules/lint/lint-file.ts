@@ -2,9 +2,10 @@ import { isMcpKind } from '../../contract/dispatch/kinds.ts';
 import type { ConfiguredKinds } from '../../contract/rules.ts';
 import { parseYaml } from '../../files/yaml.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
+import { nameSome } from '../../values/plain-text.ts';
 import { isEmptyRulesFile, RULES_FILE } from '../file.ts';
 import { checkKindFields } from './lint-fields.ts';
-import { checkKindSpelling, checkRunFacts } from './lint-kinds.ts';
+import { checkKind, checkKindSpelling, checkRunFacts } from './lint-kinds.ts';
 import { lintApprovers, lintRules, type Finding, type KnownNames } from './lint.ts';
 
 /** Returns all warnings about a valid rules file. Set `known.kinds.fields` only if it governs the actions of runs. */
@@ -27,6 +28,34 @@ export function lintActionRules(loaded: LoadedRules, kinds: ConfiguredKinds): Fi
   );
   const approvers = lintApprovers(loaded.rules, { people: [], groups: [] });
   return sortByLine([...lintText(loaded, { ...kinds, fields }), ...unknown, ...approvers]);
+}
+
+/** Returns a warning for each rule that names one of these kinds without governing it. */
+export function warnAboutKinds(
+  file: string,
+  { rules }: LoadedRules,
+  names: readonly string[],
+  kinds: ConfiguredKinds,
+): string[] {
+  return rules.lines.flatMap((rule) =>
+    names.flatMap((name) => checkKind(rule, name, kinds) ?? []).map((message) => `${file}:${rule.line}: ${message}`),
+  );
+}
+
+/** Returns what will go wrong with the actions of the kinds in `used` under this file, including an invalid one. */
+export function warnAboutActionRules(
+  file: string,
+  loaded: LoadedRules,
+  used: readonly string[],
+  kinds: ConfiguredKinds,
+): string[] {
+  const ruled = used.filter((kind) => kinds.ruled.includes(kind));
+  if (loaded.faults !== undefined) {
+    const faults = loaded.faults.replaceAll('\n', '; ');
+    return ruled.length === 0 ? [] : [`${nameSome(ruled, 5)} will be refused until the rules are fixed: ${faults}`];
+  }
+  const findings = ruled.length === 0 ? [] : lintActionRules(loaded, kinds);
+  return [...warnAboutKinds(file, loaded, used, kinds), ...findings.map((each) => formatRuleFinding(file, each))];
 }
 
 export function formatRuleFinding(file: string, { line, message }: Finding): string {

@@ -1,4 +1,6 @@
 import { recordStalls } from '../../activities/agent/workflow/stalls.ts';
+import { describeLoadedKinds } from '../../config/warnings.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { attendCalls } from '../../integrations/calls/report.ts';
 import { followGithubRuns } from '../follow-github-runs.ts';
 import { createSilenceWatch, LOOKS } from '../orphaned-activities.ts';
@@ -7,6 +9,7 @@ import { watchExecutors } from '../executor-watch.ts';
 import { runInBackground, type BackgroundTask } from '../role-worker.ts';
 import { startEndingOrphanedWork } from '../orphan-sweep.ts';
 import { createNotificationSweep } from '../start-notifications.ts';
+import { watchRulesWarnings } from '../start-warnings.ts';
 import { pruneHourly } from '../retention/hourly.ts';
 import { createApprovalRulesCheck } from '../approval-rules-check.ts';
 import { watchWarnings } from '../warning-watch.ts';
@@ -76,6 +79,7 @@ export function startWorkerTasks(
       createWarningLogger('cannot store the rules for actions; retrying'),
       CHECK_RULES_EVERY_MS,
     ),
+    ...sayRulesWarnings(options),
     runInBackground(
       createSilenceWatch(client, store),
       createWarningLogger('cannot check agent heartbeats; retrying'),
@@ -99,4 +103,14 @@ export function startWorkerTasks(
       TELL_EVERY_MS,
     ),
   ];
+}
+
+function sayRulesWarnings({ config, store, say }: RoleOptions): BackgroundTask[] {
+  const kinds = describeLoadedKinds(config);
+  if (kinds === undefined || say === undefined) return [];
+  const listNew = watchRulesWarnings(config, store, kinds);
+  const check = async (): Promise<void> => {
+    for (const warning of await listNew()) say(`Warning: ${escapeControls(warning)}`);
+  };
+  return [runInBackground(check, createWarningLogger('cannot check the rules; retrying'), CHECK_RULES_EVERY_MS)];
 }
