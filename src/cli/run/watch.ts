@@ -58,12 +58,13 @@ export class Watcher {
   private readonly unanswered = new Set<string>();
   /** Requests for which the end of the piped lines was reported. */
   private readonly waiting = new Set<string>();
-  private run: LiveRun = UNSTARTED_RUN;
+  private run: LiveRun;
   private position = 0;
   private reportedCause: 'unavailable' | 'no_worker' | undefined;
 
   constructor(options: WatchOptions) {
     this.options = options;
+    this.run = { ...UNSTARTED_RUN, cli: options.cli };
   }
 
   /** Resolves when the run ends. Rejects if the server is gone, or with the signal's reason. */

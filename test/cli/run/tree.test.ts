@@ -110,3 +110,11 @@ it('formats an event on one line without control characters', () => {
   );
   expect(eventText(event(7, 'output.recorded', {}), run)).toBeUndefined();
 });
+
+it("gives the command that reaches a project's server for an unknown outcome", () => {
+  const unknown = event(4, 'effect.unknown', { draftId: 'a1', kind: 'mail', error: 'no answer' }, 'builder');
+  const run = applyEvent({ ...runAfter(...BEGINNING), cli: 'MANDATE_DATA=data mandate' }, unknown);
+
+  for (const text of [eventText(unknown, run, true), run.waits[0]?.title])
+    expect(text).toContain('MANDATE_DATA=data mandate reconcile a1');
+});
