@@ -101,6 +101,12 @@ describe('a kind of the configuration file', () => {
     await expect(load(code)).rejects.toThrow(message);
   });
 
+  it("is refused if its module doesn't exist", async () => {
+    const config = await configOf('kinds: [{ name: refund, module: ./missing.mjs }]');
+
+    await expect(loadConfiguredKinds(config)).rejects.toThrow(/missing.mjs.*There is no such file/);
+  });
+
   it('is loaded from TypeScript, or says which version of Node can', async () => {
     const loading = load(`${KIND} const version: number = 1; export { kind, version };`, 'ts');
     const result = await loading.then(() => 'loaded', errorMessage);
