@@ -5,8 +5,10 @@ const read = (file: string): string => readFileSync(new URL(`../../${file}`, imp
 
 // Where the performance page states each of the README's figures, in the README's order.
 const SOURCES = [
+  /Billed actions, with (\d+) steps.*\n\| The worker/,
+  /Billed actions, with 100 steps.*\| +([\d.]+)/,
+  /processor time, with 100 steps.*\| +([\d.]+)/,
   /From an approval to its webhook.*\| +([\d.]+ ms)/,
-  /Approved actions, 100 at a time +\|[^|]+\| +([\d.]+)/,
 ];
 
 it("quotes the performance page's figures in the README", () => {
