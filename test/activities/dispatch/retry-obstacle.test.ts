@@ -163,7 +163,9 @@ describe('a retry is prevented by', () => {
       await desk.reconcile(request.draftId, { by: 'olga', outcome: 'did_not_happen' });
     };
 
-    expect(await desk.follow(request)).toMatchObject({ error: expect.stringMatching(/^An operator \(olga\) found that/) });
+    expect(await desk.follow(request)).toMatchObject({
+      error: expect.stringMatching(/^An operator \(olga\) found that/),
+    });
     expect(starts).toHaveLength(1);
   });
 });

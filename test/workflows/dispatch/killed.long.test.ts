@@ -197,29 +197,32 @@ describe.concurrent('an executor that is killed during its effect, whose claim i
   it.each([
     ['before', 'kill-10', 0],
     ['after', 'kill-11', 7_000],
-  ])("isn't followed by a second attempt: killed %s its first regular heartbeat", async (_when, namespace, runsForMs) => {
-    const mandate = await startMandate({ namespace, env: receiver.env, roles: ['worker'] });
-    let victim: ChildWorker | undefined;
-    try {
-      const request = draftTo('/hold', { timeoutSeconds: 600 });
-      const handle = await dispatchApproved(mandate.client, request);
-      await becomes(handle, 'approved');
-      const backup = backUp(path.join(mandate.folder, 'mandate.db'));
-      victim = await startChildWorker(mandate, { roles: ['executor'] });
-      await until('the delivery', () => receiver.count(request.draftId) === 1);
-      await sleep(runsForMs);
+  ])(
+    "isn't followed by a second attempt: killed %s its first regular heartbeat",
+    async (_when, namespace, runsForMs) => {
+      const mandate = await startMandate({ namespace, env: receiver.env, roles: ['worker'] });
+      let victim: ChildWorker | undefined;
+      try {
+        const request = draftTo('/hold', { timeoutSeconds: 600 });
+        const handle = await dispatchApproved(mandate.client, request);
+        await becomes(handle, 'approved');
+        const backup = backUp(path.join(mandate.folder, 'mandate.db'));
+        victim = await startChildWorker(mandate, { roles: ['executor'] });
+        await until('the delivery', () => receiver.count(request.draftId) === 1);
+        await sleep(runsForMs);
 
-      await victim.kill();
-      backup.restore();
-      await mandate.work(['executor']);
+        await victim.kill();
+        backup.restore();
+        await mandate.work(['executor']);
 
-      await expect(handle.result()).rejects.toMatchObject({ cause: { type: 'RequestLost' } });
-      expect(receiver.count(request.draftId)).toBe(1);
-    } finally {
-      await victim?.kill();
-      await mandate.stop();
-    }
-  });
+        await expect(handle.result()).rejects.toMatchObject({ cause: { type: 'RequestLost' } });
+        expect(receiver.count(request.draftId)).toBe(1);
+      } finally {
+        await victim?.kill();
+        await mandate.stop();
+      }
+    },
+  );
 });
 
 describe.concurrent('a whole process that is killed', () => {
