@@ -174,7 +174,7 @@ describe('an exact plan', () => {
       ]);
     for (const text of [stdout, ...listTexts()]) expect(text).toContain('13 of 14 actions, without step 4');
     expect((await library.result(run)).effects).toHaveLength(13);
-    expect(listTexts()[0]).toMatch(/Effects: [^"]*access to L: completed/);
+    expect(listTexts()[0]).toMatch(/Not done:[^"]*access to C: Skipped[^"]*Done:[^"]*access to L/);
   });
 
   it('tells its approver once on each channel where and why it stopped', async () => {

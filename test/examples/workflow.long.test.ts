@@ -21,7 +21,7 @@ import { until } from '../support/until.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const EFFECTS = /^web-4711: added 2\nweb-4712: added 2\ncheckout: posted .*\n$/;
-const REQUEST = /title +Plan 2: .*Post a status for checkout: Back to normal.*mandate approve/s;
+const REQUEST = /^Plan 2: .*Post a status for checkout: Back to normal.*mandate approve/ms;
 
 interface ChatRequest {
   readonly messages: readonly { readonly role: string; readonly content: string }[];
@@ -356,7 +356,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
 
     const { child, waitFor, type } = start(env);
     type('approve');
-    await waitFor(/title +Post a status.*mandate approve/s);
+    await waitFor(/^Post a status.*mandate approve/ms);
     type('approve');
 
     expect(await child).toMatchObject({ exitCode: 0 });

@@ -24,6 +24,7 @@ const PAYLOAD_KEYS = `one:${randomBytes(32).toString('hex')}`;
 const NEVER_ANSWERS = 13;
 
 const paid: string[] = [];
+const receivedCredentials: unknown[] = [];
 
 function createRefundKind(bank: string, credentials: readonly 'BANK_TOKEN'[]) {
   return defineKind({
@@ -34,8 +35,9 @@ function createRefundKind(bank: string, credentials: readonly 'BANK_TOKEN'[]) {
     summarize: ({ order }, { amount }) => `Refund ${amount} for ${order} at ${bank}`,
     async execute({ target, payload, credentials: given }) {
       paid.push(`${bank} ${target.order} ${payload.amount}`);
+      receivedCredentials.push(given);
       if (payload.amount === NEVER_ANSWERS) await new Promise(() => undefined);
-      return { happened: { bank, ...given } };
+      return { happened: { bank } };
     },
   });
 }
@@ -105,7 +107,8 @@ describe.concurrent("a test's Mandate", () => {
     expect(await request.approve({ by: 'lea', edits: { amount: 9 } })).toMatchObject({ status: 'approved' });
 
     expect(await run.result()).toMatchObject({ status: 'completed' });
-    expect(await run.effects()).toMatchObject([{ status: 'completed', receipt: { BANK_TOKEN: 'of the test' } }]);
+    expect(await run.effects()).toMatchObject([{ status: 'completed', receipt: { bank: 'north' } }]);
+    expect(receivedCredentials).toContainEqual({ BANK_TOKEN: 'of the test' });
     expect(paid).toContain('north A-1 9');
     expect(listKindNames()).not.toContain('refund');
 

@@ -5,6 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import type { RequestRow } from '../../../src/contract/request-table.ts';
 import type { RequestState } from '../../../src/policy/approval/request-state.ts';
+import type { CallState } from '../../../src/policy/call/call-state.ts';
 import { createDraft, type DraftState } from '../../../src/policy/dispatch/draft-state.ts';
 import { streamRequestRows } from '../../../src/server/record/request-rows.ts';
 import { listKeyRows } from '../../../src/store/approval/request-keys.ts';
@@ -23,7 +24,8 @@ function createAction(number: number): RequestState {
   const requestId = `${'aB_-'[number % 4]}${number}`;
   const createdAtMs = START_MS + Math.floor(number / 3);
   const tool = number % 1_100 === 1 ? 'mcp__shop__refund' : 'mail';
-  const action = { kind: 'tool_call', target: { tool, repo: `acme/shop${number % 2}` }, payload: { note: 'refund' } };
+  const action = { kind: 'tool_call', target: { tool }, payload: { note: 'refund' } };
+  const call = { question: { context: { project: `shop${number % 2}` } } } as unknown as CallState;
   const agent = number % 11 === 0 ? 'sales' : 'support';
   const given = { draftId: requestId, action, agent, run: 'run', requester: agent, title: `Number ${number}.` };
   const created = createDraft(
@@ -32,7 +34,11 @@ function createAction(number: number): RequestState {
   );
   const approval = number % 5 === 0 ? { mandate: 'grant', approvedBy: 'mandate grant' } : { approvedBy: 'policy' };
   const status = number % 13 === 0 ? 'completed_with_error' : 'completed';
-  const draft: DraftState = number % 7 === 0 ? { ...created, status: 'rejected' } : { ...created, ...approval, status };
+  const draft: DraftState = {
+    ...created,
+    call,
+    ...(number % 7 === 0 ? { status: 'rejected' } : { ...approval, status }),
+  };
   return { requestId, workflowId: `action/${requestId}`, createdAtMs, draft };
 }
 
