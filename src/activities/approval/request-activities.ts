@@ -135,7 +135,7 @@ async function reconcileAction(
       nextStep = await confirmHeldDraft(existing, { by, reason }, call, deps);
       return { outcome: 'accepted', status };
     }
-    const finding = `An operator (${by}) found that ${workerDied ? 'the worker had died and ' : ''}the action did not happen`;
+    const finding = `${by} found that ${workerDied ? 'the worker had died and ' : ''}the action did not happen`;
     const acted: ExecutionResult =
       outcome === 'happened'
         ? { happened: { settledBy: by, ...omitUndefined({ url, reason }) } }

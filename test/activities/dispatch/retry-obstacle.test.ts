@@ -164,7 +164,7 @@ describe('a retry is prevented by', () => {
     };
 
     expect(await desk.follow(request)).toMatchObject({
-      error: expect.stringMatching(/^An operator \(olga\) found that/),
+      error: expect.stringMatching(/^olga found that/),
     });
     expect(starts).toHaveLength(1);
   });

@@ -99,7 +99,7 @@ describe('an unknown outcome', () => {
     expect(await desk.outcome(draftId)).toMatchObject({ status: 'needs_reconciliation' });
     expect(await say(proven)).toBe('accepted');
     expect(await desk.outcome(draftId)).toMatchObject({
-      error: expect.stringMatching(/^An operator \(ada\) found that the action did not happen\./),
+      error: expect.stringMatching(/^ada found that the action did not happen\./),
     });
   });
 
@@ -135,7 +135,7 @@ describe('an unknown outcome', () => {
       'completed_with_error',
       {
         error: expect.stringMatching(
-          /^An operator \(omar\) found that the action did not happen: not in their log\. Original error: .*500/,
+          /^omar found that the action did not happen: not in their log\. Original error: .*500/,
         ),
       },
     ],

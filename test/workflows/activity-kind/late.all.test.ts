@@ -125,9 +125,7 @@ describe.concurrent('an activity that outlasts its timeout', () => {
 
     expect(await cli.run([...command, '--worker-died'])).toMatchObject({ exitCode: 0 });
     expect((await activity.describe()).status).toBe('TERMINATED');
-    expect((await read()).error).toBe(
-      'An operator (olga) found that the worker had died and the action did not happen',
-    );
+    expect((await read()).error).toBe('olga found that the worker had died and the action did not happen');
   });
 
   it('is only ended in the web UI if the operator ticks the box', async () => {
