@@ -79,7 +79,7 @@ it("a step's request only lists the unticked steps of its own plan", async () =>
   for (const { steps } of await run.readPlans()) {
     const { state } = (await store.requests.get(steps[1]!.action!.draftId))!;
     const { actions } = (await readRunContext(state, store))!;
-    skipped.push(actions.filter(({ label }) => label === 'Skipped').map(({ title }) => title));
+    skipped.push(actions.filter(({ isUnticked }) => isUnticked).map(({ title }) => title));
   }
 
   expect(skipped).toEqual([[], [expect.stringContaining('R-3')]]);

@@ -19,7 +19,8 @@ it('asks for a revision with the numbers that the approvers saw', async () => {
 
 it("leaves out a revision's old values if they don't fit", async () => {
   const { plan } = await openPaymentRuns();
-  const list = (word: string) => ['acme', 'globex'].map((vendor) => invoice(1, { vendor, memo: word.repeat(18_000) }));
+  const list = (word: string) =>
+    ['acme', 'globex'].map((vendor) => invoice(1, { vendor, invoice: vendor, memo: word.repeat(18_000) }));
   const run = await plan(list('due '));
   await run.vote('lea', SEND_BACK);
   await run.openTurn('PLAN');

@@ -34,7 +34,7 @@ it("refuses each field that Mandate can't enforce for a workflow", () => {
 
 // A new field fails this test until someone has decided what it means for a workflow.
 it.each([
-  ['stage', AgentStage, 'kind name agent plan preflight actions scope task verify artifacts'],
+  ['stage', AgentStage, 'kind name agent plan preflight actions reads scope task verify artifacts'],
   ['agent', AgentSpec, 'id workflow objective tier timeoutSeconds minConfidence budget'],
   ['budget', ErrorBudget, 'maxRounds maxErrors maxSameError maxProcedureViolations downgrade overseer findings'],
 ] as const)('accepts only known fields of the %s', (part, { shape }, accepted) => {
