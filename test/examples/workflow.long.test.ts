@@ -356,7 +356,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
 
     const { child, waitFor, type } = start(env);
     type('approve');
-    await waitFor(/^Post a status.*mandate approve/ms);
+    await waitFor(/title +Post a status.*mandate approve/s);
     type('approve');
 
     expect(await child).toMatchObject({ exitCode: 0 });
