@@ -86,7 +86,7 @@ async function createProject(): Promise<void> {
   await machine.run(
     'root',
     `cd oncall
-    sed -i 's/approvers: .*/${quoteGuide('{ id: lea }').trim()}/' pipeline.yaml
+    sed -i 's/approvers: .*/${quoteGuide('approvers: [lea]').trim()}/' pipeline.yaml
     echo '${quoteGuide('approvers: [lea]')}' >> mandate.rules.yaml
     git init
     git add .
