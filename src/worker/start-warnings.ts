@@ -21,17 +21,23 @@ export async function listStartWarnings(
   store: RulesStore,
   kinds: ConfiguredKinds | undefined,
 ): Promise<string[]> {
-  const ofRules = kinds === undefined ? [] : listRulesWarnings(await loadNamedRules(config, store), kinds);
+  const ofRules = hasOwnKinds(kinds) ? listRulesWarnings(await createRulesReader(config, store)(), kinds) : [];
   return [...listSettingWarnings(config), ...ofRules];
+}
+
+/** Without such kinds, the rules can't cause a warning, so they needn't be read. */
+export function hasOwnKinds(kinds: ConfiguredKinds | undefined): kinds is ConfiguredKinds {
+  return kinds !== undefined && kinds.ruled.length + kinds.unlisted.length > 0;
 }
 
 /** Returns a check that gives the warnings about the rules whenever they've changed, because they reload by themselves. */
 export function watchRulesWarnings(config: Config, store: RulesStore, kinds: ConfiguredKinds): () => Promise<string[]> {
+  const readRules = createRulesReader(config, store);
   // Read at once, so that an edit before the first check counts as a change.
-  let known = loadNamedRules(config, store).then(identifyRules, () => undefined);
+  let known = readRules().then(identifyRules, () => undefined);
   return async () => {
     const before = await known;
-    const rules = await loadNamedRules(config, store);
+    const rules = await readRules();
     const now = identifyRules(rules);
     known = Promise.resolve(now);
     return now === before ? [] : listRulesWarnings(rules, kinds);
@@ -42,11 +48,14 @@ function identifyRules({ loaded }: NamedRules): string {
   return loaded.version ?? loaded.faults ?? '';
 }
 
-async function loadNamedRules(config: Config, store: RulesStore): Promise<NamedRules> {
-  const applied = await createAgentRules(store).loadApplied(ALL_AGENTS);
-  if (applied !== undefined) return { name: 'applied rules', loaded: applied };
-  const file = config.rulesFile ?? config.ruled.file;
-  return { name: basename(file), loaded: loadRulesFile(file) };
+function createRulesReader(config: Config, store: RulesStore): () => Promise<NamedRules> {
+  const agentRules = createAgentRules(store);
+  return async () => {
+    const applied = await agentRules.loadApplied(ALL_AGENTS);
+    if (applied !== undefined) return { name: 'applied rules', loaded: applied };
+    const file = config.rulesFile ?? config.ruled.file;
+    return { name: basename(file), loaded: loadRulesFile(file) };
+  };
 }
 
 function listRulesWarnings({ name, loaded }: NamedRules, kinds: ConfiguredKinds): string[] {

@@ -9,7 +9,7 @@ import { watchExecutors } from '../executor-watch.ts';
 import { runInBackground, type BackgroundTask } from '../role-worker.ts';
 import { startEndingOrphanedWork } from '../orphan-sweep.ts';
 import { createNotificationSweep } from '../start-notifications.ts';
-import { watchRulesWarnings } from '../start-warnings.ts';
+import { hasOwnKinds, watchRulesWarnings } from '../start-warnings.ts';
 import { pruneHourly } from '../retention/hourly.ts';
 import { createApprovalRulesCheck } from '../approval-rules-check.ts';
 import { watchWarnings } from '../warning-watch.ts';
@@ -107,7 +107,7 @@ export function startWorkerTasks(
 
 function sayRulesWarnings({ config, store, say }: RoleOptions): BackgroundTask[] {
   const kinds = describeLoadedKinds(config);
-  if (kinds === undefined || say === undefined) return [];
+  if (!hasOwnKinds(kinds) || say === undefined) return [];
   const listNew = watchRulesWarnings(config, store, kinds);
   const check = async (): Promise<void> => {
     for (const warning of await listNew()) say(`Warning: ${escapeControls(warning)}`);
