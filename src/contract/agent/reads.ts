@@ -16,6 +16,9 @@ export const ReadAnswer = z.union([
 ]);
 export type ReadAnswer = z.infer<typeof ReadAnswer>;
 
+/** `isToolError` is set if the reason is the tool's own error, and not Mandate's failure to get an answer. */
+export type CalledRead = ReadAnswer & { readonly isToolError?: true };
+
 /** Why Mandate didn't call the tool, as the ledger records it. */
 export type ReadRefusal =
   | 'invalid'
@@ -44,5 +47,5 @@ export interface ReadTool {
 export interface ReadCaller {
   /** Starts the tool's server, and returns why the tool can't be called. */
   findObstacle(tool: string): Promise<string | undefined>;
-  call(tool: string, input: JsonObject): Promise<ReadAnswer>;
+  call(tool: string, input: JsonObject): Promise<CalledRead>;
 }

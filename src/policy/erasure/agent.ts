@@ -49,6 +49,8 @@ const AGENT: Erasure<AgentRecord> = {
   resumeAt: 'drop',
   coding: 'drop',
   note: 'drop',
+  outages: 'drop',
+  hasFailedByOutage: 'drop',
 };
 
 const SPEC: Erasure<AgentRunInput> = {

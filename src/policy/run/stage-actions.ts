@@ -1,3 +1,4 @@
+import { isAgentWarning } from '../agent/warnings.ts';
 import { findDeclaredKind, listActionWarnings } from './action-warnings.ts';
 import type { ProposedAction } from './proposed-actions.ts';
 import type { RunRecord, StageRecord } from './record.ts';
@@ -17,7 +18,7 @@ export function applyRunActions(run: RunRecord, { current, restarted }: RunActio
     if (stage?.kind !== 'agent' || record.endedAt === undefined) return record;
     const own = current.filter((action) => action.stage === record.name);
     const isCopied = own.some((action) => action.run !== run.runId);
-    const interruptions = record.warnings?.filter(({ code }) => code === 'agent_interrupted') ?? [];
+    const agentWarnings = record.warnings?.filter(isAgentWarning) ?? [];
     const warnings = listActionWarnings(stage, own, isCopied ? [...current, ...restarted] : current);
     const proposed = own.filter(({ status }) => status !== 'dropped');
     const actions = proposed.map((action) => ({
@@ -25,7 +26,7 @@ export function applyRunActions(run: RunRecord, { current, restarted }: RunActio
       kind: findDeclaredKind(stage, action) ?? '',
       outcome: action.status,
     }));
-    return { ...record, actions, warnings: [...interruptions, ...warnings] };
+    return { ...record, actions, warnings: [...agentWarnings, ...warnings] };
   };
   return { ...run, stages: run.stages.map(updateStage) };
 }

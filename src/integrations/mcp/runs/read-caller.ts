@@ -23,7 +23,8 @@ export function createReadCaller(servers: RunServerPool): ReadCaller {
         return { outcome: 'failed', reason: "The tool has asked for input, which Mandate can't give." };
       const error = findToolError(session.server, answer);
       if (error === undefined) return { outcome: 'read', text: shorten(readResultText(answer)) };
-      return { outcome: 'failed', reason: shorten(error.trim() || 'The tool reported an error without a text.') };
+      const reason = shorten(error.trim() || 'The tool reported an error without a text.');
+      return { outcome: 'failed', reason, isToolError: true };
     },
   };
 }

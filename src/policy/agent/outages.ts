@@ -1,0 +1,68 @@
+// An agent that can't read or propose anything usually ends its turn as if there had been nothing to do.
+import type { RunWarning } from '../../contract/run/run.ts';
+import { ensureEndPunctuation, toSafeText } from '../../values/plain-text.ts';
+import { redactSecrets } from '../../values/secrets.ts';
+import { RESTART_HINT, restartStageCommand } from '../run/stage-end.ts';
+import type { AgentLifecycle } from './agent-lifecycle.ts';
+import { isAgentClosed, type AgentRecord, type Outage } from './record.ts';
+
+const MAX_REASON = 500;
+
+/** What a read or a proposal has shown about an MCP server or, without one, about the rules. */
+export interface ServiceReport {
+  readonly server?: string | undefined;
+  /** Missing if it has worked. */
+  readonly failure?: string | undefined;
+}
+
+/** Returns whether a report changes anything, which spares most reads and proposals a write. */
+export function isNews({ outages = [] }: AgentRecord, { server, failure }: ServiceReport): boolean {
+  return failure !== undefined || outages.some((each) => each.server === server && !each.isOver);
+}
+
+/** Keeps the latest failure of each server and of the rules, and whether they have worked since. */
+export function applyServiceReport(changing: AgentLifecycle, { server, failure }: ServiceReport): void {
+  const { agent } = changing;
+  const { outages = [] } = agent;
+  const last = outages.find((each) => each.server === server);
+  const reason = failure === undefined ? last?.reason : toSafeText(redactSecrets(failure), MAX_REASON);
+  if (reason === undefined || isAgentClosed(agent)) return;
+  const outage = { ...(server !== undefined && { server }), reason, isOver: failure === undefined };
+  changing.agent = { ...agent, outages: [...outages.filter((each) => each !== last), outage] };
+}
+
+/** Fails an agent that has no approved plan, if an outage has lasted. Call it only if none of its actions has run. */
+export function failAfterOutage(changing: AgentLifecycle): void {
+  const { agent } = changing;
+  const lasting = listLastingOutages(agent);
+  if (lasting.length === 0 || hasApprovedPlan(agent) || isAgentClosed(agent)) return;
+  const causes = lasting.map((each) => `${describeOutage(each)}: ${ensureEndPunctuation(each.reason)}`);
+  const restart = `${RESTART_HINT} ${restartStageCommand(agent.spec.runId)}`;
+  changing.agent = { ...agent, hasFailedByOutage: true };
+  changing.markAsFailing(`${causes.join(' ')} No action ran. ${restart}`);
+}
+
+export function listLastingOutages({ outages = [] }: AgentRecord): Outage[] {
+  return outages.filter(({ isOver }) => !isOver);
+}
+
+/** Quotes no reason, because retention keeps warnings. */
+export function warnOfOutages({ outages = [], hasFailedByOutage, spec }: AgentRecord): RunWarning[] {
+  const stage = spec.stage.name;
+  const unmentioned = outages.filter(({ isOver }) => isOver || !hasFailedByOutage);
+  return unmentioned.map(({ server, isOver }) => {
+    const later = isOver ? ` ${server === undefined ? 'The rules' : 'The server'} worked again later.` : '';
+    const cause =
+      server === undefined ? 'The rules file was missing or invalid' : `A read from the MCP server ${server} failed`;
+    const text = `${cause} in stage ${stage}, so the agent may have missed something.${later}`;
+    return { code: server === undefined ? 'rules_unusable' : 'read_failed', stage, text };
+  });
+}
+
+function describeOutage({ server }: Outage): string {
+  return server === undefined ? "The rules couldn't be applied" : `The agent couldn't read from ${server}`;
+}
+
+function hasApprovedPlan({ plan, spec }: AgentRecord): boolean {
+  return plan !== undefined && spec.stage.plan?.approval !== undefined;
+}

@@ -1,0 +1,48 @@
+import type { CalledRead } from '../../contract/agent/reads.ts';
+import { reportsLostAnswer } from '../../values/lost-answer.ts';
+
+const MAX_ERROR = 2_000;
+
+const CREDENTIAL = String.raw`(?:token|credentials?|api[ _-]?key|access[ _-]?key|password|log-?in)`;
+const MISSING_CREDENTIAL = new RegExp(
+  String.raw`${CREDENTIAL} (?:is |are |was )?(?:missing|required|not (?:found|set|provided|configured))`,
+  'i',
+);
+const REFUSED_CREDENTIAL = new RegExp(
+  [
+    String.raw`unauthori[sz]ed|unauthenticated|not[ _](?:authed|authenticated|logged in|signed in)|re-?authenticate`,
+    String.raw`authentication[ _]?(?:has )?(?:failed|failure|error|required)|requires authentication|failed to authenticate`,
+    String.raw`(?:invalid|expired|revoked|bad|incorrect|missing)[ _]?(?:(?:or|expired|access|auth|api|bearer|refresh|oauth)[ _])*${CREDENTIAL}`,
+    String.raw`(?:${CREDENTIAL}|session|JWT)[ _]?(?:is |are |has |have |was |been )*(?:expired|revoked|invalid)`,
+    String.raw`invalid[ _](?:auth|grant|session[ _]id)|access denied for user|\b(?:NOAUTH|WRONGPASS)\b`,
+    String.raw`(?:HTTP|status|code|error)\W{0,3}401\b`,
+  ].join('|'),
+  'i',
+);
+const UNAVAILABLE =
+  /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|no such host|connection refused|(?:could not|couldn't|failed to|unable to) connect|service unavailable|too many requests|rate[ _-]?limit|(?:HTTP|status|code)\W{0,3}(?:429|503)\b/i;
+// These errors often quote what the agent was looking for, which can be any words.
+const NOT_FOUND =
+  /\bnot[ _]found|no such (?!host)|does(?: not|n't) exist|waiting for (?:element|locator|selector|getBy)/i;
+// Some servers return their errors like any other result.
+const UNMARKED_ERROR = /^\W*(?:error|failed)\b|^\s*\{[^{]*"(?:object"\s*:\s*"error"|ok"\s*:\s*false)/i;
+
+/**
+ * Returns what a read says about its server. Most errors about the read itself are `unclear`, because a server may check
+ * the arguments before it uses its credentials.
+ */
+export function assessRead(read: CalledRead): 'served' | 'unserved' | 'unclear' {
+  if (read.outcome === 'read') {
+    const isError = read.text.length <= MAX_ERROR && UNMARKED_ERROR.test(read.text);
+    return isError && reportsLoginFailure(read.text) ? 'unserved' : 'served';
+  }
+  if (read.isToolError !== true) return 'unserved';
+  const error = read.reason.slice(0, MAX_ERROR);
+  if (reportsLoginFailure(error)) return 'unserved';
+  if (NOT_FOUND.test(error)) return 'served';
+  return UNAVAILABLE.test(error) || reportsLostAnswer(error) ? 'unserved' : 'unclear';
+}
+
+function reportsLoginFailure(error: string): boolean {
+  return MISSING_CREDENTIAL.test(error) || (REFUSED_CREDENTIAL.test(error) && !NOT_FOUND.test(error));
+}
