@@ -14,6 +14,7 @@ import type { ActivityCall } from './activity-call.ts';
 import { didRejectActionOf } from './earlier-rejections.ts';
 import { findObjectors } from './find-objectors.ts';
 import type { RequestDeps } from './request-deps.ts';
+import { listEarlierRequesters } from '../run/earlier-requesters.ts';
 import { listAuthors } from './requester.ts';
 import { findAskingAgent } from './sent-back-actions.ts';
 import { verifyOneDecision } from './verify-decision.ts';
@@ -121,8 +122,12 @@ async function refuseNewAuthor(
   const { terms } = approval;
   if (terms.rule.requesterMayDecide || isRequester(terms, verified.by)) return verified;
   const origin = subject?.run === undefined ? undefined : await store.githubRuns.get(subject.run);
-  const authors = await listAuthors(terms.requester, origin, store);
+  const earlier = await listEarlierRequesters({ run: subject?.run, action: terms.action }, store);
+  const authors = await listAuthors(terms.requester, earlier, origin, store);
   if (!isRequester({ ...terms, authors }, verified.by)) return verified;
-  const message = `${JSON.stringify(verified.by)} made the request with their GitHub login, so another approver must decide`;
+  const why = earlier.includes(verified.by)
+    ? 'requested a run that this one continues'
+    : 'made the request with their GitHub login';
+  const message = `${JSON.stringify(verified.by)} ${why}, so another approver must decide`;
   return { ok: false, outcome: 'SelfApproval', message, ...omitUndefined({ genuine: verified.genuine }) };
 }

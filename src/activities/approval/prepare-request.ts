@@ -4,6 +4,7 @@ import { findClosestName } from '../../values/closest-name.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
 import type { PossibleApproval } from '../../policy/run/approvals.ts';
 import { validateApprovalRequest } from '../../policy/approval/opening.ts';
+import { isRequester } from '../../policy/approval/quorum.ts';
 import { expandGroups } from '../../policy/approval/replace-approvers.ts';
 import { mergeApprovers } from '../../policy/approval/state.ts';
 import { validateActionSize } from '../dispatch/admission.ts';
@@ -76,7 +77,23 @@ async function validatePossibleApprovers(approval: PossibleApproval, deps: Prepa
   const all = mergeApprovers(approvers, ...escalation.map(({ to }) => to));
   const misspelt = await validateApproverLetterCase(all, deps);
   if (misspelt !== undefined) return createRefusedResult(misspelt);
-  return approval.asksOthers ? undefined : validateQuorum(approval, approvers, all, deps);
+  if (approval.asksOthers) return undefined;
+  return (
+    validateContinuedQuorum({ ...approval, approvers, escalation }) ?? validateQuorum(approval, approvers, all, deps)
+  );
+}
+
+/** Takes an approval whose groups have been replaced by their members. */
+function validateContinuedQuorum(approval: PossibleApproval): Refused | undefined {
+  const { requester, authors, approvers } = approval;
+  if (authors === undefined || validateApprovalRequest(approval)?.error !== 'UnsatisfiableQuorum') return undefined;
+  const barred = approvers.flatMap((each) =>
+    'id' in each && isRequester({ requester, authors }, each.id) ? each.id : [],
+  );
+  if (barred.length === 0) return undefined;
+  return createRefusedResult(
+    `approvers: too few people can decide, because whoever requested this run or one that it continues can't approve (${barred.join(', ')}); let someone who isn't an approver continue it, or start a new run`,
+  );
 }
 
 /** Returns an error for an approver whose id differs from a known one only in upper and lower case. */

@@ -106,11 +106,13 @@ export async function findRunWarning(
 }
 
 /**
- * Returns the others who count as the requester: the person who is linked with the requester's login, and the authors
- * of the run's commit, pull request or issue. A login without a link keeps its name.
+ * Returns the others who count as the requester: the requesters of the runs that the run continues, the people who are
+ * linked with these logins, and the authors of the run's commit, pull request or issue. A login without a link keeps
+ * its name.
  */
 export async function listAuthors(
   requester: string,
+  earlierRequesters: readonly string[],
   run: GithubRun | undefined,
   { githubRuns, identities }: Pick<Store, 'githubRuns' | 'identities'>,
 ): Promise<string[]> {
@@ -119,7 +121,7 @@ export async function listAuthors(
   // The earlier commits of a pull request are part of it. Those of a branch have been decided on their own.
   const earlier = run?.sha && run.subject?.includes('#') ? await githubRuns.listForSubject(run.subject) : [];
   const logins = [
-    readLogin(requester) ?? [],
+    ...[requester, ...earlierRequesters].map((name) => readLogin(name) ?? []),
     run?.authors ?? [],
     ...[...alike, ...earlier].map(({ authors }) => authors),
   ].flat();
@@ -129,7 +131,7 @@ export async function listAuthors(
         (await identities.findPerson({ issuer: GITHUB_ISSUER, subject: login.toLowerCase() })) ?? toGithubName(login),
     ),
   );
-  return [...new Set(names)].filter((name) => name !== requester);
+  return [...new Set([...earlierRequesters, ...names])].filter((name) => name !== requester);
 }
 
 const HOW_TO_PROVE =

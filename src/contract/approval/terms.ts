@@ -122,7 +122,7 @@ export const APPROVAL_TIMEOUT_SECONDS = 86_400;
 export const ApprovalTerms = z
   .strictObject({
     requester: Name,
-    /** Others who count as the requester, such as the author of a pull request. */
+    /** Others who count as the requester, such as the author of a pull request, or the requester of a continued run. */
     authors: z.array(Name).exactOptional(),
     actingAgent: Name.exactOptional(),
     approvers: z.array(Approver).min(1, 'a request must name at least one approver'),

@@ -81,7 +81,7 @@ type Fault = Extract<OpenedApproval, { ok: false }>;
 type Asking = Pick<ApprovalRequest, 'requester' | 'rule' | 'timeoutSeconds' | 'onTimeout' | 'action'> &
   Pick<ApprovalRequest, 'approvers' | 'escalation'> &
   Partial<Pick<ApprovalRequest, 'actingAgent' | 'irreversible' | 'editable' | 'digest'>> &
-  Pick<ApprovalTerms, 'sets'>;
+  Pick<ApprovalTerms, 'sets' | 'authors'>;
 
 /**
  * Returns why no decision could satisfy a request, before anything starts. Returns undefined if one could, or if that
@@ -89,14 +89,14 @@ type Asking = Pick<ApprovalRequest, 'requester' | 'rule' | 'timeoutSeconds' | 'o
  */
 export function validateApprovalRequest(request: Asking): Fault | undefined {
   const { requester, rule, timeoutSeconds, onTimeout, action, approvers, escalation } = request;
-  const { actingAgent, irreversible, editable, sets, digest = digestOf(action) } = request;
+  const { actingAgent, irreversible, editable, sets, authors, digest = digestOf(action) } = request;
   const terms = { requester, rule, timeoutSeconds, onTimeout, action, digest };
   const whom = {
     approvers: approvers.map(replaceGroupBySampleMember),
     escalation: escalation.map((level) => ({ ...level, to: level.to.map(replaceGroupBySampleMember) })),
   };
   const opened = openApproval(
-    { ...terms, ...whom, ...omitUndefined({ actingAgent, irreversible, editable, sets }) },
+    { ...terms, ...whom, ...omitUndefined({ actingAgent, irreversible, editable, sets, authors }) },
     0,
   );
   if (opened.ok) return undefined;

@@ -1,5 +1,6 @@
-import type { Decision, Refusal } from '../../contract/approval/terms.ts';
+import type { ApprovalTerms, Decision, Refusal } from '../../contract/approval/terms.ts';
 import type { CodedReason } from '../../contract/call/grounds.ts';
+import { mayBeSamePerson } from '../../contract/github-login.ts';
 import { isInterestedParty, isBarredFromDeciding, eligibleApprovers, formatUpToFiveNames } from './quorum.ts';
 import { explainClosedRequest } from './closed-text.ts';
 import { currentApprovers, isEnded, listValidVotes, type ApprovalState } from './state.ts';
@@ -28,12 +29,9 @@ export function findDecisionRefusal(state: ApprovalState, { by, digest }: Decisi
     return { outcome: 'NotAnApprover', message: `${who} ${why}; ask ${eligibleApproversText(state)}` };
   }
   if (isBarredFromDeciding(state.terms, by)) {
-    const why = isInterestedParty(state.terms, by)
-      ? `${who} is the agent that the request is about`
-      : `${who} made the request`;
     return {
       outcome: 'SelfApproval',
-      message: `${why}, so another approver must decide; ask ${eligibleApproversText(state)}`,
+      message: `${who} ${explainBar(state.terms, by)}, so another approver must decide; ask ${eligibleApproversText(state)}`,
     };
   }
   if (digest !== state.digest) {
@@ -46,6 +44,11 @@ export function findDecisionRefusal(state: ApprovalState, { by, digest }: Decisi
     return { outcome: 'AlreadyVoted', message };
   }
   return undefined;
+}
+
+function explainBar(terms: ApprovalTerms, id: string): string {
+  if (isInterestedParty(terms, id)) return 'is the agent that the request is about';
+  return mayBeSamePerson(terms.requester, id) ? 'made the request' : 'started this work and counts as its requester';
 }
 
 function refuseDecisionAfterEnd(state: ApprovalState): RefusedDecision {
