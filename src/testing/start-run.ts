@@ -51,7 +51,9 @@ export async function startTestRun(
   const shortened = shortenDeadlines(request.pipeline, names);
   if (requireProofs) await people.add(requester);
   const token = requireProofs ? people.getToken(requester) : undefined;
-  await requireAdmission(session, runId, signRequest(token, runWorkflowId(runId), request));
+  // An existing run has the shortened deadlines, and the library compares it with those.
+  if ((await session.store.runs.get(runId)) === undefined)
+    await requireAdmission(session, runId, signRequest(token, runWorkflowId(runId), request));
   requireTimeLimits(session, listPossibleApprovals(request.pipeline, admitted, { id: runId, requester }), shortened);
   const library = createMandate(client, omitUndefined({ token }));
   const { workflowId } = await library.start({ ...request, pipeline: shortened }, { runId });

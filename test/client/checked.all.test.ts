@@ -87,3 +87,18 @@ it('starts without a worker; the first worker checks it', async () => {
   await expect(result()).rejects.toMatchObject({ type: 'InvalidRequest' });
   expect(requestId).not.toBe('');
 });
+
+it('refuses a used run ID with other inputs, although no worker has opened the run', async () => {
+  await mandate.rest(['worker']);
+  const runId = `unopened-${Date.now()}`;
+  const request = aRunRequest([aGate()], { inputs: { seat: { type: 'string', default: '12A' } } });
+  const first = await client.start(request, { runId });
+
+  const [same, other] = await Promise.allSettled(
+    ['12A', '1A'].map((seat) => client.start({ ...request, inputs: { seat } }, { runId })),
+  );
+  await mandate.work(['worker']);
+
+  expect(same).toEqual({ status: 'fulfilled', value: first });
+  expect(other).toMatchObject({ reason: { type: 'InvalidInput', message: expect.stringContaining('already exists') } });
+});

@@ -420,14 +420,23 @@ it('throws if the id of a request or draft is already used for another action', 
     await castVote(createRemoteMandate(ana), id, { verdict: 'reject', reason: 'no' });
   }
 
-  const again = [
-    await remote.ask(aRequest({ action: other }), { requestId }),
-    await remote.dispatch({ ...draft, action: other }),
-  ];
-
   expect([await asked.result(), await dispatched.result()]).toMatchObject([{ requestId }, { draftId: draft.draftId }]);
   const told = { type: 'InvalidInput', message: expect.stringMatching(/another action/) };
-  for (const each of again) await expect(each.result()).rejects.toMatchObject(told);
+  await expect(remote.ask(aRequest({ action: other }), { requestId })).rejects.toMatchObject(told);
+  await expect(remote.dispatch({ ...draft, action: other })).rejects.toMatchObject(told);
+  expect(await remote.dispatch(draft)).toMatchObject({ draftId: draft.draftId });
+});
+
+it('refuses a used run ID with other inputs, and accepts the same start again', async () => {
+  const remote = createRemoteMandate(gus);
+  const runId = newId();
+  const request = aRunRequest([aGate()], { inputs: { seat: { type: 'string', default: '12A' } } });
+  const first = await remote.start(request, { runId });
+
+  const refusal = { type: 'InvalidInput', message: expect.stringContaining('already exists') };
+  await expect(remote.start({ ...request, inputs: { seat: '1A' } }, { runId })).rejects.toMatchObject(refusal);
+  expect(await remote.start({ ...request, inputs: { seat: '12A' } }, { runId })).toEqual(first);
+  await remote.operate(runId, { order: 'cancel', reason: 'not needed' });
 });
 
 it('reports an unreachable server', async () => {

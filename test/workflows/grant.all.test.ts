@@ -74,14 +74,12 @@ it('says why it was not granted', async () => {
 it('is asked about once, however often it is asked for; another one under its id is told apart', async () => {
   const wanted = aMandate();
   const [first, again] = [await ask({ mandate: wanted }), await ask({ mandate: wanted })];
-  const other = await ask({ mandate: { ...wanted, maxUses: 11 } });
 
   await decide(wanted.id, 'approve');
 
   expect(await again.result()).toEqual(await first.result());
   const told = { type: 'InvalidInput', message: expect.stringMatching(/already exists for another action/) };
-  await expect(other.result()).rejects.toMatchObject(told);
-  await expect(other.fetchOutcome()).rejects.toMatchObject(told);
+  await expect(ask({ mandate: { ...wanted, maxUses: 11 } })).rejects.toMatchObject(told);
 });
 
 it('is taken back while it waits, and stays as it has ended', async () => {

@@ -1,22 +1,26 @@
 import { ApplicationFailure } from '@temporalio/common';
-import { createFailure } from '../../failures.ts';
 import { findContinuation } from '../../policy/run/continuation.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
-import { isSameStart } from '../../policy/run/same-start.ts';
-import { ensureEndPunctuation, quoteIdForShell } from '../../values/plain-text.ts';
+import { DIFFERENT_START, explainExistingRun, isSameStart } from '../../policy/run/same-start.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { setRequesterFromOptionalProof, type ResolvedRequest } from '../approval/requester.ts';
+import { createInvalidRunError } from './invalid-run.ts';
 import type { RunDeps } from './judge-run.ts';
 import { requireMayStart } from './requester-rights.ts';
 
+type Start = Pick<ActivityCall, 'workflowId' | 'nowMs'>;
+
 /** Fails as InvalidInput unless a start repeats that of a finished run, as a redelivered webhook does. */
-export async function requireRepeatedStart(
-  input: unknown,
-  run: RunRecord,
-  call: ActivityCall,
-  deps: RunDeps,
-): Promise<void> {
-  requireSameWorkflow(run, call.workflowId);
+export async function requireRepeatedStart(input: unknown, run: RunRecord, call: Start, deps: RunDeps): Promise<void> {
+  await requireSameStart(input, run, call, deps);
+  if (run.endedAt === undefined) throw createRunExistsError(run, 'It has no report yet.');
+}
+
+/** Fails as InvalidInput unless a start asks for exactly this run. */
+export async function requireSameStart(input: unknown, run: RunRecord, call: Start, deps: RunDeps): Promise<void> {
+  // The workflows `order-17` and `run/order-17` would have the same run ID.
+  if (run.workflowId !== call.workflowId) throw createRunExistsError(run, `Its workflow ID is ${run.workflowId}.`);
   const { given, isProven } = await authorizeStart(input, run, call, deps);
   if (run.isRequesterProven && !isProven)
     throw createRunExistsError(run, "Your request doesn't include a proof of identity.");
@@ -26,22 +30,10 @@ export async function requireRepeatedStart(
       "Retention has removed its input, so Mandate can't tell whether yours is the same.",
     );
   const started = await deps.store.ledger.listEntries({ run: run.runId, type: 'run.started' });
-  if (!isSameStart(given, run, findContinuation(started)))
-    throw createRunExistsError(run, 'It has a different requester, pipeline or input.');
-  if (run.endedAt === undefined) throw createRunExistsError(run, 'It has no report yet.');
+  if (!isSameStart(given, run, findContinuation(started))) throw createRunExistsError(run, DIFFERENT_START);
 }
 
-/** The workflows `order-17` and `run/order-17` would have the same run ID. */
-export function requireSameWorkflow(run: RunRecord, workflowId: string): void {
-  if (run.workflowId !== workflowId) throw createRunExistsError(run, `Its workflow ID is ${run.workflowId}.`);
-}
-
-async function authorizeStart(
-  input: unknown,
-  run: RunRecord,
-  call: ActivityCall,
-  deps: RunDeps,
-): Promise<ResolvedRequest> {
+async function authorizeStart(input: unknown, run: RunRecord, call: Start, deps: RunDeps): Promise<ResolvedRequest> {
   try {
     const resolved = await setRequesterFromOptionalProof(input, call.workflowId, call.nowMs, deps);
     await requireMayStart(resolved, run.runId, deps);
@@ -54,6 +46,5 @@ async function authorizeStart(
 
 /** Released clients only look for the earlier report after this type of failure. */
 function createRunExistsError({ runId }: RunRecord, reason: string): Error {
-  const advice = `A new ID would repeat the run's actions, so check it first with: mandate show ${quoteIdForShell(runId)}`;
-  return createFailure('InvalidInput', `Run ${runId} already exists. ${reason} ${advice}`, undefined, [[]]);
+  return createInvalidRunError(explainExistingRun(runId, reason));
 }

@@ -14,7 +14,7 @@ import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';
 import { createSearchAttributes } from '../../workflows/shared/search-attributes.ts';
 import { createInvalidInputError, MandateError, parseInput } from '../error.ts';
 import { precheckInput } from '../read-from-worker.ts';
-import { requireSameAction } from '../same-action.ts';
+import { requireSameAction, requireSameStartedAction } from '../same-action.ts';
 import { signRequest } from '../sign-request.ts';
 import { convertRequestWorkflowFailure } from './look-up-request.ts';
 
@@ -54,14 +54,17 @@ export async function startApprovalRequest(
   token?: string,
 ): Promise<AskedRequest> {
   const request = parseApprovalRequest(given);
-  const handle = await startWorkflowOnce(client, 'approval', {
+  const digest = digestOf(request.action);
+  const start = {
     taskQueue: TASK_QUEUES.worker,
     workflowId: approvalWorkflowId(requestId),
     args: [signRequest(token, approvalWorkflowId(requestId), given)],
     staticSummary: truncateSummary(request.title),
     typedSearchAttributes: createSearchAttributes(given),
-  });
-  const digest = digestOf(request.action);
+  };
+  const handle = await startWorkflowOnce(client, 'approval', start, (first) =>
+    requireSameStartedAction(first, digest, 'requestId', requestId),
+  );
   return {
     requestId,
     workflowId: handle.workflowId,

@@ -1,12 +1,12 @@
 import { beforeEach, expect, it } from 'vitest';
-import { openRun } from '../../../src/activities/run/open-run.ts';
+import { openRun, requireCanStart } from '../../../src/activities/run/open-run.ts';
 import { signRequest } from '../../../src/client/sign-request.ts';
 import { newId } from '../../../src/lib/new-id.ts';
 import { createChannels } from '../../../src/notifications/channels.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { BUILT_IN_HANDLERS } from '../../support/enforcement.ts';
-import { aCondition, anAgentStage, aRunRequest } from '../../support/pipelines.ts';
+import { aCondition, aGate, anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { tokenFor } from '../../support/tokens.ts';
 
 const channels = createChannels({ webhooks: [], defaults: ['log'], approvals: { notify: [], requireChannels: {} } });
@@ -26,11 +26,22 @@ describeOnEachDatabase('starting a finished run again', (fresh) => {
     token = await tokenFor(store, 'gus');
   });
 
-  function open(input: object, runId = 'order-17') {
+  function createDeps() {
     const operators = [{ id: 'gus' }, { id: 'eve' }];
-    const deps = { store, channels, operators, approvalRules: {}, handlers: BUILT_IN_HANDLERS };
+    return {
+      store,
+      channels,
+      operators,
+      approvalRules: {},
+      handlers: BUILT_IN_HANDLERS,
+      trustNamespace: false,
+      isChaosMode: false,
+    };
+  }
+
+  function open(input: object, runId = 'order-17') {
     const call = { workflowId: runId, call: newId(), nowMs: Date.now() };
-    return openRun(input, { runId, execution: newId() }, call, { ...deps, trustNamespace: false, isChaosMode: false });
+    return openRun(input, { runId, execution: newId() }, call, createDeps());
   }
   const sign = (input: object, signer = token) => signRequest(signer, 'order-17', input);
 
@@ -54,6 +65,18 @@ describeOnEachDatabase('starting a finished run again', (fresh) => {
 
     expect(await open(input)).toEqual(first);
     await expect(open({ ...input, requester: 'eve' })).rejects.toMatchObject(EXISTS);
+  });
+
+  it('is checked before the start, also while the run is open', async () => {
+    await tokenFor(store, 'ana');
+    const request = aRunRequest([aGate()], { inputs: { seat: { type: 'string', default: '12A' } } });
+    const signFresh = (input: object) => signRequest(token, 'run/order-17', input);
+    const call = { workflowId: 'run/order-17', call: newId(), nowMs: Date.now() };
+    await openRun(signFresh(request), { runId: 'order-17', execution: newId() }, call, createDeps());
+    const check = (input: object) => requireCanStart(signFresh(input), 'order-17', createDeps());
+
+    await expect(check(request)).resolves.toBeUndefined();
+    await expect(check({ ...request, inputs: { seat: '1A' } })).rejects.toMatchObject(EXISTS);
   });
 
   it('is refused without the same proven requester and input', async () => {

@@ -150,14 +150,14 @@ describe('the id of a request', () => {
     const requestId = `once-${Date.now()}`;
     const first = await client.ask(aRequest(), { requestId });
     const again = await client.ask(aRequest(), { requestId });
-    const other = await client.ask(aRequest({ action: { kind: 'note', target: {}, payload: {} } }), { requestId });
+    const other = client.ask(aRequest({ action: { kind: 'note', target: {}, payload: {} } }), { requestId });
+    await expect(other).rejects.toMatchObject({ message: expect.stringMatching(/another action/) });
 
     const wrong = await client.decide(requestId, { by: 'ana', verdict: 'approve', digest: digestOf('another') });
     await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
     expect(wrong).toMatchObject({ outcome: 'DigestMismatch', status: 'pending' });
     expect(await again.result()).toEqual(await first.result());
-    await expect(other.result()).rejects.toMatchObject({ message: expect.stringMatching(/another action/) });
     const unknown = client.decide('nobody-asked-this', { by: 'ana', verdict: 'approve' });
     await expect(unknown).rejects.toMatchObject({ type: 'UnknownRequest' });
   });
