@@ -1,5 +1,5 @@
 import type { Json } from '../../contract/json.ts';
-import { reportsLostAnswer } from '../../values/lost-answer.ts';
+import { refusalReportsLostAnswer, reportsLostAnswer } from '../../values/lost-answer.ts';
 import { isNestedTooDeeply } from '../../values/recordable-json.ts';
 import type { RunOutcome } from './gate.ts';
 import { parseExactly } from './json.ts';
@@ -20,6 +20,8 @@ const REFUSALS: readonly unknown[] = [
 ];
 // With others, such as 303, 424 or 499, a gateway may speak for a server that has run the tool.
 const REFUSING_STATUSES = [301, 302, 307, 308, 400, 401, 402, 403, 404, 405, 406, 407, 410, 413, 415, 422, 429, 431];
+// With these, a timeout is that of a login or a rate limit.
+const CERTAIN_STATUSES = [401, 429];
 // Some servers send these refusals as the result of the tool.
 const REFUSING_TEXT =
   /^(?:Error: )?(?:MCP error -3260[12]: )?(?:unknown tool|tool \S+ not found|input validation error|invalid arguments for )/i;
@@ -34,21 +36,43 @@ export function isRefusingStatus(status: number): boolean {
   return REFUSING_STATUSES.includes(status);
 }
 
+/** Returns whether a refusal can't be believed. Some servers send every error with one code, even a timeout. */
+export function contradictsRefusal(error: string, status: number): boolean {
+  return !CERTAIN_STATUSES.includes(status) && refusalReportsLostAnswer(error) && !isUntouched(error);
+}
+
+function isUntouched(error: string): boolean {
+  return AWAITED_ELEMENT.test(error) && !TOUCHED_ELEMENT.test(error);
+}
+
 /** Returns what the answer of a server says about the effect of a call. */
 export function readOutcome({ text, rpc, status = 200 }: Packet, isReversible: boolean): RunOutcome {
   const error = readError(rpc);
   if (error !== undefined) {
-    const isInvalid = INVALID_OUTPUT.test(error);
-    const isRefused = isRefusingStatus(status) || REFUSALS.includes(rpc.error?.code);
-    if (REFUSING_TEXT.test(error) || (isRefused && !isInvalid)) return { outcome: 'failed', error };
-    const isUntouched = AWAITED_ELEMENT.test(error) && !TOUCHED_ELEMENT.test(error);
-    if (isInvalid || (status !== 200 && status !== 500) || (reportsLostAnswer(error) && !isUntouched))
-      return isReversible ? { outcome: 'failed', error } : { outcome: 'unknown', error, hasEnded: true };
+    const meaning = classifyError(error, rpc, status);
+    if (meaning === 'refused' || (meaning === 'lost' && isReversible)) return { outcome: 'failed', error };
+    if (meaning === 'lost') return { outcome: 'unknown', error, hasEnded: true };
   }
   // After another error, the tool has run, and only its server knows how far it got.
   if (Buffer.byteLength(text) > MAX_RESULT_BYTES || isNestedTooDeeply(rpc.result)) return { outcome: 'happened' };
   const result = rpc.result === undefined ? refuse(error ?? '') : (parseExactly(text) as Rpc).result;
   return { outcome: 'happened', result: result as Json };
+}
+
+function classifyError(error: string, rpc: Rpc, status: number): 'refused' | 'lost' | 'ordinary' {
+  const isInvalid = INVALID_OUTPUT.test(error);
+  const hasRefusingCode = isRefusingStatus(status) || REFUSALS.includes(rpc.error?.code);
+  // A timeout may only show in the details, as in `{ message: 'Internal error', data: 'ETIMEDOUT' }`.
+  if (contradictsRefusal(`${error}\n${readDetails(rpc)}`.trim(), status)) return 'lost';
+  if (REFUSING_TEXT.test(error) || (hasRefusingCode && !isInvalid)) return 'refused';
+  if (isInvalid || (status !== 200 && status !== 500)) return 'lost';
+  return reportsLostAnswer(error) && !isUntouched(error) ? 'lost' : 'ordinary';
+}
+
+function readDetails({ error, result }: Rpc): string {
+  const details = error?.data ?? result?.['structuredContent'] ?? '';
+  if (typeof details === 'string') return details;
+  return isNestedTooDeeply(details) ? '' : JSON.stringify(details);
 }
 
 export function needsInput({ rpc }: Packet): boolean {

@@ -6,7 +6,7 @@ import { exchangeHttp, type HttpIncoming, type HttpOutgoing } from './exchange-h
 import { mirrorHeaders } from './headers.ts';
 import { RenewalFailed, Unanswered, type LinkEvents, type NoAnswer, type ServerLink } from './link.ts';
 import { answerWith, CANCELLED, getStatedVersion, isRequest, parsePacket, type Packet } from './message.ts';
-import { isRefusingStatus } from './outcome.ts';
+import { contradictsRefusal, isRefusingStatus } from './outcome.ts';
 import { readEvents, readJsonMessages, readText, type Position } from './response-body.ts';
 
 const EVENTS = 'text/event-stream';
@@ -153,7 +153,7 @@ export class RemoteLink implements ServerLink {
     const isTemporary = status === 429;
     throw new Unanswered({
       why,
-      isSent: !isRefused,
+      isSent: !isRefused || contradictsRefusal(detail, status),
       ...(isRefused && { isFinal: true }),
       ...(isTemporary && { isTemporary }),
     });

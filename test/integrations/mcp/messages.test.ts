@@ -96,6 +96,11 @@ describe('the answer of a server', () => {
     [erring('Server disconnected'), 'unknown', 'failed'],
     [{ error: { code: -32_602, message: 'Output validation error' } }, 'unknown', 'failed'],
     [{ error: { code: -32_602, message: 'timeout must be a number' } }, 'failed', 'failed'],
+    [{ error: { code: -32_602, message: 'timeout of 30000ms exceeded' } }, 'unknown', 'failed'],
+    [{ error: { code: -32_600, message: 'Invalid request', data: { cause: 'ECONNRESET' } } }, 'unknown', 'failed'],
+    [{ error: { code: -32_603, message: 'Internal error', data: 'ETIMEDOUT' } }, 'unknown', 'failed'],
+    [{ error: { code: -32_602, message: 'Invalid params', data: { field: 'timeout' } } }, 'failed', 'failed'],
+    [erring('Invalid arguments for the bank: socket hang up'), 'unknown', 'failed'],
     [erring('Unknown tool: pay'), 'failed', 'failed'],
   ])('%j means %s, and for a reversible tool %s', (rpc, plain, reversible) => {
     expect([false, true].map((each) => readOutcome(createPacket(rpc), each).outcome)).toEqual([plain, reversible]);
@@ -108,6 +113,15 @@ describe('the answer of a server', () => {
     [502, 'unknown'],
   ])('with an error and HTTP status %i means %s', (status, outcome) => {
     const packet = createPacket({ error: { code: -32_000, message: 'No' } });
+
+    expect(readOutcome({ ...packet, status }, false).outcome).toBe(outcome);
+  });
+
+  it.each([
+    [400, 'unknown'],
+    [429, 'failed'],
+  ])('with a timeout and HTTP status %i means %s', (status, outcome) => {
+    const packet = createPacket({ error: { code: -32_000, message: 'Timed out' } });
 
     expect(readOutcome({ ...packet, status }, false).outcome).toBe(outcome);
   });

@@ -103,6 +103,7 @@ it('names an expired token, and keeps the approval', async () => {
 
 it.each([
   ['a broken connection', (response: ServerResponse) => response.destroy()],
+  ['a timeout with HTTP status 400', (response: ServerResponse) => response.writeHead(400).end('Bank timed out')],
   ['HTTP status 424', (response: ServerResponse) => response.writeHead(424).end()],
   ['HTTP status 502', (response: ServerResponse) => response.writeHead(502).end()],
 ])('does not repeat a change after %s', async (_, fail) => {

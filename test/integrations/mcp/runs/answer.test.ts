@@ -67,6 +67,7 @@ describe("an MCP tool's answer", () => {
   it.each([
     errs('The request to the bank timed out'),
     says('Database error: connection reset, ECONNRESET'),
+    rejects(-32_602, 'timeout of 30000ms exceeded'),
     rejects(-32_602, 'Output validation error: id is missing'),
     { ...rejects(-32_603, 'Bad gateway'), status: 502 },
     createPacket({ error: { code: -32_603, message: 'Internal error', data: 'ETIMEDOUT' } }),
