@@ -40,6 +40,10 @@ function readAttemptOutcome(kind: ActivityKind, attempt: AttemptState): AttemptO
 function readResultOutcome(kind: ActivityKind, attempt: Extract<AttemptState, { is: 'completed' }>): AttemptOutcome {
   const { result, returnedError: error } = attempt;
   if (error === undefined || kind.returnedError === 'success') return { happened: result };
+  if (attempt.isGuessed)
+    return {
+      unknown: `The result of the activity ${kind.activity} looks like an error: ${ensureEndPunctuation(error)}`,
+    };
   // This is never temporary, because a lookup takes the first attempt that has completed.
   if (kind.returnedError === 'failed' && !reportsLostAnswer(error)) return { failed: error };
   return { unknown: `The activity ${kind.activity} returned an error: ${ensureEndPunctuation(error)}` };

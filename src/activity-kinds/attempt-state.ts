@@ -4,7 +4,9 @@ import type { Draft } from '../contract/dispatch/draft.ts';
 import { effectActivityId } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { errorMessage } from '../contract/text.ts';
+import { looksLikeError } from '../values/guessed-error.ts';
 import { isRecord } from '../values/own-value.ts';
+import { describeReturnedError } from '../values/returned-error.ts';
 import { toStoredValue } from '../kinds/adjustments/stored-value.ts';
 import { createOutcomeReader } from './protobuf.ts';
 import { isRefusalByWorker, readActivityError } from './sdks.ts';
@@ -14,7 +16,13 @@ export type AttemptState = { readonly id: string } &
   // `queuedMs` is set once a worker has taken it.
   (
     | { readonly is: 'open'; readonly queuedMs?: number }
-    | { readonly is: 'completed'; readonly result: JsonObject; readonly returnedError?: string | undefined }
+    | {
+        readonly is: 'completed';
+        readonly result: JsonObject;
+        readonly returnedError?: string | undefined;
+        /** Set if the result only looks like an error. */
+        readonly isGuessed?: true;
+      }
     // It has completed, but its result can't be decoded.
     | { readonly is: 'unreadable'; readonly message: string }
     // No worker took it in time.
@@ -128,6 +136,11 @@ async function readResult(described: ActivityExecutionDescription): Promise<Atte
     const result = isRecord(value) ? value : { result: value };
     // In 0.7.0, any result was a success, and a lookup after a restore has to find the same outcome.
     const returnedError = readTimeoutMs(described) === undefined ? undefined : readActivityError(result);
+    // Likewise, 0.8.0 didn't guess. Its activities have no summary.
+    if (returnedError === undefined && described.rawInfo.userMetadata?.summary && looksLikeError(result)) {
+      const text = typeof value === 'string' ? value : describeReturnedError(result);
+      return { id, is: 'completed', result, returnedError: text, isGuessed: true };
+    }
     return { id, is: 'completed', result, returnedError };
   } catch (error) {
     return { id, is: 'unreadable', message: errorMessage(error) };

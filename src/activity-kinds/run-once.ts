@@ -6,7 +6,7 @@ import { readAttempt, type AttemptState } from './attempt-state.ts';
 
 interface SingleAttempt extends Pick<
   ActivityOptions,
-  'id' | 'taskQueue' | 'args' | 'scheduleToStartTimeout' | 'startToCloseTimeout'
+  'id' | 'taskQueue' | 'args' | 'summary' | 'scheduleToStartTimeout' | 'startToCloseTimeout'
 > {
   readonly activity: string;
   /** When Temporal must have received the activity. */

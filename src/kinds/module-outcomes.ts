@@ -1,5 +1,7 @@
+import type { JsonObject } from '../contract/json.ts';
 import { errorMessage } from '../contract/text.ts';
-import { readReturnedError } from '../values/returned-error.ts';
+import { hasErrorShape } from '../values/guessed-error.ts';
+import { describeReturnedError, readReturnedError } from '../values/returned-error.ts';
 import { createCredentialRedactor } from './credential-redactor.ts';
 import type { ExecutionContext, KindCalls } from './kind.ts';
 
@@ -31,17 +33,21 @@ export function checkModuleOutcomes(ready: Readonly<KindCalls>, credentials: rea
     async execute(context) {
       const result = await call(ready.execute, context);
       if ('failed' in result) return { ...result, failed: redact(result.failed, context) };
-      const error = readReturnedError(result.happened);
+      const error = findReceiptError(result.happened);
       if (error !== undefined) throw new Error(`The receipt only has an error: ${redact(error, context)}`);
       return result;
     },
     async lookUp(context) {
       const found = await call(ready.lookUp, context);
       if ('unknown' in found) return { unknown: redact(found.unknown, context) };
-      const error = readReturnedError(found.happened);
+      const error = findReceiptError(found.happened);
       return error === undefined ? found : { unknown: `The lookup returned an error: ${redact(error, context)}` };
     },
   };
+}
+
+function findReceiptError(receipt: JsonObject): string | undefined {
+  return hasErrorShape(receipt) ? describeReturnedError(receipt) : readReturnedError(receipt);
 }
 
 function listMessages(error: unknown): string[] {

@@ -47,8 +47,8 @@ const ServerFields = z.strictObject({
   read: z.array(ToolName).max(200).default([]),
   /** The tools that become kinds of action. */
   actions: z.array(ActionTool).max(200).default([]),
-  /** Results that are errors, although the server doesn't mark them. */
-  errors: Patterns.default([]),
+  /** Results that are errors, although the server doesn't mark them. An empty list also turns off Mandate's own guess. */
+  errors: Patterns.optional(),
   /** Errors that certainly had no effect. */
   nothingHappened: Patterns.default([]),
   /** `failed` says that no ordinary error has an effect. */

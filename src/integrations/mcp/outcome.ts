@@ -5,6 +5,7 @@ import type { RunOutcome } from './gate.ts';
 import { parseExactly } from './json.ts';
 import { RPC_CODES, type Packet, type Rpc } from './message.ts';
 import { refuse } from './results.ts';
+import { guessError, readErrorResult } from './unmarked-error.ts';
 
 // The limit of a report, less its other fields.
 const MAX_RESULT_BYTES = 16 * 1_024 * 1_024 - 4_096;
@@ -46,12 +47,17 @@ function isUntouched(error: string): boolean {
 }
 
 /** Returns what the answer of a server says about the effect of a call. */
-export function readOutcome({ text, rpc, status = 200 }: Packet, isReversible: boolean): RunOutcome {
+export function readOutcome(answer: Packet, isReversible: boolean): RunOutcome {
+  const { text, rpc, status = 200 } = answer;
   const error = readError(rpc);
   if (error !== undefined) {
     const meaning = classifyError(error, rpc, status);
     if (meaning === 'refused' || (meaning === 'lost' && isReversible)) return { outcome: 'failed', error };
     if (meaning === 'lost') return { outcome: 'unknown', error, hasEnded: true };
+  } else if (!isReversible) {
+    const unmarked = findApparentError(answer);
+    if (unmarked !== undefined && contradictsRefusal(unmarked, status))
+      return { outcome: 'unknown', error: unmarked, hasEnded: true };
   }
   // After another error, the tool has run, and only its server knows how far it got.
   if (Buffer.byteLength(text) > MAX_RESULT_BYTES || isNestedTooDeeply(rpc.result)) return { outcome: 'happened' };
@@ -77,6 +83,11 @@ function readDetails({ error, result }: Rpc): string {
 
 export function needsInput({ rpc }: Packet): boolean {
   return rpc.result?.['resultType'] === 'input_required';
+}
+
+/** Returns the text of an answer that looks like an error, whether or not the server has marked it. */
+export function findApparentError(answer: Packet): string | undefined {
+  return readError(answer.rpc) ?? readErrorResult(answer) ?? guessError(answer);
 }
 
 export function readError({ error, result }: Rpc): string | undefined {

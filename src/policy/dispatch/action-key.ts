@@ -4,6 +4,7 @@ import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { ActionError } from '../../contract/dispatch/error-cause.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { isReturnedError } from '../../../packages/tools/shared/is-returned-error.ts';
+import { looksLikeError } from '../../values/guessed-error.ts';
 import { describeEarlierStatus } from '../agent/earlier-actions.ts';
 import type { ActionRequest, RequestState } from '../approval/request-state.ts';
 import { listRequestWarnings } from '../approval/warnings.ts';
@@ -50,7 +51,7 @@ export function explainAlreadyDone(
 ): ActionError | undefined {
   const { status, receipt, adjustments } = draft;
   if (status !== 'completed' || receipt === undefined) return undefined;
-  if (isReturnedError(receipt) || isPlaceholder(receipt)) return undefined;
+  if (isReturnedError(receipt) || looksLikeError(receipt) || isPlaceholder(receipt)) return undefined;
   if (digestOf(currentAction(draft)) !== step.digest) return undefined;
   if (adjustments === undefined || step.adjustments === undefined) return undefined;
   if (digestAdjustments(adjustments) !== digestAdjustments(step.adjustments)) return undefined;

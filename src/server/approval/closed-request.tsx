@@ -17,7 +17,7 @@ import { getRequestOutcome } from '../record/outcome.ts';
 import { PlanStopNotice } from '../run/plan-progress.tsx';
 import { TakeBackForm } from './decide-form.tsx';
 import { requestPath } from './request-summary.ts';
-import { Result } from './result.tsx';
+import { Result, StepReceipt } from './result.tsx';
 
 interface ClosedProps {
   readonly item: InboxItem;
@@ -40,6 +40,7 @@ export function ClosedRequest({ item, state, viewer, progress, unused, continuat
       <p>
         <Result state={state} viewer={viewer} />
       </p>
+      <StepReceipt state={state} />
       {progress !== undefined && progress.steps.length > 0 && <p>Steps: {summarizeSteps(progress)}</p>}
       {progress !== undefined && <PlanStopNotice plan={progress} viewer={viewer} />}
       {continuation !== undefined && (

@@ -2,6 +2,7 @@ import os from 'node:os';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { listActionAttempts } from '../../../src/activities/dispatch/attempt-log.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
 import { defineKind, type ExecutionResult } from '../../../src/kinds/define-kind.ts';
 import { replaceConfiguredKinds } from '../../../src/kinds/table.ts';
 import { openDesk, type Desk } from '../../support/desk.ts';
@@ -66,14 +67,17 @@ describe('an execute that outlasts its timeout', () => {
   });
 });
 
-it('leaves the outcome unknown if a receipt only has an error', async () => {
-  configurePayKind(() => ({ happened: { error: 'declined' } }));
+it.each<JsonObject>([{ error: 'declined' }, { object: 'error', status: 402, code: 'declined' }])(
+  'leaves the outcome unknown if the receipt is %j',
+  async (happened) => {
+    configurePayKind(() => ({ happened }));
 
-  expect(await desk.follow(aPayment())).toMatchObject({
-    status: 'needs_reconciliation',
-    error: expect.stringContaining('declined'),
-  });
-});
+    expect(await desk.follow(aPayment())).toMatchObject({
+      status: 'needs_reconciliation',
+      error: expect.stringContaining('declined'),
+    });
+  },
+);
 
 it.each<[string, (token: string) => ExecutionResult]>([
   ['throws', (token) => ({ happened: Object.fromEntries(new Headers({ 'x-key': token })) })],

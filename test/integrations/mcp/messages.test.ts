@@ -101,6 +101,9 @@ describe('the answer of a server', () => {
     [{ error: { code: -32_603, message: 'Internal error', data: 'ETIMEDOUT' } }, 'unknown', 'failed'],
     [{ error: { code: -32_602, message: 'Invalid params', data: { field: 'timeout' } } }, 'failed', 'failed'],
     [erring('Invalid arguments for the bank: socket hang up'), 'unknown', 'failed'],
+    [{ result: { content: [{ type: 'text', text: 'Error: the bank timed out' }] } }, 'unknown', 'happened'],
+    [{ result: { content: [{ type: 'text', text: 'Error: insufficient funds' }] } }, 'happened', 'happened'],
+    [{ result: { content: [{ type: 'text', text: 'Closed the session that timed out' }] } }, 'happened', 'happened'],
     [erring('Unknown tool: pay'), 'failed', 'failed'],
   ])('%j means %s, and for a reversible tool %s', (rpc, plain, reversible) => {
     expect([false, true].map((each) => readOutcome(createPacket(rpc), each).outcome)).toEqual([plain, reversible]);

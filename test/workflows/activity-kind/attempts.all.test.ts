@@ -93,12 +93,15 @@ describe.concurrent('an activity kind', () => {
     expect((await action.reach('completed')).receipt).toEqual(receipt);
   });
 
-  it.for<[string, JsonObject, string]>([
+  it.for<[string, JsonObject | string, string]>([
     ['pay', { error: 'declined' }, 'needs_reconciliation'],
     ['pay_anyway', { error: 'declined' }, 'completed'],
     ['pay_or_fail', { error: 'declined' }, 'completed_with_error'],
     ['pay_or_fail', { error: { code: 'DEADLINE_EXCEEDED' } }, 'needs_reconciliation'],
     ['pay_or_fail', { ok: false, error: 'upstream', status: 504 }, 'needs_reconciliation'],
+    ['pay', 'Error: declined', 'needs_reconciliation'],
+    ['pay_or_fail', { object: 'error', status: 404 }, 'needs_reconciliation'],
+    ['pay_anyway', 'Error: declined', 'completed'],
   ])('%s that returns %j is %s, without a retry', async ([kind, result, status]) => {
     const action = await dispatch(kind, { result });
 
@@ -126,6 +129,16 @@ describe.concurrent('an activity kind', () => {
     const action = await dispatch('pay', payload, draftId);
 
     expect((await action.reach('completed')).receipt).toEqual({ error: 'declined' });
+  });
+
+  it('keeps the success of a result that looks like an error if 0.8.0 has started the activity', async () => {
+    const [draftId, payload] = [randomUUID(), { result: 'Error: declined' }];
+    const id = effectActivityId(identify(draftId, payload), 1);
+    await client.activity.execute('Pay', { id, taskQueue, args: [payload], startToCloseTimeout: 7_200_000 });
+
+    const action = await dispatch('pay', payload, draftId);
+
+    expect((await action.reach('completed')).receipt).toEqual(payload);
   });
 
   it('passes separate arguments in their order, and encrypts them', async () => {

@@ -1,16 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.ts';
-import type { Json, JsonObject } from '../../../contract/json.ts';
+import type { JsonObject } from '../../../contract/json.ts';
 import type { ExecutionResult } from '../../../kinds/define-kind.ts';
 import { isRecord } from '../../../values/own-value.ts';
 import { ensureEndPunctuation } from '../../../values/plain-text.ts';
 import { isNestedTooDeeply } from '../../../values/recordable-json.ts';
-import { readReturnedError } from '../../../values/returned-error.ts';
 import { truncateWithEllipsis } from '../../../values/truncate.ts';
-import { parseExactly } from '../json.ts';
-import { createPacket, type Packet, type Rpc } from '../message.ts';
-import { needsInput, readError, readOutcome } from '../outcome.ts';
+import { createPacket, type Packet } from '../message.ts';
+import { findApparentError, needsInput, readError, readOutcome } from '../outcome.ts';
 import { refuse } from '../results.ts';
+import { parseContent, readContent, readStructured } from '../tool-result.ts';
+import { readErrorResult } from '../unmarked-error.ts';
 
 const MAX_ERROR = 10_000;
 
@@ -20,7 +20,8 @@ export function readToolOutcome(
   answer: Packet,
 ): ExecutionResult {
   if (needsInput(answer)) throw new Error("The tool has asked for input, which Mandate can't give.");
-  const error = findToolError(server, answer) ?? findReturnedError(answer);
+  const reported = findToolError(server, answer) ?? readErrorResult(answer);
+  const error = reported ?? (server.errors?.length === 0 ? undefined : findApparentError(answer));
   if (error === undefined) {
     if (!isRecord(answer.rpc.result)) throw new Error('The server has answered without a result.');
     return { happened: readReceipt(answer) };
@@ -28,71 +29,48 @@ export function readToolOutcome(
 
   // A timeout may only show in an error's details, or in an error that the server didn't mark.
   const { error: rejection } = answer.rpc;
-  const marked = rejection ? { error: { ...rejection, message: error } } : { result: { ...refuse(error) } };
+  const result = { ...refuse(error), structuredContent: readStructured(answer) };
+  const marked = rejection ? { error: { ...rejection, message: error } } : { result };
   const { outcome } = readOutcome({ ...answer, ...createPacket(marked) }, false);
   const text = ensureEndPunctuation(truncateWithEllipsis(error.trim() || 'The error has no text', MAX_ERROR));
   if (outcome === 'unknown') throw new Error(`The tool reported an error: ${text}`);
+  if (matchesAny(server.nothingHappened, error)) return { failed: text };
+  // The result may be a success after all, so neither its wording nor a setting about real errors frees the key.
+  if (reported === undefined) throw new Error(`The tool's result looks like an error: ${text}`);
   // Any other error doesn't say how far the tool got, unless the server refused the call or the operator vouches for it.
-  if (outcome === 'failed' || returnedError === 'failed' || matchesAny(server.nothingHappened, error))
-    return { failed: text };
+  if (outcome === 'failed' || returnedError === 'failed') return { failed: text };
   // The setting comes first, because the record only keeps the start of a long error.
   throw new Error(`The tool reported an error, and "returnedError: failed" isn't set for it: ${text}`);
 }
 
 /** Returns an error that the server has marked, with its details, or a result that matches the server's `errors`. */
-export function findToolError({ errors }: RunServer, answer: Packet): string | undefined {
+export function findToolError({ errors = [] }: RunServer, answer: Packet): string | undefined {
   const marked = readError(answer.rpc);
   if (marked === undefined) {
-    const text = readResultText(answer);
+    const text = readContent(answer);
     return matchesAny(errors, text) ? text : undefined;
   }
   const details = answer.rpc.error?.data ?? readStructured(answer);
   if (details === undefined || details === null || isNestedTooDeeply(details)) return marked;
   const text = typeof details === 'string' ? details : JSON.stringify(details);
-  return marked.includes(text) || isDeepStrictEqual(parseJson(marked), details) ? marked : `${marked} ${text}`.trim();
-}
-
-/** The text counts too, because FastMCP wraps a tool's result in its structured content. */
-function findReturnedError(answer: Packet): string | undefined {
-  const results = [readStructured(answer), parseJson(readResultText(answer))];
-  return results
-    .map((result) => (isRecord(result) ? readReturnedError(result) : undefined))
-    .find((error) => error !== undefined);
+  return marked.includes(text) || isDeepStrictEqual(parseContent(marked), details)
+    ? marked
+    : `${marked} ${text}`.trim();
 }
 
 /** Returns a result as a model reads it. */
 export function readResultText(answer: Packet): string {
-  const parts = [answer.rpc.result?.['content'] ?? []].flat().filter(isRecord);
-  const text = parts.map(describePart).join('\n');
-  return text === '' ? JSON.stringify(readStructured(answer) ?? {}) : text;
-}
-
-function describePart({ type, text, resource, uri }: Readonly<Record<string, unknown>>): string {
-  const found = [text, isRecord(resource) && resource['text'], uri].find((each) => typeof each === 'string');
-  return found ?? `[${typeof type === 'string' ? type : 'content'} that isn't text]`;
+  return readContent(answer);
 }
 
 /** Many servers return JSON as text. As fields, an ID in it is easier to find for approvers and for the model. */
 function readReceipt(answer: Packet): JsonObject {
   const structured = readStructured(answer);
   if (structured !== undefined) return structured;
-  const text = readResultText(answer);
-  const parsed = parseJson(text);
+  const text = readContent(answer);
+  const parsed = parseContent(text);
   if (isRecord(parsed)) return parsed;
   return Array.isArray(parsed) ? { items: parsed } : { text };
-}
-
-function readStructured({ rpc, text }: Packet): JsonObject | undefined {
-  if (!isRecord(rpc.result?.['structuredContent']) || isNestedTooDeeply(rpc.result)) return undefined;
-  return (parseExactly(text) as Rpc).result?.['structuredContent'] as JsonObject;
-}
-
-function parseJson(text: string): Json | undefined {
-  try {
-    return isNestedTooDeeply(JSON.parse(text)) ? undefined : (parseExactly(text) as Json);
-  } catch {
-    return undefined;
-  }
 }
 
 function matchesAny(patterns: readonly string[], text: string): boolean {

@@ -64,7 +64,32 @@ describe("an MCP tool's answer", () => {
     });
   });
 
+  describe.each([
+    says('Error: violates foreign key'),
+    says('Error: unknown tool in the foreign workshop'),
+    says('{"status":404,"object":"error","code":"foreign_page"}'),
+    says('The foreign bank has answered', { structuredContent: { success: false, bank: 'foreign' } }),
+  ])('that only looks like an error: %#', (answer) => {
+    const UNSET = { errors: undefined };
+
+    it('is unknown, even if real errors have no effect', () => {
+      for (const server of [UNSET, {}, { ...UNSET, ...FAILED }])
+        expect(read(answer, server)).toEqual({ unknown: expect.stringMatching(/looks like an error.*foreign/) });
+    });
+
+    it('fails if a pattern matches it too', () => {
+      expect(read(answer, { ...UNSET, nothingHappened: ['foreign'] })).toHaveProperty('failed');
+      expect(read(answer, { ...FAILED, errors: ['foreign'] })).toHaveProperty('failed');
+    });
+
+    it('is a receipt with an empty list of errors', () => {
+      expect(read(answer, { errors: [] })).toHaveProperty('happened');
+    });
+  });
+
   it.each([
+    says('Error: the bank timed out'),
+    says('Error: no receipt', { structuredContent: { cause: 'ECONNRESET' } }),
     errs('The request to the bank timed out'),
     says('Database error: connection reset, ECONNRESET'),
     rejects(-32_602, 'timeout of 30000ms exceeded'),

@@ -1,0 +1,47 @@
+import { isRecord } from './own-value.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+// Up to two words that say what has failed. In "Resolved error: …" or "Marked as failed", nothing has.
+const SUBJECT = String.raw`(?:(?!(?:no|not|without|set|sent|as)\b|(?!un)[a-z]+[a-df-z]ed\b)[a-z]+ ){0,2}`;
+const ANNOUNCEMENTS = [
+  String.raw`${SUBJECT}[\w.]*(?:error|exception|failure)(?: \S*\d| ?\([^)]*\))? ?(?:[:!\]\n]|- |\.?$)`,
+  String.raw`${SUBJECT}(?:error|exception) (?:has )?(?:occurred|while|during|when|from)\b`,
+  // "Error tracking is on" names a feature.
+  String.raw`error (?!(?:track|logg|report|handl|monitor)ing\b[^:]*$)[a-z]+ing\b`,
+  String.raw`error [^:\n]*(?:\bin|\bon|\bwith|\bcode)\b[^:\n]*:`,
+  String.raw`${SUBJECT}failed(?:[:!\]\n]|\.(?:\s|$)|$| (?:to|with|because|due)\b)`,
+  String.raw`(?:unable to|could not|couldn't|cannot|can't) `,
+  String.raw`fatal:|traceback \(most recent`,
+];
+// It may follow an emoji or Markdown. "Failed: 0" is a count.
+const ANNOUNCED_ERROR = new RegExp(String.raw`^[^\w"'{]*(?!\w+: 0\b)(?:${ANNOUNCEMENTS.join('|')})`, 'i');
+const ANNOUNCEMENT_LENGTH = 200;
+
+const EXPLANATIONS = ['message', 'error', 'errors', 'detail', 'code'];
+const OWN_ID = /^id$|(?<!request|trace|correlation|error)(?:_id|Id)$/;
+
+/** Returns whether a result looks like an error, although nothing marks it. A guess never shows that nothing happened. */
+export function looksLikeError(result: unknown): boolean {
+  if (typeof result === 'string') return ANNOUNCED_ERROR.test(result.trim().slice(0, ANNOUNCEMENT_LENGTH));
+  if (!isRecord(result)) return false;
+  return hasErrorShape(result) || looksLikeError(unwrapText(result));
+}
+
+/** Recognizes the body of an API's error. With an ID, a status may describe a record that was written. */
+export function hasErrorShape(result: Fields): boolean {
+  if (result['object'] === 'error' || result['success'] === false || result['ok'] === false) return true;
+  if (Object.keys(result).some((name) => OWN_ID.test(name))) return false;
+  const status = result['status'] ?? result['statusCode'] ?? result['status_code'];
+  const hasErrorStatus = /^"?(?:[45]\d\d|error)"?$/i.test(JSON.stringify(status ?? null));
+  return hasErrorStatus && EXPLANATIONS.some((name) => Boolean(result[name]));
+}
+
+/** A receipt has a plain text as `{ text }` or `{ result }`, and FastMCP returns `{ result: [{ type: 'text', text }] }`. */
+function unwrapText(result: Fields): string | undefined {
+  if (Object.keys(result).length !== 1) return undefined;
+  const value = result['text'] ?? result['result'] ?? result['content'];
+  const part: unknown = Array.isArray(value) ? value[0] : undefined;
+  const text = isRecord(part) && part['type'] === 'text' ? part['text'] : value;
+  return typeof text === 'string' ? text : undefined;
+}
