@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { isRecord } from '../../values/own-value.ts';
 import { isNestedTooDeeply } from '../../values/recordable-json.ts';
@@ -6,11 +7,30 @@ import type { Packet, Rpc } from './message.ts';
 
 /** Returns a result's text, or its structured content if it has no text. */
 export function readContent(answer: Packet): string {
-  return listTexts(answer.rpc.result?.['content']).join('\n') || JSON.stringify(readStructured(answer) ?? {});
+  return listPartTexts(answer.rpc.result?.['content']).join('\n') || JSON.stringify(readStructured(answer) ?? {});
 }
 
-/** Returns a text for each part of a result's content. */
-export function listTexts(content: unknown): string[] {
+/** Returns whether a result's text and its structured content say the same. Many servers only wrap the text in a field. */
+export function isSaidTwice(answer: Packet, structured: JsonObject): boolean {
+  const text = readContent(answer);
+  const parts = listPartTexts(answer.rpc.result?.['content']);
+  const parsedParts = parts.map((part) => parseContent(part) ?? part);
+  const members = Object.values(structured);
+  if (isDeepStrictEqual(parseContent(text), structured)) return true;
+  if (members.length !== 1) return false;
+
+  const [wrapped] = members;
+  const readings = [text, parseContent(text), parts, parsedParts];
+  return readings.some((each) => isDeepStrictEqual(each, wrapped)) || areSameParts(wrapped, parts);
+}
+
+/** Some servers wrap the parts of their content, with empty fields added. */
+function areSameParts(value: unknown, texts: readonly string[]): boolean {
+  const isContent = Array.isArray(value) && value.every((part) => isRecord(part) && typeof part['type'] === 'string');
+  return isContent && isDeepStrictEqual(listPartTexts(value), texts);
+}
+
+export function listPartTexts(content: unknown): string[] {
   return [content].flat().filter(isRecord).map(describePart);
 }
 

@@ -9,10 +9,12 @@ import { truncateWithEllipsis } from '../../../values/truncate.ts';
 import { createPacket, type Packet } from '../message.ts';
 import { findApparentError, needsInput, readError, readOutcome } from '../outcome.ts';
 import { refuse } from '../results.ts';
-import { parseContent, readContent, readStructured } from '../tool-result.ts';
+import { isSaidTwice, listPartTexts, parseContent, readContent, readStructured } from '../tool-result.ts';
 import { readErrorResult } from '../unmarked-error.ts';
 
 const MAX_ERROR = 10_000;
+// Beside structured content, a longer text could push the receipt out into an artifact.
+const MAX_TEXT = 2_000;
 
 /** Returns the outcome of a call that the server has answered. Throws if it's unknown. */
 export function readToolOutcome(
@@ -60,14 +62,25 @@ export function findToolError({ errors = [] }: RunServer, answer: Packet): strin
 
 /** Returns a result as a model reads it. */
 export function readResultText(answer: Packet): string {
-  return readContent(answer);
+  const text = readContent(answer);
+  const structured = readStructured(answer) ?? {};
+  if (Object.keys(structured).length === 0 || isSaidTwice(answer, structured)) return text;
+  // The protocol recommends a copy as text, which may follow a sentence.
+  const hasCopy = listPartTexts(answer.rpc.result?.['content']).some((part) =>
+    isDeepStrictEqual(parseContent(part), structured),
+  );
+  return hasCopy ? text : `${text}\n${JSON.stringify(structured)}`;
 }
 
 /** Many servers return JSON as text. As fields, an ID in it is easier to find for approvers and for the model. */
 function readReceipt(answer: Packet): JsonObject {
   const structured = readStructured(answer);
-  if (structured !== undefined) return structured;
   const text = readContent(answer);
+  if (structured !== undefined) {
+    if (isSaidTwice(answer, structured)) return structured;
+    // The text may have a warning, such as "2 rows were skipped".
+    return { ...structured, ['text' in structured ? 'resultText' : 'text']: truncateWithEllipsis(text, MAX_TEXT) };
+  }
   const parsed = parseContent(text);
   if (isRecord(parsed)) return parsed;
   return Array.isArray(parsed) ? { items: parsed } : { text };

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { parseWrittenConfig } from '../../../../src/config/file.ts';
 import type { McpKind } from '../../../../src/contract/dispatch/mcp-server.ts';
 import { createPacket, parsePacket, type Packet } from '../../../../src/integrations/mcp/message.ts';
-import { readToolOutcome } from '../../../../src/integrations/mcp/runs/answer.ts';
+import { findToolError, readResultText, readToolOutcome } from '../../../../src/integrations/mcp/runs/answer.ts';
 
 const says = (text: string, more = {}) => createPacket({ result: { content: [{ type: 'text', text }], ...more } });
 const errs = (text: string) => says(text, { isError: true });
@@ -24,6 +24,9 @@ describe("an MCP tool's answer", () => {
     [says('Moved a to b'), { text: 'Moved a to b' }],
     [says('{"id":12345678901234567890,"state":"open"}'), { id: '12345678901234567890', state: 'open' }],
     [says('[1]'), { items: [1] }],
+    [says('Skipped 2 rows', { structuredContent: { id: 7 } }), { id: 7, text: 'Skipped 2 rows' }],
+    [says('Sent', { structuredContent: { text: 'Hi' } }), { text: 'Hi', resultText: 'Sent' }],
+    [says('Sent', { structuredContent: { result: 'Sent' } }), { result: 'Sent' }],
     [parsePacket('{"result":{"structuredContent":{"id":12345678901234567890}}}')!, { id: '12345678901234567890' }],
   ])('becomes the receipt: %#', (answer, happened) => {
     expect(read(answer)).toEqual({ happened });
@@ -103,5 +106,35 @@ describe("an MCP tool's answer", () => {
     const outcome = read(answer, { ...FAILED, nothingHappened: ['.'] });
 
     expect(outcome).toEqual({ unknown: expect.not.stringContaining('returnedError') });
+  });
+});
+
+describe("a read's result", () => {
+  const USERS = says('Found 2 users', { structuredContent: { ids: [7, 8] } });
+
+  it('has both the text and the structured content', () => {
+    expect(readResultText(USERS)).toBe('Found 2 users\n{"ids":[7,8]}');
+  });
+
+  it.each([
+    [['{ "b": 2, "a": 1 }'], { a: 1, b: 2 }],
+    [['Found one', '{"id":7}'], { id: 7 }],
+    [['Hello'], { content: 'Hello' }],
+    [['Hello'], {}],
+    [['[7, 8]'], { result: [7, 8] }],
+    [['{"id":7}', '{"id":8}'], { result: [{ id: 7 }, { id: 8 }] }],
+    [['Hello'], { result: [{ type: 'text', text: 'Hello', annotations: null }] }],
+  ])('only has the text %j if that includes %j', (texts, structuredContent) => {
+    const content = texts.map((text) => ({ type: 'text', text }));
+
+    expect(readResultText(createPacket({ result: { content, structuredContent } }))).toBe(texts.join('\n'));
+  });
+
+  it('is only an error if a pattern matches its text', () => {
+    const db = { command: ['db'], errors: ['users$'] };
+    const server = parseWrittenConfig({ mcp: { db } }, '/').mcpServers[0]!;
+
+    expect(findToolError(server, USERS)).toBe('Found 2 users');
+    expect(findToolError(server, says('Error: the first line of a log'))).toBeUndefined();
   });
 });
