@@ -3,6 +3,8 @@ import type { ServerTool } from '../../contract/mcp.ts';
 import type { Context } from '../../judge/context.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
+import { judgeCredentialRead } from './credential-read.ts';
+import { createLocalContext } from './local-context.ts';
 import { judgeServerCall } from './server-call.ts';
 
 type GetContext = () => Context;
@@ -12,9 +14,13 @@ export function judgeRunTool(
   tool: ServerTool,
   input: JsonObject,
   loaded: LoadedRules,
-  getContext?: GetContext,
+  getContext: GetContext = () => createLocalContext(tool.folder, true),
 ): ToolJudgement {
   const judged = judgeServerCall(tool, { given: input, input }, loaded, getContext);
+  if (tool.isReading && judged.verdict === 'allow') {
+    const restriction = judgeCredentialRead(tool, input, loaded.rules, getContext);
+    if (restriction !== undefined) return restriction;
+  }
   if (judged.rule === 'reading-tool')
     return { ...judged, because: 'the configuration lists this tool under "read", and no rule matches' };
   // For a run, an action that no rule matches is like that of any other kind.
