@@ -56,6 +56,8 @@ export const ConfiguredKinds = z.object({
   fields: z.record(z.string(), KindFields).exactOptional(),
   /** The names in `ruled` that are the `read` tools of MCP servers, and not kinds. */
   reads: z.array(z.string()).readonly().exactOptional(),
+  /** The Temporal activity of each activity kind. Missing up to 0.8.0. */
+  activities: z.record(z.string(), z.string()).exactOptional(),
   /** The MCP servers by their names, so that a trial elsewhere protects the same files as the workers. */
   servers: z.record(z.string(), ServerPlace).exactOptional(),
 });

@@ -5,7 +5,7 @@ import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { nameSome } from '../../values/plain-text.ts';
 import { isEmptyRulesFile, RULES_FILE } from '../file.ts';
 import { checkKindFields } from './lint-fields.ts';
-import { checkKind, checkKindSpelling, checkRunFacts } from './lint-kinds.ts';
+import { checkActivityNames, checkKind, checkKindSpelling, checkRunFacts } from './lint-kinds.ts';
 import { lintApprovers, lintRules, type Finding, type KnownNames } from './lint.ts';
 
 /** Returns all warnings about a valid rules file. Set `known.kinds.fields` only if it governs the actions of runs. */
@@ -19,12 +19,15 @@ export function lintActionRules(loaded: LoadedRules, kinds: ConfiguredKinds): Fi
   if (loaded.faults !== undefined || kinds.ruled.length === 0) return [];
   const { fields = {} } = kinds;
   const unknown = loaded.rules.lines.flatMap((rule) =>
-    [...checkKindSpelling(rule, kinds), ...checkKindFields(rule, fields, new Map()), ...checkRunFacts(rule, kinds)].map(
-      (message) => ({
-        line: rule.line,
-        message,
-      }),
-    ),
+    [
+      ...checkActivityNames(rule, kinds),
+      ...checkKindSpelling(rule, kinds),
+      ...checkKindFields(rule, fields, new Map()),
+      ...checkRunFacts(rule, kinds),
+    ].map((message) => ({
+      line: rule.line,
+      message,
+    })),
   );
   const approvers = lintApprovers(loaded.rules, { people: [], groups: [] });
   return sortByLine([...lintText(loaded, { ...kinds, fields }), ...unknown, ...approvers]);

@@ -26,14 +26,40 @@ export function checkKind(line: RuleLine, kind: string, { ruled, unlisted }: Con
 }
 
 /** Returns a warning for each name in a rule that nearly matches a kind or a read of the runs. */
-export function checkKindSpelling(line: RuleLine, { ruled, unlisted }: ConfiguredKinds): string[] {
+export function checkKindSpelling(line: RuleLine, kinds: ConfiguredKinds): string[] {
+  const { ruled, unlisted } = kinds;
   if (line.kind !== 'tool') return [];
   const spellings = ruled.flatMap((name) => [name, name.replace(/.*\//s, '')]);
   return listToolGlobs(line.text).flatMap((text) => {
     const isKnown = text.includes('*') || [...ruled, ...unlisted].some((kind) => namesTool({ ...line, text }, kind));
-    const meant = isKnown ? undefined : findMeant(text, spellings);
+    const meant = isKnown || listKindsOfActivity(line, text, kinds).length > 0 ? undefined : findMeant(text, spellings);
     return meant === undefined ? [] : [`runs have no action or read "${text}"; did you mean ${meant}?`];
   });
+}
+
+/** Returns a warning for each name in a rule that is a kind's activity. A governed tool may have that name too. */
+export function checkActivityNames(
+  line: RuleLine,
+  kinds: ConfiguredKinds,
+  seenTools: readonly string[] = [],
+): string[] {
+  return listToolGlobs(line.text).flatMap((text) => {
+    const meant = listKindsOfActivity(line, text, kinds);
+    if (meant.length === 0 || seenTools.some((tool) => namesTool({ ...line, text }, tool))) return [];
+    return [
+      `"${text}" names an activity, but rules only match an action by its kind; did you mean ${meant.join('|')}?`,
+    ];
+  });
+}
+
+/** Returns the kinds that a rule misses because one of its names only matches their activity. */
+export function listKindsOfActivity(line: RuleLine, text: string, kinds: ConfiguredKinds): string[] {
+  const { ruled, unlisted, activities = {} } = kinds;
+  const isNamed = (name: string): boolean => namesTool({ ...line, text }, name);
+  if ([...ruled, ...unlisted].some(isNamed)) return [];
+  return Object.entries(activities).flatMap(([kind, activity]) =>
+    isNamed(activity) && !namesTool(line, kind) ? [kind] : [],
+  );
 }
 
 /** Returns a warning if a rule reads facts about an MCP tool of the runs. */
