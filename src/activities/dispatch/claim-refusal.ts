@@ -4,7 +4,6 @@ import type { LimitAnswer } from '../../contract/dispatch/limits.ts';
 import { subjectOf } from '../../contract/dispatch/subject.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
-import { explainAlreadyDone, toKeyError } from '../../policy/dispatch/action-key.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
 import { awaitCheck, awaitConfirmation, awaitWorker, deferExecution } from '../../policy/dispatch/draft-delays.ts';
@@ -12,6 +11,7 @@ import type { ClaimResult } from '../../store/dispatch/claims.ts';
 import type { Stop } from '../../store/run/stops.ts';
 import { explainRevocation, refuseReplaced, type DraftRefusal } from './claim-checks.ts';
 import { refuseUnapproved } from './rules-at-claim.ts';
+import { applyTakenKey } from './step-key.ts';
 
 type RefusedClaim = Extract<ClaimResult, { claimed: false }>;
 
@@ -69,13 +69,8 @@ export function applyClaimRefusal(changing: DraftLifecycle, result: RefusedClaim
       return result.stop.kind === 'revoked'
         ? changing.endWithoutExecution('cancelled', toActionError('other', explainRevocation(draft)))
         : deferExecution(changing, { result: 'frozen', error: explainStoppedEffects(result.stop, draft) }, nowMs);
-    case 'duplicate': {
-      // An edited step is no longer what its plan lists.
-      const isListed = changing.draft.step !== undefined && changing.draft.edited === undefined;
-      const done = isListed ? explainAlreadyDone(draft, result.other) : undefined;
-      if (done !== undefined) return changing.endWithoutExecution('cancelled', done);
-      return changing.endWithoutExecution('rejected', toKeyError(result.other, draft.run));
-    }
+    case 'duplicate':
+      return applyTakenKey(changing, result.other, nowMs);
     case 'unconfirmed':
       return awaitConfirmation(changing, result.restoredFrom, nowMs);
     case 'limited':

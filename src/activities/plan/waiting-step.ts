@@ -8,7 +8,7 @@ import { getPlanExpiryMs } from './compare-with-list.ts';
 
 /** People have approved the step, so it waits out an outage in which a new proposal would be refused. */
 export async function postponeStep(
-  unjudged: Unjudged,
+  unjudged: ApprovalPath & Pick<Unjudged, 'unavailable'>,
   { step, planId }: CurrentStep,
   input: DispatchInput,
   { requests }: Pick<Store, 'requests'>,
@@ -16,7 +16,7 @@ export async function postponeStep(
   const { unavailable } = unjudged;
   // What the lookup needs may never exist, and the step's warning said that the plan would stop.
   const mayRecover = unavailable === 'rules' || (unavailable === 'facts' && !hasFailedLookup(step));
-  if (unjudged.kind !== 'postponed' && !mayRecover) return unjudged;
+  if (!('reason' in unjudged) || (unjudged.kind !== 'postponed' && !mayRecover)) return unjudged;
 
   const plan = (await requests.get(planId))?.state.question?.approval;
   if (plan === undefined) return unjudged;

@@ -33,6 +33,15 @@ export function isHeldOpen({ restoredFrom, status }: DraftState): boolean {
   return restoredFrom !== undefined && (status === 'pending' || status === 'approved');
 }
 
+/**
+ * Returns whether an action is running, or needs nobody's decision to start. A step waits for such an action if it has
+ * the same key. Waiting can't form a cycle: an unapproved step holds no key while it waits, and an approved one only
+ * waits for a running action.
+ */
+export function isInFlight({ status, restoredFrom }: DraftState): boolean {
+  return status === 'executing' || (status === 'approved' && restoredFrom === undefined);
+}
+
 /** Another run may belong to someone else, so the error says nothing about its action besides the status. */
 export function toKeyError({ requestId, draft }: ActionRequest, run: string): ActionError {
   const holder = draft.request.run === run ? `Action ${requestId}` : 'An action in another run';

@@ -60,6 +60,12 @@ export function awaitCheck(changing: DraftLifecycle, deferral: Deferral, nowMs: 
   changing.addNotification('plan_waiting', id, message, { kind, error, planId: step.planId, step: step.number });
 }
 
+/** Defers a step until the action that holds its key has an outcome. */
+export function awaitKey(changing: DraftLifecycle, error: string, nowMs: number): void {
+  if (changing.draft.deferred?.awaits !== 'key') changing.draft = { ...changing.draft, waits: 0 };
+  deferExecution(changing, { result: 'frozen', awaits: 'key', error }, nowMs);
+}
+
 /** Defers a draft that may have happened after a restored backup, and asks operators once. */
 export function awaitConfirmation(changing: DraftLifecycle, restoredFrom: string, nowMs: number): void {
   const { id, kind } = changing.name;

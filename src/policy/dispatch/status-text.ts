@@ -36,6 +36,7 @@ export interface StatusCause {
 /** An approval ends a request, but not an action. */
 export function actionLabel(status: DraftStatus, { errorCause, deferred }: StatusCause = {}): string {
   if (deferred?.awaits === 'rules') return 'Waiting to be checked';
+  if (deferred?.awaits === 'key') return 'Waiting for another action';
   if (errorCause?.code === 'denied') return 'Denied';
   if (errorCause?.code === 'key_used' || errorCause?.code === 'key_held') return STATUS_LABELS.verify_failed;
   return status === 'approved' ? `${STATUS_LABELS.approved}, not executed yet` : STATUS_LABELS[status];

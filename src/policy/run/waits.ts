@@ -14,6 +14,7 @@ const AWAITED: Readonly<Record<RunWait['cause'], string>> = {
   agent_worker: "the agent's worker to be available",
   rules: 'the rules or its facts to be available',
   worker: 'the service that runs it to be available',
+  key: 'the outcome of another action with the same key',
   debounced: 'a rate limit',
   deferred_thermal: 'a rate limit',
   circuit_open: 'a cooldown, because earlier actions of its kind failed',

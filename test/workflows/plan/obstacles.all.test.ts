@@ -48,3 +48,26 @@ it('two runs that share a claim pay it once, and both complete without a warning
   expect(await second.run.effects()).toEqual(['Pay expense claim C-3']);
   expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
 });
+
+it('twenty runs whose claims overlap in both orders pay each once at the same time, and all complete', async () => {
+  const claims = ['D-0', 'D-1', 'D-2', 'D-3', 'D-4'];
+  const plans = [];
+  for (let index = 0; index < 20; index += 1) {
+    const own = [claims[index % 5]!, claims[(index + 1) % 5]!];
+    const ordered = index % 2 === 0 ? own : own.toReversed();
+    plans.push(await world.plan(ordered.map((claim) => payExpenses(claim, 10))));
+  }
+
+  const results = await Promise.all(
+    plans.map(async ({ run }) => {
+      await run.decide('approve');
+      (await run.next()).finish();
+      return run.result();
+    }),
+  );
+
+  const effects = await Promise.all(plans.map(({ run }) => run.effects()));
+  expect(results.filter(({ status, warnings = [] }) => status !== 'completed' || warnings.length > 0)).toEqual([]);
+  expect(effects.flat().sort()).toEqual(claims.map((claim) => `Pay expense claim ${claim}`));
+  expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+});
