@@ -21,6 +21,8 @@ export function createGaps(database: Database) {
   return {
     get: (): Promise<Gap | undefined> => database.read(readGap),
 
+    getLatestEnd: (): Promise<string | undefined> => database.read(readLatestGapEnd),
+
     async getLoss(): Promise<LostTime | undefined> {
       const row = await database.read(readLoss);
       return row && { id: row.id, from: row.since, until: row.until, hasTemporalSurvived: row.status === 'survived' };
@@ -53,6 +55,22 @@ export function createGaps(database: Database) {
 /** Returns the gap. A loss counts as one until Temporal turns out to know that time. */
 export async function readGap(db: Kysely<Tables>): Promise<Gap | undefined> {
   return span(await db.selectFrom('gaps').selectAll().where('status', '<>', 'survived').execute());
+}
+
+/** Returns when the latest gap ends, even if an operator has closed it. */
+export async function readLatestGapEnd(db: Kysely<Tables>): Promise<string | undefined> {
+  const open = await readGap(db);
+  if (open !== undefined) return open.until;
+  const closed = await db
+    .selectFrom('ledger')
+    .select('time')
+    .where('run', '=', 'everything')
+    .where('type', '=', 'gap.opened')
+    .orderBy('position', 'desc')
+    .limit(1)
+    .executeTakeFirst();
+  // A gap has ended by the time that it's found.
+  return closed?.time;
 }
 
 /** Records that the database lacks the time from a backup until now. The backup may contain an earlier loss. */

@@ -3,7 +3,7 @@ import { toValidTitle } from '../../contract/text.ts';
 import type { Warning } from '../../contract/warning.ts';
 import type { ApprovalQuestion, RequestState } from '../approval/request-state.ts';
 import { prependWarning } from '../approval/warnings.ts';
-import type { DraftState } from './draft-state.ts';
+import { isEndedAfterExecution, type DraftState } from './draft-state.ts';
 
 export const CLOSE_GAP = 'mandate restored --close-gap --reason TEXT';
 
@@ -39,6 +39,18 @@ export function explainGap(gap: Gap): string {
 /** Returns whether the approvers of an action, or the operator who has confirmed it, knew of this gap. */
 export function wasToldOfGap({ question, draft }: RequestState, { until }: Gap): boolean {
   return question?.gapUntil === until || draft?.confirmedGapUntil === until;
+}
+
+/**
+ * Returns whether an action that a restore has held may have run, whatever its status says. A workflow only takes a
+ * rejection before its claim, so that proves the opposite, unless Temporal has lost some of the time too.
+ */
+export function mayHaveRunBeforeRestore(
+  { restoredFrom, status, errorCause }: DraftState,
+  latestGapEnd: string | undefined,
+): boolean {
+  if (restoredFrom === undefined || isEndedAfterExecution(status)) return false;
+  return errorCause?.code !== 'rejected' || (latestGapEnd !== undefined && latestGapEnd >= restoredFrom);
 }
 
 /** Adds a warning to the title, which each channel shows, and its cause to the concerns. */

@@ -9,6 +9,9 @@ import { quoteIdForShell } from '../../values/plain-text.ts';
 /** Introduces the command at the end of a stage's error. */
 export const RESTART_HINT = 'Start the stage again with:';
 
+export const DECISION_LOST =
+  "The approval request has ended, but the database doesn't contain its decision, probably because a backup was restored.";
+
 /** Converts an agent's outcome to the end of its stage. */
 export function toAgentStageEnd({ outcome, error }: Omit<StepEnd, 'path'>, runId: string): StageEnd {
   if (outcome === undefined) {
@@ -61,11 +64,11 @@ export function toRequestStageEnd(endedApproval: ApprovalState | undefined, erro
     case 'cancelled':
       return createFailedEnd('cancelled', `The stage's approval request was cancelled.${restartStageHint(runId)}`);
     case 'pending':
-    case 'suspended':
-      return createFailedEnd(
-        'cancelled',
-        `The approval request's Temporal workflow was terminated.${restartStageHint(runId)}`,
-      );
+    case 'suspended': {
+      // A terminated workflow leaves an error. One that has completed had saved its decision.
+      const cause = error === undefined ? DECISION_LOST : "The approval request's Temporal workflow was terminated.";
+      return createFailedEnd('cancelled', `${cause}${restartStageHint(runId)}`);
+    }
   }
 }
 

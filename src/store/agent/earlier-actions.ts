@@ -15,10 +15,12 @@ import { planSearch, recordRepeat, selectDuplicates } from '../../policy/agent/p
 import type { AcceptedAnswer, ProposalAnswer } from '../../policy/agent/proposal.ts';
 import { listSharedComments } from '../../policy/approval/comments.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
-import { currentAction, isEndedAfterExecution } from '../../policy/dispatch/draft-state.ts';
+import { currentAction } from '../../policy/dispatch/draft-state.ts';
+import { mayHaveRunBeforeRestore } from '../../policy/dispatch/gap.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import type { Tables } from '../database/tables.ts';
+import { readLatestGapEnd } from '../gaps.ts';
 
 export type LostProposal = Pick<Tables['proposals'], 'agentId' | 'name' | 'digest'>;
 
@@ -162,13 +164,16 @@ export async function readEarlierActions(db: Kysely<Tables>, draftIds: readonly 
 
 export async function readPastActions(db: Kysely<Tables>, draftIds: readonly string[]): Promise<PastAction[]> {
   const rows = await readActionRows(db, draftIds);
+  const isAnyHeld = rows.some(({ state }) => state?.draft?.restoredFrom !== undefined);
+  const gapEnd = isAnyHeld ? await readLatestGapEnd(db) : undefined;
   return rows.flatMap((row): PastAction[] => {
     const earlier = toEarlierAction(row);
     if (earlier === undefined) return [];
-    const { key, gists, edited, request, step, restoredFrom } = row.state?.draft ?? {};
+    const draft = row.state?.draft;
+    const { key, gists, edited, request, step } = draft ?? {};
     const isStep = step !== undefined;
     // A step that a restore has held may have run, even if it then expired.
-    const isLost = isStep && restoredFrom !== undefined && !isEndedAfterExecution(earlier.status);
+    const isLost = isStep && draft !== undefined && mayHaveRunBeforeRestore(draft, gapEnd);
     const status = isLost ? 'needs_reconciliation' : earlier.status;
     return [{ ...earlier, status, agentId: row.agentId, isStep, key, gists, proposed: edited && request?.action }];
   });

@@ -18,9 +18,13 @@ export function describeFailure(error: unknown): string {
   if (hasNeverStarted(error))
     return 'No executor started the action in time. Start an executor with: mandate worker --roles executor';
   const cause = error instanceof ActivityFailure ? error.cause : error;
-  if (cause instanceof TimeoutFailure)
+  if (!(cause instanceof TimeoutFailure)) return cause instanceof Error ? cause.message : String(cause);
+  if (cause.timeoutType === 'HEARTBEAT')
     return 'The machine of the worker stopped responding. Check that the worker is running.';
-  return cause instanceof Error ? cause.message : String(cause);
+  // An executor sends heartbeats, so it was still running.
+  if (error instanceof ActivityFailure && error.activityType === 'carryOut')
+    return "The action didn't report a result within its timeout.";
+  return "A worker didn't finish its task in time. Check that it's running, and read its log.";
 }
 
 /** Returns true only if the server knows that no worker has started the activity. */

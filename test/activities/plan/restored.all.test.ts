@@ -1,0 +1,54 @@
+import { describe, expect, it } from 'vitest';
+import { readAppliedPlans } from '../../../src/activities/run/read-plans.ts';
+import { holdDraft } from '../../../src/policy/dispatch/draft-state.ts';
+import { openGap } from '../../support/gap.ts';
+import { invoice, openPaymentRuns } from './payment-run.ts';
+
+const BACKUP_AT = '2020-01-01T00:00:00.000Z';
+
+it("doesn't call a plan unaccepted if the database lacks the decision that its workflow has ended with", async () => {
+  const { plan } = await openPaymentRuns();
+  const run = await plan([invoice(1)]);
+
+  await run.openTurn('PLAN');
+
+  const { error } = await run.readAgent();
+  expect(error).toMatch(/backup was restored\. Check which actions ran/);
+  expect(error).not.toMatch(/not accepted|terminated/);
+});
+
+describe('a step that a restore has held, and that is then rejected,', () => {
+  async function rejectHeldStep(gap?: 'open' | 'closed') {
+    const { plan, desk, proceed } = await openPaymentRuns();
+    const { store } = desk;
+    const run = await plan([invoice(20_000)]);
+    await run.vote('lea');
+    const step = (await run.apply())!;
+    await store.requests.updateRequest({ id: step.draftId, call: 'restore', nowMs: Date.now() }, (stored) => ({
+      state: { ...stored!.state, draft: holdDraft(stored!.state.draft!, BACKUP_AT) },
+      createCallerAnswer: () => null,
+    }));
+    await desk.tell(step.draftId, 'reject', { by: 'fay', digest: step.digest, reason: 'Too much' });
+    await proceed(step);
+    if (gap !== undefined) await openGap(store);
+    if (gap === 'closed') await store.gaps.close({ by: 'olga', reason: 'checked' });
+
+    const turn = await run.openTurn('EXECUTE');
+    const [applied] = (await readAppliedPlans(run.runId, store, Infinity))!;
+    return { prompt: 'packet' in turn ? turn.packet.prompt : '', stop: applied?.stop, step: applied?.steps[0] };
+  }
+
+  it('is reported as rejected', async () => {
+    const { prompt, stop, step } = await rejectHeldStep();
+
+    expect([stop?.cause, step?.status]).toEqual(['rejected', 'not_run']);
+    expect(prompt).toContain('This step was rejected');
+  });
+
+  it.each(['open', 'closed'] as const)('may still have run during a gap that is %s', async (gap) => {
+    const { stop, step } = await rejectHeldStep(gap);
+
+    expect(step?.status).toBe('unknown');
+    expect(stop).toMatchObject({ cause: 'lost', reason: expect.stringContaining('It was rejected, but') });
+  });
+});
