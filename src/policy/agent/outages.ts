@@ -1,10 +1,9 @@
 // An agent that can't read or propose anything usually ends its turn as if there had been nothing to do.
-import type { RunWarning } from '../../contract/run/run.ts';
 import { ensureEndPunctuation, toSafeText } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { RESTART_HINT, restartStageCommand } from '../run/stage-end.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
-import { isAgentClosed, type AgentRecord, type Outage } from './record.ts';
+import { isAgentClosed, type AgentRecord, type ServiceOutage } from './record.ts';
 
 const MAX_REASON = 500;
 
@@ -42,24 +41,11 @@ export function failAfterOutage(changing: AgentLifecycle): void {
   changing.markAsFailing(`${causes.join(' ')} No action ran. ${restart}`);
 }
 
-export function listLastingOutages({ outages = [] }: AgentRecord): Outage[] {
+export function listLastingOutages({ outages = [] }: AgentRecord): ServiceOutage[] {
   return outages.filter(({ isOver }) => !isOver);
 }
 
-/** Quotes no reason, because retention keeps warnings. */
-export function warnOfOutages({ outages = [], hasFailedByOutage, spec }: AgentRecord): RunWarning[] {
-  const stage = spec.stage.name;
-  const unmentioned = outages.filter(({ isOver }) => isOver || !hasFailedByOutage);
-  return unmentioned.map(({ server, isOver }) => {
-    const later = isOver ? ` ${server === undefined ? 'The rules' : 'The server'} worked again later.` : '';
-    const cause =
-      server === undefined ? 'The rules file was missing or invalid' : `A read from the MCP server ${server} failed`;
-    const text = `${cause} in stage ${stage}, so the agent may have missed something.${later}`;
-    return { code: server === undefined ? 'rules_unusable' : 'read_failed', stage, text };
-  });
-}
-
-function describeOutage({ server }: Outage): string {
+function describeOutage({ server }: ServiceOutage): string {
   return server === undefined ? "The rules couldn't be applied" : `The agent couldn't read from ${server}`;
 }
 

@@ -1,5 +1,4 @@
 import type { RunWarning } from '../../contract/run/run.ts';
-import { warnOfOutages } from './outages.ts';
 import type { AgentRecord } from './record.ts';
 
 const AGENT_CODES: readonly RunWarning['code'][] = ['agent_interrupted', 'read_failed', 'rules_unusable'];
@@ -18,4 +17,17 @@ function warnOfInterruption({ spec, abandoned }: AgentRecord): RunWarning[] {
   const stage = spec.stage.name;
   const text = `The agent in stage ${stage} was interrupted while it waited for a decision, so any later steps didn't run.`;
   return [{ code: 'agent_interrupted', stage, text }];
+}
+
+/** Quotes no reason, because retention keeps warnings. */
+function warnOfOutages({ outages = [], hasFailedByOutage, spec }: AgentRecord): RunWarning[] {
+  const stage = spec.stage.name;
+  const unmentioned = outages.filter(({ isOver }) => isOver || !hasFailedByOutage);
+  return unmentioned.map(({ server, isOver }) => {
+    const later = isOver ? ` ${server === undefined ? 'The rules' : 'The server'} worked again later.` : '';
+    const cause =
+      server === undefined ? 'The rules file was missing or invalid' : `A read from the MCP server ${server} failed`;
+    const text = `${cause} in stage ${stage}, so the agent may have missed something.${later}`;
+    return { code: server === undefined ? 'rules_unusable' : 'read_failed', stage, text };
+  });
 }

@@ -102,7 +102,7 @@ describe('while the rules are unusable', () => {
     await createActionRules(world.mandate.store, { kinds: ['bank/pay'], file }, undefined).announce();
   }
 
-  async function startWithRules(text: string | undefined, stage: Setup['stage']) {
+  async function startWithRules(text: string | undefined, stage: NonNullable<Setup['stage']>) {
     const run = await world.startReading({ stage });
     const prompt = await run.next();
     onTestFinished(() => setRules(RULES));
