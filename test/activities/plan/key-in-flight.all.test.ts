@@ -31,7 +31,7 @@ async function planTwice({ second = SHARED, checksInvoice = false } = {}) {
     theirs,
     countCalls: () => calls,
     /** Returns a function that ends the payment. */
-    async startPaying({ draftId }: { draftId: string }) {
+    startPaying: async ({ draftId }: { draftId: string }) => {
       const paying = desk.goOn(draftId);
       await until('the payment', () => calls === 1);
       return async (result: () => ExecutionResult) => {
@@ -40,14 +40,14 @@ async function planTwice({ second = SHARED, checksInvoice = false } = {}) {
       };
     },
     /** Both steps open before either can see the other. */
-    async openBoth() {
+    openBoth: async () => {
       const { listDuplicates } = desk.store.claims;
       desk.store.claims.listDuplicates = async () => [];
       const steps = [(await ours.openStep())!, (await theirs.openStep())!] as const;
       desk.store.claims.listDuplicates = listDuplicates;
       return steps;
     },
-    async finishPlan(step: { draftId: string }, hours = 0.1) {
+    finishPlan: async (step: { draftId: string }, hours = 0.1) => {
       await withClockAhead(hours * HOUR, () => runs.proceed(step));
       await ours.openTurn('EXECUTE');
       return (await ours.readAgent()).planProgress;
