@@ -69,16 +69,18 @@ function classifyError(error: string, rpc: Rpc, status: number): 'refused' | 'lo
   const isInvalid = INVALID_OUTPUT.test(error);
   const hasRefusingCode = isRefusingStatus(status) || REFUSALS.includes(rpc.error?.code);
   // A timeout may only show in the details, as in `{ message: 'Internal error', data: 'ETIMEDOUT' }`.
-  if (contradictsRefusal(`${error}\n${readDetails(rpc)}`.trim(), status)) return 'lost';
+  if (contradictsRefusal(`${error}\n${readDetails(rpc, error)}`.trim(), status)) return 'lost';
   if (REFUSING_TEXT.test(error) || (hasRefusingCode && !isInvalid)) return 'refused';
   if (isInvalid || (status !== 200 && status !== 500)) return 'lost';
   return reportsLostAnswer(error) && !isUntouched(error) ? 'lost' : 'ordinary';
 }
 
-function readDetails({ error, result }: Rpc): string {
+function readDetails({ error, result }: Rpc, message: string): string {
   const details = error?.data ?? result?.['structuredContent'] ?? '';
   if (typeof details === 'string') return details;
-  return isNestedTooDeeply(details) ? '' : JSON.stringify(details);
+  if (isNestedTooDeeply(details)) return '';
+  // In an escaped copy of the message, `column "timeout" does not exist` would no longer be recognized.
+  return JSON.stringify(details, (_, value: unknown) => (value === message ? '' : value));
 }
 
 export function needsInput({ rpc }: Packet): boolean {

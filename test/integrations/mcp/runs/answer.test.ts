@@ -90,6 +90,13 @@ describe("an MCP tool's answer", () => {
     });
   });
 
+  it('reports no timeout for a column of that name, even if the structured content repeats it', () => {
+    const text = 'Error: column "timeout" does not exist';
+    const answer = says(text, { structuredContent: { result: [{ type: 'text', text }] } });
+
+    expect(read(answer, { nothingHappened: ['does not exist'] })).toHaveProperty('failed');
+  });
+
   it.each([
     says('Error: the bank timed out'),
     says('Error: no receipt', { structuredContent: { cause: 'ECONNRESET' } }),
