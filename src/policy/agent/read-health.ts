@@ -1,4 +1,5 @@
 import type { CalledRead } from '../../contract/agent/reads.ts';
+import { looksLikeError } from '../../values/guessed-error.ts';
 import { reportsLostAnswer } from '../../values/lost-answer.ts';
 
 const MAX_ERROR = 2_000;
@@ -24,8 +25,6 @@ const UNAVAILABLE =
 // These errors often quote what the agent was looking for, which can be any words.
 const NOT_FOUND =
   /\bnot[ _]found|no such (?!host)|does(?: not|n't) exist|waiting for (?:element|locator|selector|getBy)/i;
-// Some servers return their errors like any other result.
-const UNMARKED_ERROR = /^\W*(?:error|failed)\b|^\s*\{[^{]*"(?:object"\s*:\s*"error"|ok"\s*:\s*false)/i;
 
 /**
  * Returns what a read says about its server. Most errors about the read itself are `unclear`, because a server may check
@@ -33,7 +32,8 @@ const UNMARKED_ERROR = /^\W*(?:error|failed)\b|^\s*\{[^{]*"(?:object"\s*:\s*"err
  */
 export function assessRead(read: CalledRead): 'served' | 'unserved' | 'unclear' {
   if (read.outcome === 'read') {
-    const isError = read.text.length <= MAX_ERROR && UNMARKED_ERROR.test(read.text);
+    // Some servers return their errors like any other result.
+    const isError = read.text.length <= MAX_ERROR && looksLikeError(parseResult(read.text));
     return isError && reportsLoginFailure(read.text) ? 'unserved' : 'served';
   }
   if (read.isToolError !== true) return 'unserved';
@@ -45,4 +45,12 @@ export function assessRead(read: CalledRead): 'served' | 'unserved' | 'unclear' 
 
 function reportsLoginFailure(error: string): boolean {
   return MISSING_CREDENTIAL.test(error) || (REFUSED_CREDENTIAL.test(error) && !NOT_FOUND.test(error));
+}
+
+function parseResult(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
 }

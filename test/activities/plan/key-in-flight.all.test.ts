@@ -55,7 +55,7 @@ async function planTwice({ second = SHARED, checksInvoice = false } = {}) {
   };
 }
 
-describe.each(['opens', 'is claimed'])('if its key is in flight when a step %s', (moment) => {
+describe.each(['opens', 'is claimed'])('if a key is in flight when a step %s', (moment) => {
   async function waitForKey(options?: Parameters<typeof planTwice>[0]) {
     const plans = await planTwice(options);
     const both = moment === 'opens' ? undefined : await plans.openBoth();
@@ -65,16 +65,19 @@ describe.each(['opens', 'is claimed'])('if its key is in flight when a step %s',
     return { ...plans, step, finish };
   }
 
-  it.each([false, true])('it is passed over after a success (its check then fails: %s)', async (checksInvoice) => {
-    const { step, finish, finishPlan, countCalls, desk } = await waitForKey({ checksInvoice });
-    await finish(() => PAID);
+  it.each([false, true])(
+    'the step is passed over after a success (its check then fails: %s)',
+    async (checksInvoice) => {
+      const { step, finish, finishPlan, countCalls, desk } = await waitForKey({ checksInvoice });
+      await finish(() => PAID);
 
-    expect(await finishPlan(step)).toMatchObject({ passedOver: [1] });
-    expect(countCalls()).toBe(1);
-    expect(await auditDatabase(desk.store)).toMatchObject({ ok: true });
-  });
+      expect(await finishPlan(step)).toMatchObject({ passedOver: [1] });
+      expect(countCalls()).toBe(1);
+      expect(await auditDatabase(desk.store)).toMatchObject({ ok: true });
+    },
+  );
 
-  it("it runs under the plan's votes after a failure", async () => {
+  it("the step runs under the plan's votes after a failure", async () => {
     const { step, finish, finishPlan, ours, desk } = await waitForKey();
     await finish(() => ({ failed: 'The bank is closed' }));
     await finishPlan(step);
@@ -95,7 +98,7 @@ describe.each(['opens', 'is claimed'])('if its key is in flight when a step %s',
     expect(countCalls()).toBe(1);
   });
 
-  it("it expires with the plan's approval", async () => {
+  it("the step expires with the plan's approval", async () => {
     const { step, finish, finishPlan, desk } = await waitForKey();
 
     expect((await finishPlan(step, 25))?.stop?.reason).toContain('has the same key');
