@@ -19,6 +19,11 @@ export function readAgentTitle({ isRuled, context }: InboxItem): string | undefi
   return isRuled && asText(context['agentTitle']);
 }
 
+/** Returns whether the rules ask about an action for which its kind has fetched facts. False for tool calls. */
+export function hasActionFacts({ isRuled, context }: InboxItem): boolean {
+  return isRuled === true && context['hasFacts'] === true;
+}
+
 /** An edit is in the agent's unit, while `show` describes the parsed value. A schema may turn euros into cents. */
 export function mayBeConverted(
   { action, converted }: Pick<InboxItem, 'action' | 'converted'>,

@@ -14,7 +14,7 @@ export interface ShownFile {
 
 const REASONS: Readonly<Record<Hidden, string>> = {
   diff: "This message doesn't show the code changes.",
-  facts: "This message doesn't show the facts that you need to check for some steps.",
+  facts: "This message doesn't show the facts that you need to check.",
   file: "This message doesn't show the contents of the files.",
   length: 'This request is too long for a message, so it was shortened.',
   secret: 'This message hides part of a text, because it looks like a credential.',

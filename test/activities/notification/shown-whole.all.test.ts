@@ -18,7 +18,9 @@ import type { Store } from '../../../src/store/open.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
 import { anInboxItem } from '../../support/inbox-items.ts';
 import { aNotification } from '../../support/notifications.ts';
+import { openPayables } from '../../support/payables.ts';
 
+const RULES_WITHOUT_FACTS = 'version: 2\napprovers: [lea]\nask: [{ tool: pay_invoice }]\n';
 const TIME = '2026-03-01T12:00:00.000Z';
 const codes = createMailCodeDeriver(Buffer.alloc(32, 5).toString('base64'));
 const CHAT: Channel = {
@@ -46,8 +48,8 @@ describeOnSqlite('a message with buttons', (fresh) => {
     return { kind: 'gate', target: {}, payload: { artifacts: [{ name, ...file }] } };
   }
 
-  function compose(action: Action): Promise<Message> {
-    const details = { ...anInboxItem(), action, kind: action.kind } as unknown as JsonObject;
+  function compose(action: Action, more: object = {}): Promise<Message> {
+    const details = { ...anInboxItem(), action, kind: action.kind, ...more } as unknown as JsonObject;
     const notification = aNotification({ class: 'approval_required', details });
     return prepareDeliveryMessage({ notification, channel: 'chat', to: 'ana', time: TIME }, CHAT, {
       store,
@@ -139,6 +141,23 @@ describeOnSqlite('a message with buttons', (fresh) => {
     );
     expect([await answer(message, 'approve'), await answer(message, 'reject')]).toEqual(['not_shown', 'reject']);
     expect(batchDecisionKey({ ...anInboxItem({ irreversible: false }), action })).toBeUndefined();
+  });
+
+  it('links to the page for an action with facts, and only rejects', async () => {
+    const payables = await openPayables();
+    const item = (await payables.readRequest(await payables.pay({ amount: 900 })))!;
+    const message = await compose(item.action, item);
+
+    expect(message.hidden).toBe('facts');
+    expect(message.text.split('\n\n')[1]).toContain(message.link);
+    expect([await answer(message, 'approve'), await answer(message, 'reject')]).toEqual(['not_shown', 'reject']);
+  });
+
+  it('approves an action whose kind has no facts', async () => {
+    const payables = await openPayables({ kind: { context: undefined }, rules: RULES_WITHOUT_FACTS });
+    const item = (await payables.readRequest(await payables.pay({ amount: 900 })))!;
+
+    expect(await answer(await compose(item.action, item), 'approve')).toBe('approve');
   });
 
   it('is refused from an account that is no longer that of the person', async () => {
