@@ -16,7 +16,7 @@ export interface Repeatable {
 }
 
 export interface StepNote extends Repeatable {
-  readonly about: 'warning' | 'dropped' | 'risk' | 'undo' | 'why' | 'asks' | 'earlier' | 'reason';
+  readonly about: 'warning' | 'resembles' | 'dropped' | 'risk' | 'undo' | 'why' | 'asks' | 'earlier' | 'reason';
   readonly label: string;
   readonly text: string;
 }

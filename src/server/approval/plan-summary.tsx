@@ -1,4 +1,4 @@
-import { summarizePlan, WARNING_FLAG, type FlaggedSteps } from '../../policy/plan/summary.ts';
+import { isWarningFlag, summarizePlan, type FlaggedSteps } from '../../policy/plan/summary.ts';
 import { IRREVERSIBLE_MARK, type ShownPlan } from '../../rules/display/show-plan.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -31,7 +31,7 @@ export function PlanSummary({ steps, skip, hasFlags }: SummaryProps): Html {
 }
 
 function Flag({ label, names }: FlaggedSteps): Html {
-  const needsAttention = label === WARNING_FLAG || label === IRREVERSIBLE_MARK;
+  const needsAttention = isWarningFlag(label) || label === IRREVERSIBLE_MARK;
   return (
     <li class="plan-flag">
       <b class={needsAttention ? 'danger' : undefined}>{escapeMisleadingCharacters(label)}:</b>{' '}

@@ -31,6 +31,19 @@ export function createRejectionStore(database: Database) {
       return rows.map(({ digest, state }) => ({ digest, request: JSON.parse(state) as RequestState }));
     },
 
+    /** Returns the requests whose rejections apply to a run, the newest first. */
+    async listRequests(run: string): Promise<RequestState[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('requests')
+          .select('state')
+          .where('id', 'in', db.selectFrom('rejections').select('requestId').where('run', '=', run))
+          .orderBy('createdAt', 'desc')
+          .execute(),
+      );
+      return rows.map(({ state }) => JSON.parse(state) as RequestState);
+    },
+
     async listDigests(run: string, requestId: string): Promise<string[]> {
       const rows = await database.read((db) =>
         db
