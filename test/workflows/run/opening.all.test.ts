@@ -47,6 +47,15 @@ async function waitForRequest(run: string): Promise<string> {
     .requestId;
 }
 
+/** Later test files share the namespace, and a memo that their clients can't decode fails their lists. */
+async function deleteWorkflows(ids: readonly string[]): Promise<void> {
+  const { client, namespace } = mandate;
+  for (const workflowId of ids)
+    await client.workflowService.deleteWorkflowExecution({ namespace, workflowExecution: { workflowId } });
+  const query = `WorkflowId IN (${ids.map((id) => JSON.stringify(id)).join(', ')})`;
+  await until('their deletion', async () => (await client.workflow.count(query)).count === 0);
+}
+
 /** Sweeps until a run has ended, and returns the sweep's errors. */
 async function sweepUntilEnded(runId: string): Promise<unknown[]> {
   const troubles: unknown[] = [];
@@ -212,6 +221,7 @@ describe('a client with a codec of its own', () => {
     const client = connect({ payloadCodecs: [gzip(2_000)] });
     const memo = { note: 'x'.repeat(2_000) };
     const [ended, terminated] = [await start('memo-1', client, memo), await start('memo-2', client, memo)];
+    onTestFinished(() => deleteWorkflows(['memo-1', 'memo-2']));
     await waitForRequest('memo-2');
     await castVote(createMandate(mandate.client), await waitForRequest('memo-1'), { verdict: 'approve', by: 'ana' });
     await ended.result();
