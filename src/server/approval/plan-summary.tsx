@@ -10,7 +10,7 @@ interface SummaryProps extends Pick<ShownPlan, 'steps' | 'skip'> {
 
 /** Shows what the ticked steps add up to. A script loads it again whenever a tick changes. */
 export function PlanSummary({ steps, skip, hasFlags }: SummaryProps): Html {
-  const { kinds, flags, undoNote } = summarizePlan(steps, skip);
+  const { kinds, flags, undoNote, dependencyNotes } = summarizePlan(steps, skip);
   return (
     <ul class="plan-summary">
       {kinds.map(({ count, undoMark, totals }) => (
@@ -26,6 +26,7 @@ export function PlanSummary({ steps, skip, hasFlags }: SummaryProps): Html {
       ))}
       {undoNote !== undefined && <li class="plan-flag">{escapeMisleadingCharacters(undoNote)}</li>}
       {hasFlags && flags.map((flag) => <Flag {...flag} />)}
+      {hasFlags && dependencyNotes.map((note) => <li class="plan-flag danger">{escapeMisleadingCharacters(note)}</li>)}
     </ul>
   );
 }

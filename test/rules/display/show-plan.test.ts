@@ -56,6 +56,16 @@ async function print(steps: PlanStep[], skip: number[] = []) {
 }
 
 describe("a plan's summary", () => {
+  it('names the ticked steps that come after an unticked one in the same session', async () => {
+    const sessions = ['shop', 'shop', undefined, 'bank', 'shop', undefined, 'shop', 'shop'];
+    const steps = sessions.map((session, at) => aStep(`Do ${at}`, 'act', { at }, session ? { session } : {}));
+    const { summary } = await print(steps, [2, 3, 8]);
+
+    expect(summary.filter((line) => line.includes('may depend'))).toEqual([
+      '! On the server “shop”, steps 5 and 7 still run and may depend on step 2, which is left out.',
+    ]);
+  });
+
   it("counts the ticked steps of each kind, and starts with what can't be undone", async () => {
     const { summary } = await print([aStep('Tell Ana', 'send_mail', {}), ...removeMany(3)], [2]);
 

@@ -79,6 +79,25 @@ describe("a plan's form", () => {
     expect((await (await open(id)).approve([1])).status).toBe(303);
   });
 
+  it('names the later steps in the session of an unticked one, before and in the confirmation', async () => {
+    const browse = (title: string) => aPlanStep(title, 'browser/act', { title }, { session: 'browser' });
+    const erase = aPlanStep('Erase', 'erase', {}, { irreversible: true });
+    const id = await ask({ steps: [browse('Open Anna'), erase, browse('Click Close')] });
+    const { approve } = await open(id);
+    const summary = await world.get(`/requests/${id}/summary?skip=1`, await world.signIn('ana'));
+
+    expect(await summary.text()).toMatch(/step 3 still runs/);
+    expect(readUnfoldedText(await (await approve([2, 3])).text())).toMatch(/step 3 still runs.*3\. Click Close/s);
+    expect(await (await approve([1, 2])).text()).not.toContain('may depend');
+  });
+
+  it('warns of a step that resembles an unticked one, on the step and in the summary', async () => {
+    const resembles = { was: 'unticked', title: 'Pay 900' } as const;
+    const { html } = await open(await ask({ steps: [aPlanStep('Pay 900.01', 'pay', {}, { resembles })] }));
+
+    expect(html).toMatch(/<b class="danger">Resembles an unticked step:.*<p class="danger">.*“Pay 900”/s);
+  });
+
   it('keeps its ticks after a refusal', async () => {
     const id = await ask({}, { rule: { needsReason: true } });
     const html = await (await (await open(id)).approve([1, 3])).text();
