@@ -108,9 +108,11 @@ describe('mandate run', () => {
     expect(await cli.run(['run', '--resume', 'away'])).toMatchObject({ exitCode: 0 });
   });
 
-  it('follows an existing run with the same id', async () => {
-    const again = await cli.run(tell('--run-id', 'piped'));
+  it('follows an existing run with the same id, unless its inputs differ', async () => {
+    const again = await cli.run(tell('--run-id', 'piped', '-i', 'count=2', '-i', 'urgent=true', '-i', 'folder=docs'));
+    const other = await cli.run(tell('--run-id', 'piped'));
 
+    expect(other).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('Run piped already exists') });
     expect(again).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Run piped \(notify\) completed/) });
   });
 
