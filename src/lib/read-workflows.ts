@@ -25,6 +25,8 @@ export interface DescribedWorkflow extends WorkflowInfo {
   /** The run id of its first execution, which a reset or a continue-as-new keeps. */
   readonly firstRunId: string | undefined;
   readonly isCancelRequested: boolean;
+  /** The ID of its latest event. */
+  readonly historyLength: number;
   readonly pending: {
     readonly task: DescribeWorkflowExecutionResponse['pendingWorkflowTask'];
     readonly activities: NonNullable<DescribeWorkflowExecutionResponse['pendingActivities']>;
@@ -100,6 +102,7 @@ export async function describeWorkflow(
       taskAttempt,
       firstRunId: info.firstRunId || undefined,
       isCancelRequested,
+      historyLength: Number(info.historyLength ?? 0),
       pending: {
         task: described.pendingWorkflowTask,
         activities: described.pendingActivities,

@@ -8,7 +8,7 @@ import { escapeControls } from '../values/plain-text.ts';
 import { createAllowForSessionEdit } from '../policy/approval/agent-call-request.ts';
 import { getMessageName, labelButtons } from '../policy/notification/message-request.ts';
 import { phoneText } from '../policy/notification/phone-text.ts';
-import { parseRetryAfterSeconds } from '../lib/http/answer.ts';
+import { parseRetryAfterSeconds } from '../lib/http/retry-after.ts';
 import { sendHttpRequest } from '../lib/http/api.ts';
 import { TryLater, Undeliverable, type Answer, type Channel, type AnswerListener, type Message } from './channel.ts';
 import { parsePhoneAddress, type PhoneAddress } from './phone-address.ts';

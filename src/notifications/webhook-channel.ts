@@ -1,4 +1,4 @@
-import { parseRetryAfterSeconds } from '../lib/http/answer.ts';
+import { parseRetryAfterSeconds } from '../lib/http/retry-after.ts';
 import { sendHttpRequest } from '../lib/http/api.ts';
 import { TryLater, Undeliverable, type Channel, type Message } from './channel.ts';
 import type { WebhookSetting } from './webhook-setting.ts';

@@ -3,7 +3,7 @@ import { ActivityExecutionFailedError, type Client } from '@temporalio/client';
 import { TimeoutFailure } from '@temporalio/common';
 import { checkDraft, type ExecutorActivities } from '../activities/dispatch/executor-activities.ts';
 import type { ExecutorDeps } from '../activities/dispatch/executor-deps.ts';
-import type { ActionCheck, FactsAnswer } from '../activities/approval/request-deps.ts';
+import type { ActionCheck, CheckAction, FactsAnswer } from '../activities/approval/request-deps.ts';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
@@ -24,14 +24,14 @@ const TOO_SLOW: ActionCheck = { unchecked: `the check took longer than ${CHECK_M
  * credentials. Without an answer in time, people are asked anyway, and the action is checked again before its
  * execution.
  */
-export function createActionChecker(client: Client, { executors }: Store): (draft: Draft) => Promise<ActionCheck> {
-  return async (draft) => {
+export function createActionChecker(client: Client, { executors }: Store): CheckAction {
+  return async (draft, isApproved = false) => {
     try {
       const alive = await executors.listAlive(new Date().toISOString());
       if (alive.length === 0) return { unchecked: 'no executor is running' };
       return await client.activity
         .typed<ExecutorActivities>()
-        .execute('check', { ...ONE_ATTEMPT, id: `check/${draft.id}/${randomUUID()}`, args: [{ draft }] });
+        .execute('check', { ...ONE_ATTEMPT, id: `check/${draft.id}/${randomUUID()}`, args: [{ draft, isApproved }] });
     } catch (error) {
       const cause = error instanceof ActivityExecutionFailedError ? error.cause : error;
       if (cause instanceof TimeoutFailure) return TOO_SLOW;
@@ -56,8 +56,8 @@ export function createFactsRequester(
 }
 
 /** Like {@link createActionChecker}, for a process that is an executor itself and so needs no activity. */
-export function createLocalChecker(deps: ExecutorDeps): (draft: Draft) => Promise<ActionCheck> {
-  return (draft) =>
+export function createLocalChecker(deps: ExecutorDeps): CheckAction {
+  return (draft, isApproved) =>
     new Promise((resolve) => {
       const late = new AbortController();
       // A kind may ignore the signal.
@@ -65,7 +65,7 @@ export function createLocalChecker(deps: ExecutorDeps): (draft: Draft) => Promis
         resolve(TOO_SLOW);
         late.abort();
       }, CHECK_MS);
-      void checkDraft(draft, deps, late.signal)
+      void checkDraft(draft, deps, late.signal, isApproved)
         .then(resolve, (error: unknown) => resolve({ unchecked: sanitizeError(errorMessage(error)) }))
         .finally(() => clearTimeout(timer));
     });

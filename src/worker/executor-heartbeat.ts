@@ -5,10 +5,13 @@ import { runInBackground, type BackgroundTask } from './role-worker.ts';
 
 const HEARTBEAT_MS = 10_000;
 
+export function createExecutorId(): string {
+  return `${process.pid}@${os.hostname()}/${randomBytes(6).toString('hex')}`;
+}
+
 /** Registers this process for `mandate executor status` until it is stopped. */
-export function startExecutorHeartbeat(executors: Executors): BackgroundTask {
+export function startExecutorHeartbeat(executors: Executors, id = createExecutorId()): BackgroundTask {
   const host = os.hostname();
-  const id = `${process.pid}@${host}/${randomBytes(6).toString('hex')}`;
   const now = (): string => new Date().toISOString();
   const startedAt = now();
   // If the database is unavailable, the next heartbeat is enough.

@@ -80,7 +80,7 @@ export function addStatusAttributeToReports(connection: Services, namespace: str
  * Refuses effects during a shutdown. The last polls of a worker may still deliver activities, and an effect would delay
  * the shutdown. The other activities of an executor are short.
  */
-export function refuseEffectsOnShutdown(worker: () => Worker): ActivityInterceptorsFactory {
+export function refuseEffectsOnShutdown(worker: () => Pick<Worker, 'getState'>): ActivityInterceptorsFactory {
   return ({ info }) => ({
     inbound: {
       execute(input, next) {

@@ -9,6 +9,8 @@ export interface RoleWorker {
   shutdown(): void;
 }
 
+export type RunnableWorker = Pick<Worker, 'run' | 'shutdown' | 'getState'>;
+
 /** A background task that runs as long as its worker. */
 export interface BackgroundTask {
   stop(): Promise<void>;
@@ -19,7 +21,7 @@ export interface BackgroundTask {
  * long as the worker. Pass `stopping` if the activities need that signal too.
  */
 export function createRoleWorker(
-  worker: Worker,
+  worker: RunnableWorker,
   startCompanions: () => readonly BackgroundTask[] = () => [],
   prepare: (stopping: AbortSignal) => Promise<void> = () => Promise.resolve(),
   stopping: AbortController = new AbortController(),
@@ -40,6 +42,21 @@ export function createRoleWorker(
     shutdown() {
       stopping.abort();
       if (worker.getState() === 'RUNNING') worker.shutdown();
+    },
+  };
+}
+
+/** Runs two workers as one. If either ends, so does the other. */
+export function combineWorkers(first: Worker, second: Worker): RunnableWorker {
+  const shutdown = (): void => {
+    for (const worker of [first, second]) if (worker.getState() === 'RUNNING') worker.shutdown();
+  };
+  return {
+    getState: () => first.getState(),
+    shutdown,
+    async run() {
+      const ends = await Promise.allSettled([first, second].map((worker) => worker.run().finally(shutdown)));
+      for (const end of ends) if (end.status === 'rejected') throw end.reason;
     },
   };
 }

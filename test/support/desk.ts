@@ -150,6 +150,7 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
         {
           report: how.report ?? (() => Promise.resolve()),
           copyClaim: how.copyClaim ?? (() => Promise.resolve(true)),
+          giveUp: () => Promise.resolve(),
           shuttingDown: how.shuttingDown ?? new AbortController().signal,
           cancelled: new AbortController().signal,
           isCancelRequested: () => Promise.resolve(false),

@@ -9,7 +9,7 @@ import { BEGIN_WITHIN_MS, type ActivityLink } from './activity-link.ts';
 import { createAttemptEntry, type AttemptEntry } from './attempt-log.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { logIfOverdue } from './overdue-attempt.ts';
+import { giveUpIfOverdue, logIfOverdue } from './overdue-attempt.ts';
 import {
   describeFailedCheck,
   findInterruption,
@@ -18,12 +18,14 @@ import {
   findStopReason,
   SUSPENDED,
 } from './retry-obstacle.ts';
+import { isWaitOver, showServerWait } from './server-wait.ts';
 
 // An attempt that the timeout cuts short turns a certain failure into an unknown outcome. A retry therefore needs at
 // least this long, or as long as the previous attempt took.
 const MIN_ATTEMPT_MS = 1_000;
 // The retry policy doesn't apply to an activity that no worker has taken. It's offered until the claim's time is up.
 const NEXT_OFFER_MS = 1_000;
+const CHECK_STOPS_EVERY_MS = 5_000;
 
 export interface LastAttempt {
   readonly result: ExecutionResult;
@@ -56,31 +58,42 @@ export async function runAttempts(claimed: ClaimedDraft, deps: ExecutorDeps, lin
   let failures = 0;
   for (let number = 1; ; number += 1) {
     const startedMs = Date.now();
-    const { missingWorker = false, ...result } = await runAttempt(claimed, number, attempt, deps);
+    const { missingWorker = false, ...result } = await runAttempt(claimed, number, attempt, deps, link);
     if (!isTemporary(result)) return { result };
 
     const failed = { number, failure: result, startedMs, endedMs: Date.now() };
     if (!missingWorker) failures += 1;
     if (failures >= retry.attempts) return number === 1 ? { result } : giveUp(failed);
-    const delayMs = missingWorker ? NEXT_OFFER_MS : retryDelayMs(retry, failures);
+    const offerMs = claimed.session === undefined ? NEXT_OFFER_MS : retryDelayMs(retry, number);
+    const delayMs = missingWorker ? offerMs : retryDelayMs(retry, failures);
     const next = await prepareRetry(failed, delayMs, claimed, deps, link).catch(describeFailedCheck);
     if (typeof next === 'string') return giveUp(failed, next);
     attempt = next;
   }
 }
 
+/** Returns the deadline of an attempt that starts now. An MCP call's wait for its server doesn't use up its timeout. */
+export function getAttemptDueMs({ session, dueMs, timeoutSeconds }: ClaimedDraft): number {
+  return session === undefined ? dueMs : Date.now() + timeoutSeconds * 1_000;
+}
+
 async function runAttempt(
-  { draft, action, timeoutSeconds, dueMs }: ClaimedDraft,
+  claimed: ClaimedDraft,
   number: number,
   { entry, beginByMs }: NextAttempt,
   deps: ExecutorDeps,
+  link: ActivityLink,
 ): Promise<ExecutionResult & { readonly missingWorker?: boolean }> {
+  const { draft, action, timeoutSeconds, session } = claimed;
+  const dueMs = getAttemptDueMs(claimed);
   const signal = abortAfter(Math.max(dueMs - Date.now(), 0));
   const attempt = { number, beginByMs: Math.min(beginByMs, dueMs, Date.parse(draft.expiresAt)), timeoutSeconds };
-  const running = action.execute({ ...deps, draft, signal, attempt });
+  const running = action.execute({ ...deps, draft, signal, attempt, session });
+  if (session !== undefined) void giveUpIfOverdue(running, claimed, dueMs, link);
   const isLogged = (await logIfOverdue(running, entry, dueMs)) || number > 1;
   const result = await running.catch(async (error: unknown) => {
-    if (error instanceof MissingWorker) return { failed: error.message, temporary: true, missingWorker: true };
+    if (error instanceof MissingWorker)
+      return { failed: error.message, temporary: true, holdSeconds: error.holdSeconds, missingWorker: true };
     if (isLogged) await entry.saveEnd('unknown', errorMessage(error));
     throw error;
   });
@@ -114,7 +127,12 @@ async function prepareRetry(
   for (;;) {
     const tooLate = findLateStart(claimed, retryAtMs, neededMs);
     if (tooLate !== undefined) return tooLate;
-    await sleepUntil(retryAtMs, link);
+    if (claimed.session === undefined) await sleepUntil(retryAtMs, link);
+    else if (!(await waitForServer(claimed, sanitizeError(failure.failed), retryAtMs, deps, link))) {
+      const obstacle = await findRetryObstacle(claimed, Date.now() + BEGIN_WITHIN_MS, deps, link);
+      if (obstacle !== undefined) return obstacle;
+      continue;
+    }
     // The provider may have asked another action to wait in the meantime.
     const pauseEndMs = (await store.limits.findProviderPauseEndMs(provider)) ?? 0;
     if (pauseEndMs <= Date.now() || findInterruption(link) !== undefined) break;
@@ -135,6 +153,22 @@ async function prepareRetry(
   if (lastObstacle === undefined) return { entry, beginByMs };
   await entry.saveEnd('failed', `Not started, because ${lastObstacle}.`);
   return lastObstacle;
+}
+
+/** Returns false if something may have ended the action before that time. */
+async function waitForServer(
+  claimed: ClaimedDraft,
+  reason: string,
+  untilMs: number,
+  deps: ExecutorDeps,
+  link: ActivityLink,
+): Promise<boolean> {
+  await showServerWait(claimed, reason, untilMs, deps);
+  for (;;) {
+    await sleepUntil(Math.min(untilMs, Date.now() + CHECK_STOPS_EVERY_MS), link);
+    if (Date.now() >= untilMs || findInterruption(link) !== undefined) return true;
+    if (await isWaitOver(claimed, deps, link)) return false;
+  }
 }
 
 /** Returns early if the activity is cancelled or the worker shuts down. */

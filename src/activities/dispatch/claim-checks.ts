@@ -57,6 +57,7 @@ export interface DraftRefusal {
     | 'replaced'
     | 'not_covered'
     | 'postponed'
+    | 'paused'
     | 'missing_worker'
     | 'rejected';
   readonly error: string;

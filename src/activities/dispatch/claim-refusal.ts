@@ -36,6 +36,8 @@ export function applyRefusal(
       return draft.endWithoutExecution('rejected', { error, errorCause });
     case 'postponed':
       return awaitCheck(draft, { result: 'frozen', awaits: 'rules', error }, nowMs);
+    case 'paused':
+      return deferExecution(draft, { result: 'frozen', error }, nowMs);
     case 'missing_worker':
       return awaitWorker(draft, error, nowMs);
     case 'not_covered':
@@ -66,9 +68,7 @@ export function applyActionClaimRefusal(
 export function applyClaimRefusal(changing: DraftLifecycle, result: RefusedClaim, draft: Draft, nowMs: number): void {
   switch (result.why) {
     case 'stopped':
-      return result.stop.kind === 'revoked'
-        ? changing.endWithoutExecution('cancelled', toActionError('other', explainRevocation(draft)))
-        : deferExecution(changing, { result: 'frozen', error: explainStoppedEffects(result.stop, draft) }, nowMs);
+      return applyRefusal(changing, refuseStopped(result.stop, draft), nowMs);
     case 'duplicate':
       return applyTakenKey(changing, result.other, nowMs);
     case 'unconfirmed':
@@ -86,6 +86,11 @@ export function applyClaimRefusal(changing: DraftLifecycle, result: RefusedClaim
         result.reason ?? `standing approval ${changing.draft.mandate ?? ''} was used up or withdrawn, or has expired`,
       );
   }
+}
+
+export function refuseStopped(stop: Stop, draft: Draft): DraftRefusal {
+  if (stop.kind === 'revoked') return { result: 'revoked', error: explainRevocation(draft) };
+  return { result: 'paused', error: explainStoppedEffects(stop, draft) };
 }
 
 function explainStoppedEffects(stop: Exclude<Stop, { kind: 'revoked' }>, draft: Draft): string {

@@ -23,7 +23,7 @@ import { createFailure } from '../../failures.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
 import { BEGIN_WITHIN_MS, retryUntil, type ActivityLink } from './activity-link.ts';
-import { runAttempts, type LastAttempt } from './attempts.ts';
+import { getAttemptDueMs, runAttempts, type LastAttempt } from './attempts.ts';
 import { claimDraft, type ClaimedDraft } from './claim-draft.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
@@ -42,7 +42,7 @@ export async function executeDraft(
 ): Promise<RequestProgress> {
   const claimed = await claimDraft(id, knownVersion, call, deps, link.report);
   if ('next' in claimed) return claimed;
-  const last = await executeInTime(claimed, deps, link);
+  const last = await executeInTime(claimed, deps, link).finally(() => claimed.session?.leave());
   return recordOutcomeWithRetries(claimed, last, call, deps);
 }
 
@@ -73,12 +73,18 @@ async function executeInTime(claimed: ClaimedDraft, deps: ExecutorDeps, link: Ac
 
 /** Retries until the effect's timeout has passed, so that a known outcome survives a short outage of the database. */
 async function recordOutcomeWithRetries(
-  { draft, action: { provider }, dueMs, version, written }: ClaimedDraft,
+  claimed: ClaimedDraft,
   { result: acted, whyNoRetry }: LastAttempt,
   call: ActivityCall,
   deps: ExecutorDeps,
 ): Promise<RequestProgress> {
-  const giveUpAt = Math.max(dueMs, Date.now()) + SETTLE_MS;
+  const {
+    draft,
+    action: { provider },
+    version,
+    written,
+  } = claimed;
+  const giveUpAt = Math.max(getAttemptDueMs(claimed), Date.now()) + SETTLE_MS;
   const isInTime = (): boolean => Date.now() < giveUpAt;
   try {
     const source = { kind: 'attempt', provider, whyNoRetry } as const;

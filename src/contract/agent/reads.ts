@@ -42,10 +42,3 @@ export interface ReadTool {
   /** Returns what's wrong with a call's arguments. */
   validate(input: JsonObject): string | undefined;
 }
-
-/** An executor's way to the servers. Neither function rejects. */
-export interface ReadCaller {
-  /** Starts the tool's server, and returns why the tool can't be called. */
-  findObstacle(tool: string): Promise<string | undefined>;
-  call(tool: string, input: JsonObject): Promise<CalledRead>;
-}

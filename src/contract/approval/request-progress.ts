@@ -60,6 +60,8 @@ export interface RequestProgress {
   readonly runWorkflowId?: string;
   /** The workflow of a run that an activity couldn't tell that the request has stopped waiting. */
   readonly removeFrom?: string;
+  /** From `carryOut`, which has started nothing: the task queue of the executor that holds the action's MCP session. */
+  readonly taskQueue?: string;
 }
 
 /** A message to a request. `atMs` is the time at which its workflow received it. */

@@ -33,6 +33,8 @@ const ActionErrorCode = z.enum([
   'restored',
   // The outcome is unknown, and the user's Temporal activity can still report it.
   'activity_open',
+  // An MCP action wasn't sent, because it can't run in the session of the calls before it.
+  'session_lost',
   // Nothing depends on the text. Every error of a tool or a kind has this code.
   'other',
 ]);

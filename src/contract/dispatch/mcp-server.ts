@@ -54,6 +54,8 @@ const ServerFields = z.strictObject({
   /** `failed` says that no ordinary error has an effect. */
   returnedError: ReturnedError.default('unknown'),
   timeoutSeconds: ActionTimeout.optional(),
+  /** Says that no call depends on an earlier one's session, so that all runs can share one. */
+  stateless: z.boolean().default(false),
 });
 type ServerFields = z.infer<typeof ServerFields>;
 

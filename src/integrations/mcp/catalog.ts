@@ -2,9 +2,9 @@ import type { Tool } from '@modelcontextprotocol/server';
 import { isRecord } from '../../values/own-value.ts';
 import { readKnownServer, saveKnownServer } from '../../config/mcp/files.ts';
 import type { ServerProfile } from '../../contract/mcp.ts';
-import type { NoAnswer } from './link.ts';
-import { copyEnvelope, META, type Packet, type RpcFields } from './message.ts';
-import type { Upstream } from './upstream.ts';
+import { describeHttpStatus, type NoAnswer } from './link.ts';
+import { copyEnvelope, createOwnRequest, META, type Packet, type RpcFields } from './message.ts';
+import type { Sending, Upstream } from './upstream.ts';
 
 const MAX_PAGES = 1_000;
 
@@ -76,16 +76,24 @@ export class ToolCatalog {
   }
 }
 
-export async function readToolPages(upstream: Upstream, params: RpcFields = {}): Promise<readonly Tool[] | NoAnswer> {
+export async function readToolPages(
+  upstream: Upstream,
+  params: RpcFields,
+  sending: Sending = {},
+): Promise<readonly Tool[] | NoAnswer> {
   const tools = new Map<string, Tool>();
   // Some servers repeat their last page.
   const cursors = new Set<unknown>();
   for (let cursor: unknown; cursors.size < MAX_PAGES && !cursors.has(cursor);) {
     cursors.add(cursor);
-    const page = await upstream.ask('tools/list', { ...params, cursor });
+    const page = await upstream.request(createOwnRequest('tools/list', { ...params, cursor }), {
+      timeoutSeconds: upstream.startSeconds,
+      ...sending,
+    });
     if ('why' in page) return { ...page, isSent: false };
     const { result, error } = page.rpc;
-    if (!isRecord(result)) return { why: `does not list its tools: ${error?.message}`, isSent: false };
+    if (!isRecord(result))
+      return { why: `does not list its tools: ${error?.message}`, isSent: false, ...describeHttpStatus(page) };
     for (const tool of readTools(result)) tools.set(tool.name, tool);
     cursor = result['nextCursor'] || undefined;
   }

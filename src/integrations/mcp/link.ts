@@ -10,6 +10,9 @@ export interface NoAnswer {
   readonly isFinal?: true;
   /** Set with `isFinal` if a later attempt might still work, as after a timeout. */
   readonly isTemporary?: true;
+  /** The HTTP status with which a remote server has answered. */
+  readonly status?: number | undefined;
+  readonly retryAfterSeconds?: number | undefined;
   /** Set if the login does not permit the request, so that the model must not try again. */
   readonly isForbidden?: true;
   /** Set if signing in again may help. */
@@ -18,6 +21,11 @@ export interface NoAnswer {
   readonly isExpired?: true;
   /** Set if the server has asked for input during a hidden request. */
   readonly needsInput?: true;
+}
+
+/** Describes an error that a server has sent as its answer. */
+export function describeHttpStatus({ status = 200, retryAfterSeconds }: Packet): Partial<NoAnswer> {
+  return { status, retryAfterSeconds, ...(status === 429 && { isTemporary: true }) };
 }
 
 export class Unanswered extends Error {
@@ -34,6 +42,8 @@ export class RenewalFailed extends Error {}
 
 /** One process of a local server, or one session with a remote one. */
 export interface ServerLink {
+  /** Set once a remote server has answered the handshake without a session ID. */
+  readonly isSessionless?: boolean;
   /** `schema` is the input schema of the tool that the message calls. */
   send(packet: Packet, schema?: unknown): void;
   close(): Promise<void>;

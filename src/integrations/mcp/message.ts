@@ -28,6 +28,7 @@ export interface Packet {
   readonly rpc: Rpc;
   /** The HTTP status with which a remote server has refused a request. */
   readonly status?: number;
+  readonly retryAfterSeconds?: number | undefined;
 }
 
 export type RpcAnswer = { readonly result: object } | { readonly error: RpcError };

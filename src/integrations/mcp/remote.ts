@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Launch } from '../../contract/mcp.ts';
+import { parseRetryAfterSeconds } from '../../lib/http/retry-after.ts';
 import { findNotSentCode } from '../../lib/http/not-sent.ts';
 import { exchangeHttp, type HttpIncoming, type HttpOutgoing } from './exchange-http.ts';
 import { mirrorHeaders } from './headers.ts';
@@ -55,6 +56,11 @@ export class RemoteLink implements ServerLink {
     this.endpoint = launch.url;
     setMaxListeners(0, this.closing.signal);
     if (launch.isSse === true) this.opened = new Promise<void>((resolve) => void this.openSse(resolve));
+  }
+
+  get isSessionless(): boolean {
+    const { 'mcp-session-id': id, 'mcp-protocol-version': version } = this.session;
+    return this.launch.isSse !== true && version !== undefined && id === undefined;
   }
 
   send(packet: Packet, schema?: unknown): void {
@@ -140,9 +146,10 @@ export class RemoteLink implements ServerLink {
     if (status === 403 && `${challenge} ${text}`.includes('insufficient_scope')) throw this.refuseScope(challenge);
     const { id, error } = parsePacket(text)?.rpc ?? {};
     const isRefused = isRefusingStatus(status);
+    const retryAfterSeconds = parseRetryAfterSeconds(response.headers['retry-after'], Date.now());
     const isAnswer = typeof error?.code === 'number' && status !== 401 && (isRefused || id === packet.rpc.id);
     if (isAnswer && isRequest(packet))
-      return this.events.onPacket({ ...answerWith(packet, { error }), status }, packet.rpc.id);
+      return this.events.onPacket({ ...answerWith(packet, { error }), status, retryAfterSeconds }, packet.rpc.id);
     // Half of a secret would no longer be recognized.
     const detail = this.redact(response.headers.location ?? text)
       .replaceAll(/\s+/g, ' ')
@@ -154,6 +161,8 @@ export class RemoteLink implements ServerLink {
     throw new Unanswered({
       why,
       isSent: !isRefused || contradictsRefusal(detail, status),
+      status,
+      retryAfterSeconds,
       ...(isRefused && { isFinal: true }),
       ...(isTemporary && { isTemporary }),
     });

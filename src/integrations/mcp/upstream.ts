@@ -1,6 +1,6 @@
 import type { Launch, McpServer } from '../../contract/mcp.ts';
 import { createRedactor, LONG_SECRET, RUN_SECRET, type Redact } from './credentials.ts';
-import type { LinkEvents, NoAnswer, ServerLink } from './link.ts';
+import { describeHttpStatus, type LinkEvents, type NoAnswer, type ServerLink } from './link.ts';
 import { startLocal } from './local.ts';
 import {
   CANCELLED,
@@ -69,6 +69,7 @@ interface Connection {
   readonly waiting: Map<unknown, Waiting>;
   /** Resolves when the session is set up, or with the reason why it is not. */
   ready: Promise<NoAnswer | undefined>;
+  isRetired?: true;
 }
 
 interface Waiting {
@@ -89,12 +90,18 @@ export class Upstream {
   private readonly all = new Set<Connection>();
   private current: Connection | undefined;
   private isClosed = false;
+  /** What the latest handshake has shown. */
+  isSessionless = false;
 
   constructor(options: UpstreamOptions) {
     this.options = options;
     this.server = options.server;
     this.startSeconds = Math.min(Math.max(START_SECONDS, this.server.launch.startSeconds ?? 0), LONGEST_START_SECONDS);
     this.redact = this.createRedactor(this.server.launch);
+  }
+
+  get isConnected(): boolean {
+    return this.current !== undefined;
   }
 
   /** Sends a request at most once, unless the server refuses it for its expired session. Never rejects. */
@@ -133,6 +140,11 @@ export class Upstream {
     return `The MCP server ${this.server.name} ${this.redact(why).replace(/\.$/, '')}.`;
   }
 
+  /** Makes the next request start a new process or session. Requests that are under way may still be answered. */
+  disconnect(): void {
+    if (this.current !== undefined) this.retire(this.current);
+  }
+
   async close(): Promise<void> {
     this.isClosed = true;
     await Promise.all([...this.all].map(({ link }) => link.close()));
@@ -149,6 +161,7 @@ export class Upstream {
     }
     const outcome = (await connection.ready) ?? (await this.exchange(connection, packet, sending));
     if ('why' in outcome && (outcome.isExpired === true || isFirst)) this.retire(connection);
+    if ('rpc' in outcome && connection === this.current) this.isSessionless = connection.link.isSessionless === true;
     return outcome;
   }
 
@@ -216,7 +229,7 @@ export class Upstream {
       this.retire(connection);
       return 'why' in outcome
         ? { ...outcome, isSent: false }
-        : { ...LEFT, why: `refuses a session: ${refusal?.message}` };
+        : { ...LEFT, why: `refuses a session: ${refusal?.message}`, ...describeHttpStatus(outcome) };
     }
     return undefined;
   }
@@ -226,13 +239,15 @@ export class Upstream {
     const { signal, timeoutSeconds, schema, onLate, isHidden } = sending;
     const { id, params } = packet.rpc;
     if (signal?.aborted === true || this.isClosed) return Promise.resolve(LEFT);
-    if (!this.all.has(connection)) return Promise.resolve({ why: 'has ended', isSent: false });
+    if (!this.all.has(connection) || connection.isRetired) return Promise.resolve({ why: 'has ended', isSent: false });
     return new Promise((resolve) => {
       const end = (outcome: Packet | NoAnswer): void => {
         waiting.delete(id);
         clearTimeout(timer);
         signal?.removeEventListener('abort', onAbort);
         resolve(outcome);
+        // `giveUp` may keep waiting for a late answer.
+        if (connection.isRetired) queueMicrotask(() => this.closeIfIdle(connection));
       };
       const giveUp = (why: string): void => {
         end({ why, isSent: true, isFinal: true, isTemporary: true });
@@ -255,7 +270,9 @@ export class Upstream {
   private receive(connection: Connection, received: Packet, about: unknown): void {
     const { waiting } = connection;
     const isClean = this.redact(received.rpc) === received.rpc;
-    const packet = isClean ? received : changePacket(received, (rpc) => ({ ...this.redact(rpc), id: rpc.id }));
+    const packet = isClean
+      ? received
+      : { ...received, ...changePacket(received, (rpc) => ({ ...this.redact(rpc), id: rpc.id })) };
     const { id, method, params } = packet.rpc;
     if (method === undefined && id !== null && id !== undefined) return waiting.get(id)?.end(packet);
     if (ASKING_FOR_INPUT.includes(method) && refuseHiddenInput(connection, packet, about)) return;
@@ -268,7 +285,12 @@ export class Upstream {
 
   /** Takes no more requests on a connection. Those that are under way may still be answered. */
   private retire(connection: Connection): void {
+    connection.isRetired = true;
     this.forget(connection);
+    this.closeIfIdle(connection);
+  }
+
+  private closeIfIdle(connection: Connection): void {
     if (connection.waiting.size === 0 && this.all.has(connection)) void connection.link.close();
   }
 

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { clampHoldSeconds, parseRetryAfterSeconds } from './retry-after.ts';
 
 export interface ProviderAnswer {
   readonly status: number;
@@ -11,8 +12,6 @@ export interface ProviderAnswer {
 
 // GitHub's documentation asks for "at least one minute" if a response names no time.
 const UNTOLD_HOLD_SECONDS = 60;
-// One day. A provider that names a longer time has made a mistake.
-const MAX_HOLD_SECONDS = 86_400;
 
 /** Returns how many seconds a provider asked to wait, or undefined if it did not ask. */
 export function readHoldSeconds({ status, header, said }: ProviderAnswer, now: number): number | undefined {
@@ -26,26 +25,11 @@ export function readHoldSeconds({ status, header, said }: ProviderAnswer, now: n
   return status === 429 || /secondary rate limit|abuse detection/i.test(said) ? UNTOLD_HOLD_SECONDS : undefined;
 }
 
-/**
- * Parses a `Retry-After` header (RFC 9110), which contains seconds or a date. Returns seconds, or undefined if it is
- * invalid.
- */
-export function parseRetryAfterSeconds(text: string | undefined, now: number): number | undefined {
-  if (text === undefined) return undefined;
-  if (/^\d+$/.test(text)) return clampHoldSeconds(Number(text));
-  const date = Date.parse(text);
-  return Number.isNaN(date) ? undefined : clampHoldSeconds((date - now) / 1_000);
-}
-
 /** Parses seconds since 1970 (GitHub) or an ISO 8601 date (Mastodon). Returns milliseconds since 1970. */
 function parseTimestamp(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const instant = /^\d+$/.test(text) ? Number(text) * 1_000 : Date.parse(text);
   return Number.isNaN(instant) ? undefined : instant;
-}
-
-function clampHoldSeconds(seconds: number): number {
-  return Math.min(Math.max(Math.ceil(seconds), 1), MAX_HOLD_SECONDS);
 }
 
 /** Removes the credential from a provider's text, which may repeat it. */

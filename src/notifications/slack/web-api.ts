@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { tryParseJson } from '../../contract/json.ts';
-import { parseRetryAfterSeconds } from '../../lib/http/answer.ts';
+import { parseRetryAfterSeconds } from '../../lib/http/retry-after.ts';
 import { sendHttpRequest } from '../../lib/http/api.ts';
 import { TryLater, Undeliverable } from '../channel.ts';
 

@@ -60,7 +60,10 @@ function executionTimeLimits({ request, expiresAtMs }: DraftState): {
   readonly timeoutSeconds: number;
   readonly expiresAtMs: number;
 } {
-  return { timeoutSeconds: getClaimSeconds(request.action.kind, request.timeoutSeconds), expiresAtMs };
+  return {
+    timeoutSeconds: getClaimSeconds(request.action.kind, request.timeoutSeconds, request.ttlSeconds),
+    expiresAtMs,
+  };
 }
 
 function createWaitStep(state: RequestState, latestMs: number): NextRequestStep {

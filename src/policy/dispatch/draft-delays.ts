@@ -33,13 +33,29 @@ export function deferExecution(
     );
 }
 
-/** Defers the draft of an activity kind, and alerts operators once if its worker stays away. */
+/** Defers a draft that lacks its worker or MCP server, and alerts operators once if that stays away. */
 export function awaitWorker(changing: DraftLifecycle, error: string, nowMs: number): void {
   // A pending action only needs the worker for its facts.
   const awaits = changing.draft.status === 'pending' ? 'rules' : 'worker';
   if (changing.draft.deferred?.awaits !== awaits) changing.draft = { ...changing.draft, waits: 0 };
   deferExecution(changing, { result: 'frozen', awaits, error }, nowMs);
-  if (changing.draft.waits !== WAITS_BEFORE_ALERT) return;
+  if (changing.draft.waits === WAITS_BEFORE_ALERT) alertOfMissingWorker(changing, error);
+}
+
+/** Shows that a claimed call waits for its MCP server, and alerts operators once if that takes long. */
+export function awaitServer(
+  changing: DraftLifecycle,
+  { reason, untilMs, isLong }: { readonly reason: string; readonly untilMs: number; readonly isLong: boolean },
+): void {
+  const { deferred, waits } = changing.draft;
+  const wait = { result: 'frozen', awaits: 'worker', reason } as const;
+  changing.draft = { ...changing.draft, deferred: { ...wait, untilMs }, waits: isLong ? WAITS_BEFORE_ALERT : 1 };
+  if (deferred === undefined)
+    changing.addFact('draft.deferred', { ...wait, until: new Date(untilMs).toISOString() }, { code: 'other' });
+  if (isLong && waits < WAITS_BEFORE_ALERT) alertOfMissingWorker(changing, reason);
+}
+
+function alertOfMissingWorker(changing: DraftLifecycle, error: string): void {
   const { id, kind } = changing.name;
   const named = ['', ` can't start. ${error}`] as const;
   changing.addNotification('worker_missing', id, named.join(`${kind} ${id}`), { kind, error }, { named });

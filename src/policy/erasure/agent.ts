@@ -27,6 +27,7 @@ const AGENT: Erasure<AgentRecord> = {
   hasWorked: 'keep',
   program: 'drop',
   workflowTurn: 'drop',
+  sessions: 'drop',
   withdrawn: 'drop',
   abandoned: 'drop',
   artifacts: 'keep',

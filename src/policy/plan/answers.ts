@@ -19,9 +19,13 @@ export const CLEAR_AGAIN = 'Call clear_plan again, by itself, and then add every
 const NO_LIST = 'A plan can only be cleared while it is being made, in a stage with plan.replan.';
 export const NOTHING_TO_CLEAR: EventAnswer = { outcome: 'refused', reason: NO_LIST, message: `Not done: ${NO_LIST}` };
 
-export function confirmStep({ step, displacement }: RecordedStep): string {
+const RUNS_AGAIN =
+  'An identical call has already run in an earlier plan, so this one would run a second time, and needs an approval of its own. Only keep it if later steps need what it opens or selects.';
+
+export function confirmStep({ step, displacement, hasRunBefore }: RecordedStep): string {
   return joinSentences(
     'Planned: this call is now in the plan. It has not run, and only runs if the plan is approved. Do not repeat it.',
+    hasRunBefore && RUNS_AGAIN,
     ...step.warnings.map(({ text }) => `The approver will see this note: ${JSON.stringify(text)}`),
     displacement,
   );

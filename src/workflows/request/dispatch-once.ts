@@ -12,12 +12,15 @@
 // executor sends the claim's version to Temporal in a heartbeat before it starts the effect. The activity's failure or
 // timeout carries that version back here, and `lookUp` then refuses a row that lacks the claim. Until then, the
 // workflow only waits for that activity, so it can't start another.
+//
+// An MCP action can only run on the executor that holds its session. Any other one starts nothing, and answers with
+// that executor's task queue.
 
 import { proxyActivities } from '@temporalio/workflow';
 import type { ExecutorActivities } from '../../activities/index.ts';
 import type { EffectStep, RequestProgress } from '../../contract/approval/request-progress.ts';
 import { TASK_QUEUES } from '../../contract/ids.ts';
-import { lookUp } from '../shared/activities.ts';
+import { HANDOVER_MS, lookUp } from '../shared/activities.ts';
 import { describeFailure, hasNeverStarted, reportedVersion } from '../shared/failures.ts';
 
 /** An attempt that failed, and whose outcome no executor could look up. */
@@ -33,7 +36,7 @@ export async function dispatchOnce(step: EffectStep, version: number): Promise<R
   let error = 'The outcome of the action is unknown.';
   if (step.do === 'carry out') {
     try {
-      return await carryOut(step, seen);
+      return await carryOutInSession(step, seen);
     } catch (failed) {
       error = describeFailure(failed);
       if (hasNeverStarted(failed)) return { lost: error, seen, hasClaimed: false };
@@ -49,16 +52,32 @@ export async function dispatchOnce(step: EffectStep, version: number): Promise<R
   }
 }
 
+async function carryOutInSession(step: EffectStep, seen: number): Promise<RequestProgress> {
+  const progress = await carryOut(step, seen, TASK_QUEUES.executor, step.expiresAtMs - Date.now());
+  if (progress.taskQueue === undefined) return progress;
+  try {
+    return await carryOut(step, seen, progress.taskQueue, HANDOVER_MS);
+  } catch (failed) {
+    if (hasNeverStarted(failed)) return progress;
+    throw failed;
+  }
+}
+
 /** These options prevent retries by the server. The activity's claim also holds after a reset of the workflow. */
-function carryOut({ timeoutSeconds, expiresAtMs }: EffectStep, seen: number): Promise<RequestProgress> {
+function carryOut(
+  { timeoutSeconds }: EffectStep,
+  seen: number,
+  taskQueue: string,
+  startWithinMs: number,
+): Promise<RequestProgress> {
   return proxyActivities<ExecutorActivities>({
-    taskQueue: TASK_QUEUES.executor,
+    taskQueue,
     retry: {
       maximumAttempts: 1,
       nonRetryableErrorTypes: ['TemporalTimeout:StartToClose', 'TemporalTimeout:Heartbeat'],
     },
-    // It ends with the draft's life. If it expires, the effect has never started.
-    scheduleToStartTimeout: Math.max(expiresAtMs - Date.now(), 1),
+    // If it expires, the effect has never started.
+    scheduleToStartTimeout: Math.max(startWithinMs, 1),
     // The effect itself may take timeoutSeconds. The rest is for checks before it and for recording its outcome.
     startToCloseTimeout: (timeoutSeconds + 30) * 1_000,
     // Heartbeats are sent every 5 seconds, so a dead executor is noticed long before a long effect times out.

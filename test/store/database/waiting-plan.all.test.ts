@@ -129,7 +129,12 @@ describeOnSqlite('the MCP steps of version 0.8.0', (fresh) => {
     const config = readConfig({ MANDATE_DATA: join(folder, 'data'), MANDATE_CONFIG: join(folder, 'mandate.yaml') });
     const host = describeHost(process.env, folder);
     await loadConfiguredKinds(config);
-    const toolServers = new RunServerPool(config.mcpServers, {}, host.env);
+    const toolServers = new RunServerPool(config.mcpServers, {
+      executorId: 'desk',
+      maxSessions: 1,
+      credentials: {},
+      env: host.env,
+    });
     onTestFinished(() => toolServers.stop());
     const actionRules = createOwnActionRules({ store, config, host } as RoleOptions);
     desk.configure({ actionRules, settings: { ...config, toolServers } });

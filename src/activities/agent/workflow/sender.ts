@@ -4,6 +4,7 @@ import { parseTurnWorkflowId } from '../../../contract/ids.ts';
 import { createFailure } from '../../../failures.ts';
 import { readStartedEvent } from '../../../lib/read-workflows.ts';
 import type { EventSender, Execution } from '../../../policy/agent/earlier-actions.ts';
+import type { HistoryPoint } from '../../../policy/agent/record.ts';
 
 // The turn's workflow, and ten levels of sub-agents.
 const MAX_LINEAGE = 11;
@@ -57,6 +58,10 @@ export async function requireSender({
     execution = started.parent;
   }
   throw createStrangerFailure();
+}
+
+export function locateEvent({ lineage, historyEventId }: IdentifiedSender): HistoryPoint {
+  return { runId: lineage[0]?.runId ?? '', eventId: historyEventId };
 }
 
 export function toNumbering(originalRunId: string): string {

@@ -13,7 +13,7 @@ import { readPinnedTool, type PinnedTool } from './pins.ts';
 import { titleToolCall } from './title.ts';
 
 type ToolContext = KindContext<JsonObject, JsonObject> &
-  Pick<EffectContext<never, never>, 'attempt' | 'isApproved'> &
+  Pick<EffectContext<never, never>, 'attempt' | 'isApproved' | 'session'> &
   Pick<ExecutorSettings, 'toolServers'>;
 
 /** A test sets `definition` if it has already loaded the kind. */
@@ -47,12 +47,12 @@ function defineMcpKind(
     credentials: listServerCredentials(server),
     summarize: (_target, payload) => titleToolCall(kind, required, payload),
     ...(key && { key: (target, payload) => joinKeyFields(key, { ...payload, ...target }) }),
-    check: ({ toolServers, isApproved = false }) => toolServers?.checkTool(kind, isApproved),
-    async execute({ target, payload, toolServers, attempt }) {
-      if (toolServers === undefined || attempt === undefined)
-        return { failed: 'Only an executor can call an MCP tool.' };
+    // An approved call is checked in its own session before its claim, and waits if its server is down.
+    check: ({ toolServers, isApproved = false }) => (isApproved ? undefined : toolServers?.checkTool(kind)),
+    async execute({ target, payload, session, attempt }) {
+      if (session === undefined || attempt === undefined) return { failed: 'Only an executor can call an MCP tool.' };
       // The target has the run's inputs.
-      return toolServers.callTool(kind, { ...payload, ...target }, attempt);
+      return session.callTool(kind, { ...payload, ...target }, attempt);
     },
   };
 }

@@ -1,69 +1,72 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.ts';
-import type { JsonObject } from '../../../contract/json.ts';
-import type { ExecutionResult } from '../../../kinds/define-kind.ts';
-import type { EffectAttempt, ToolServers } from '../../../kinds/kind.ts';
-import { readToolOutcome } from './answer.ts';
-import { ServerSession, type ToolObstacle } from './session.ts';
+import type { OwnedCall, ToolObstacle, ToolServers, ToolSession } from '../../../kinds/tool-servers.ts';
+import { SessionCalls, waitAtMost } from './calls.ts';
+import { OwnSessions, type IsNeeded } from './own-sessions.ts';
+import { ServerSession } from './session.ts';
 
 // A check for a request has five seconds in all.
 const CHECK_MS = 3_000;
-// The outcome is unknown after the timeout. But a late answer settles it, and until then nobody can say that nothing happened.
-const LATE_ANSWER_SECONDS = 300;
 
-/** The MCP servers of one executor. */
+export interface PoolOptions {
+  readonly executorId: string;
+  readonly maxSessions: number;
+  readonly credentials: Readonly<Record<string, string>>;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+/** The MCP servers of one executor. Each has a shared session for checks, which a stateless server's calls use too. */
 export class RunServerPool implements ToolServers {
-  private readonly sessions: ReadonlyMap<string, ServerSession>;
+  readonly executorId: string;
+  private readonly shared: ReadonlyMap<string, ServerSession>;
+  private readonly own: OwnSessions;
 
-  constructor(servers: readonly RunServer[], credentials: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv) {
-    this.sessions = new Map(servers.map((server) => [server.name, new ServerSession(server, credentials, env)]));
+  constructor(servers: readonly RunServer[], { executorId, maxSessions, credentials, env }: PoolOptions) {
+    this.executorId = executorId;
+    this.shared = new Map(servers.map((server) => [server.name, new ServerSession(server, credentials, env)]));
+    this.own = new OwnSessions((server) => new ServerSession(server, credentials, env, true), maxSessions);
   }
 
   /** Starts the servers in the background, so that the first plan doesn't wait for them. */
   start(onTrouble: (reason: string) => void): void {
-    for (const session of this.sessions.values())
+    for (const session of this.shared.values())
       void session.listTools().then((tools) => 'reason' in tools && onTrouble(tools.reason));
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.sessions.values()].map((session) => session.close()));
+    await Promise.all([this.own.closeAll(), ...[...this.shared.values()].map((session) => session.close())]);
   }
 
-  getSession(name: string): ServerSession {
-    const session = this.sessions.get(name);
+  closeUnneeded(isNeeded: IsNeeded): Promise<void> {
+    return this.own.closeUnneeded(isNeeded);
+  }
+
+  async checkTool({ server, tool }: McpKind): Promise<string | undefined> {
+    const found = await waitAtMost(this.getShared(server.name).verifyTool(tool), CHECK_MS, undefined);
+    return found?.cause === 'busy' ? undefined : found?.reason;
+  }
+
+  isStateless(name: string): boolean {
+    const { server, isSessionless } = this.getShared(name);
+    return server.stateless || isSessionless;
+  }
+
+  async joinShared(name: string, hasOwnSession: boolean): Promise<ToolSession | ToolObstacle | undefined> {
+    const session = this.getShared(name);
+    if (session.server.stateless) return new SessionCalls(session);
+    if (session.server.url === undefined || hasOwnSession) return undefined;
+    const tools = await session.listTools();
+    if ('reason' in tools) return tools;
+    // The server may be redeployed with sessions before the call is sent.
+    return session.isSessionless ? new SessionCalls(session, { isValid: () => session.isSessionless }) : undefined;
+  }
+
+  joinOwn(call: OwnedCall): ToolSession | ToolObstacle {
+    return this.own.join(this.getShared(call.server).server, call);
+  }
+
+  private getShared(name: string): ServerSession {
+    const session = this.shared.get(name);
     if (session === undefined) throw new Error(`This executor has no MCP server named ${name}.`);
     return session;
   }
-
-  /** A server that is slow or briefly unreachable is no obstacle, because `callTool` tries again. */
-  async checkTool({ server, tool }: McpKind, isApproved: boolean): Promise<string | undefined> {
-    const verifying = this.getSession(server.name).verifyTool(tool);
-    const found = await (isApproved ? verifying : waitAtMost(verifying, CHECK_MS, undefined));
-    return found?.isTemporary === false ? found.reason : undefined;
-  }
-
-  async callTool(
-    kind: McpKind,
-    input: JsonObject,
-    { beginByMs, timeoutSeconds }: EffectAttempt,
-  ): Promise<ExecutionResult> {
-    const { server, tool } = kind;
-    const session = this.getSession(server.name);
-    // The server may have ended since the check, and a stop couldn't hold a call that waits for its start.
-    const late: ToolObstacle = { reason: `The MCP server ${server.name} wasn't ready in time.`, isTemporary: true };
-    const obstacle = await waitAtMost(session.verifyTool(tool), beginByMs - Date.now(), late);
-    const unavailable = obstacle ?? (Date.now() < beginByMs ? undefined : late);
-    if (unavailable !== undefined) return { failed: unavailable.reason, temporary: unavailable.isTemporary };
-
-    const answer = await session.call(tool, input, timeoutSeconds + LATE_ANSWER_SECONDS);
-    if (!('reason' in answer)) return readToolOutcome(kind, answer);
-    if (answer.isSent) throw new Error(answer.reason);
-    return { failed: answer.reason, temporary: answer.isTemporary };
-  }
-}
-
-async function waitAtMost<Result>(work: Promise<Result>, ms: number, fallback: Result): Promise<Result> {
-  const finished = new AbortController();
-  const timeout = sleep(Math.max(ms, 0), fallback, { signal: finished.signal }).catch(() => fallback);
-  return Promise.race([work, timeout]).finally(() => finished.abort());
 }

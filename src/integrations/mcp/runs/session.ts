@@ -2,10 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Tool } from '@modelcontextprotocol/server';
 import { listServerCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { JsonObject } from '../../../contract/json.ts';
+import type { ToolObstacle } from '../../../kinds/tool-servers.ts';
+import { explainLostSession } from '../../../policy/agent/session-text.ts';
 import { readToolPages } from '../catalog.ts';
 import { PIN_COMMAND, readPinnedTool } from '../kinds/pins.ts';
-import type { NoAnswer } from '../link.ts';
+import { describeHttpStatus, type NoAnswer } from '../link.ts';
 import { answerWith, createOwnRequest, createPacket, isRequest, RPC_CODES, type Packet } from '../message.ts';
+import { readError, readOutcome } from '../outcome.ts';
 import { HANDSHAKE_VERSIONS } from '../stand-in.ts';
 import { Upstream } from '../upstream.ts';
 import { describeLaunch, findCredentialProblem } from './launch.ts';
@@ -18,16 +21,17 @@ const HANDSHAKE = {
 };
 // A remote server may be redeployed without telling its clients.
 const LIST_VALID_MS = 60_000;
+const TOO_MANY_REQUESTS = 429;
+// Servers that have restarted refuse an unknown session with one of these, each in its own words.
+const MAYBE_UNKNOWN_SESSION: readonly unknown[] = [400, 404, 410];
+// These come from a gateway or a limiter, so the session behind it may be fine.
+const PASSING: readonly unknown[] = [401, TOO_MANY_REQUESTS, 502, 503, 504];
 
-/** Why a tool can't be called now. Nothing was sent. */
-export interface ToolObstacle {
+/** A call that the server may have run, without an answer. */
+export interface LostAnswer {
+  readonly cause: 'unanswered';
   readonly reason: string;
-  /** Set if a later attempt may work without anyone's help. */
-  readonly isTemporary: boolean;
 }
-
-/** A call without an answer. Unless `isSent` is false, the server may have run the tool. */
-export type LostCall = ToolObstacle & Pick<NoAnswer, 'isSent'>;
 
 interface Listing {
   readonly tools: Promise<readonly Tool[] | ToolObstacle>;
@@ -36,20 +40,31 @@ interface Listing {
   isOutdated: boolean;
 }
 
-/** One server of a run. It keeps running between calls, starts again after it has ended, and never gets a call twice. */
+/**
+ * A session with one of a run's servers, which never sends a call twice. It connects again after its connection has
+ * ended, except that a private session is lost for good if that connection has had a call.
+ */
 export class ServerSession {
   readonly server: RunServer;
+  /** How many connections have ended. */
+  generation = 0;
   private readonly upstream: Upstream;
   private readonly credentials: Readonly<Record<string, string>>;
+  private readonly isPrivate: boolean;
   private isOpen = false;
+  /** Set if a call has had no answer, so that the connection may hang. */
+  private isSuspect = false;
   private listing: Listing | undefined;
+  /** In a private session: the generation of each call that may have reached the server. */
+  private readonly sent = new Map<Packet, number>();
 
   /** `all` may have other servers' credentials too. */
-  constructor(server: RunServer, all: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv) {
+  constructor(server: RunServer, all: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv, isPrivate = false) {
     const names = listServerCredentials(server);
     const credentials = Object.fromEntries(names.map((name) => [name, all[name] ?? '']));
     this.server = server;
     this.credentials = credentials;
+    this.isPrivate = isPrivate;
     this.upstream = new Upstream({
       server: describeLaunch(server, credentials, env),
       folder: server.folder,
@@ -57,56 +72,121 @@ export class ServerSession {
       dataFolder: server.folder,
       credentials,
       onPacket: (packet) => this.receive(packet),
-      onReset: () => this.forgetTools(),
+      onReset: () => {
+        this.generation += 1;
+        this.forgetTools();
+      },
     });
+  }
+
+  get isUsed(): boolean {
+    return this.sent.size > 0;
+  }
+
+  get isLost(): boolean {
+    return [...this.sent.values()].some((generation) => generation !== this.generation);
+  }
+
+  /** Whether a remote server has answered the handshake without a session ID. */
+  get isSessionless(): boolean {
+    return this.isOpen && this.upstream.isSessionless;
   }
 
   /** Starts the server if it isn't running. Never rejects. */
   listTools(): Promise<readonly Tool[] | ToolObstacle> {
     if (this.listing !== undefined && Date.now() < this.listing.validUntilMs) return this.listing.tools;
     const listing: Listing = { tools: this.readTools(), validUntilMs: Infinity, isOutdated: false };
-    void listing.tools.then(
-      (tools) => (listing.validUntilMs = 'reason' in tools || listing.isOutdated ? 0 : Date.now() + LIST_VALID_MS),
-    );
+    void listing.tools.then((tools) => (listing.validUntilMs = Date.now() + getValidMs(tools, listing)));
     this.listing = listing;
     return listing.tools;
   }
 
+  /** A listing that is under way finishes, so that a server which announces its tools at its start isn't opened twice. */
+  forgetTools(): void {
+    if (this.listing?.validUntilMs === Infinity) this.listing.isOutdated = true;
+    else this.listing = undefined;
+  }
+
   /** Compares a tool with its pin. A new description doesn't count, because models only see the pinned one. */
   async verifyTool(name: string): Promise<ToolObstacle | undefined> {
-    const tools = await this.listTools();
+    const tools = this.isLost ? [] : await this.listTools();
+    if (this.isLost) return this.explainLoss();
     if ('reason' in tools) return tools;
     const live = tools.find((tool) => tool.name === name);
     if (isDeepStrictEqual(live?.inputSchema, readPinnedTool(this.server, name).inputSchema)) return undefined;
     const change = live === undefined ? 'no longer has the tool' : 'has changed the arguments of';
     const advice = `An operator has to run "${PIN_COMMAND}", review the change and restart Mandate.`;
-    return { reason: `The MCP server ${this.server.name} ${change} ${name}. ${advice}`, isTemporary: false };
+    return { cause: 'refused', reason: `The MCP server ${this.server.name} ${change} ${name}. ${advice}` };
   }
 
   /** Sends one call, after `verifyTool`. The answer has none of the server's credentials. Never rejects. */
-  async call(name: string, input: JsonObject, timeoutSeconds: number): Promise<Packet | LostCall> {
+  async call(name: string, input: JsonObject, timeoutSeconds: number): Promise<Packet | ToolObstacle | LostAnswer> {
     const isAction = !this.server.read.includes(name);
     const placeholder = isAction ? this.upstream.redact.findPlaceholder(JSON.stringify(input)) : undefined;
     if (placeholder !== undefined) {
       const reason = `${placeholder} stands for a secret that Mandate hides, and would be stored in its place.`;
-      return { reason, isTemporary: false, isSent: false };
+      return { cause: 'refused', reason };
     }
     const request = createOwnRequest('tools/call', { name, arguments: input });
     const schema = readPinnedTool(this.server, name).inputSchema;
-    const answer = await this.upstream.request(request, { timeoutSeconds, schema, isBoundToSession: isAction });
-    return 'why' in answer ? { ...this.explain(answer), isSent: answer.isSent } : answer;
+
+    // Nothing may be awaited between this check and the request, which takes the current connection at once.
+    if (this.isLost) return this.explainLoss();
+    const { generation } = this;
+    if (this.isPrivate) this.sent.set(request, generation);
+    const answer = await this.upstream.request(request, { timeoutSeconds, schema, isBoundToSession: true });
+
+    const refusal = 'why' in answer ? answer : readHttpRefusal(answer);
+    if (refusal === undefined) return answer as Packet;
+    if (refusal.isSent) {
+      this.isSuspect = true;
+      this.forgetTools();
+      return { cause: 'unanswered', reason: this.upstream.explain(refusal) };
+    }
+    this.sent.delete(request);
+    const obstacle = await this.explainUnsent(refusal, generation);
+    return obstacle.cause === 'refused' && 'rpc' in answer ? answer : obstacle;
   }
 
   close(): Promise<void> {
     return this.upstream.close();
   }
 
+  /** Only a connection that has failed, or the status 429, lets a call be sent again. */
+  private async explainUnsent(failure: NoAnswer, generation: number): Promise<ToolObstacle> {
+    const { status, isForbidden, retryAfterSeconds } = failure;
+    const reason = this.upstream.explain(failure);
+    if (status === TOO_MANY_REQUESTS) return { cause: 'busy', reason, retryAfterSeconds };
+    this.forgetTools();
+    if (MAYBE_UNKNOWN_SESSION.includes(status)) await this.listTools();
+    if (this.isLost) return this.explainLoss();
+    const isRefused = isForbidden === true || (status !== undefined && generation === this.generation);
+    return { cause: isRefused ? 'refused' : 'busy', reason };
+  }
+
   private async readTools(): Promise<readonly Tool[] | ToolObstacle> {
     const problem = findCredentialProblem(this.server, this.credentials);
-    if (problem !== undefined) return { reason: problem, isTemporary: false };
+    if (problem !== undefined) return { cause: 'refused', reason: problem };
+    const wasConnected = this.upstream.isConnected;
+    let tools = await this.askForTools();
+    if ('why' in tools && wasConnected && isBroken(tools) && !this.isLost) tools = await this.askForTools();
+    if (!('why' in tools)) return tools;
+    const isBusy = tools.isFinal !== true || tools.isTemporary === true;
+    const { retryAfterSeconds } = tools;
+    return { cause: isBusy ? 'busy' : 'down', reason: this.upstream.explain(tools), retryAfterSeconds };
+  }
+
+  /** This also tests the connection, and discards it if it's broken. */
+  private async askForTools(): Promise<readonly Tool[] | NoAnswer> {
+    const { upstream, isSuspect, generation } = this;
+    const { startSeconds } = upstream;
+    const seconds = isSuspect && upstream.isConnected ? (this.server.timeoutSeconds ?? startSeconds) : startSeconds;
+    this.isSuspect = false;
     const failure = this.isOpen ? undefined : await this.open();
-    const tools = failure ?? (await readToolPages(this.upstream));
-    return 'why' in tools ? this.explain(tools) : tools;
+    const sending = { timeoutSeconds: Math.min(seconds, startSeconds), isBoundToSession: true };
+    const tools = failure ?? (await readToolPages(upstream, {}, sending));
+    if ('why' in tools && isBroken(tools) && generation === this.generation) upstream.disconnect();
+    return tools;
   }
 
   /** `Upstream` repeats the handshake by itself for each later process or session. */
@@ -114,7 +194,13 @@ export class ServerSession {
     const answer = await this.upstream.ask('initialize', HANDSHAKE);
     if ('why' in answer) return answer;
     const { error } = answer.rpc;
-    if (error !== undefined) return { why: `refuses a session: ${error.message}`, isSent: false, isFinal: true };
+    if (error !== undefined)
+      return {
+        why: `refuses a session: ${error.message}`,
+        isSent: false,
+        isFinal: true,
+        ...describeHttpStatus(answer),
+      };
     this.upstream.notify(createPacket({ method: 'notifications/initialized' }));
     this.isOpen = true;
     return undefined;
@@ -128,14 +214,29 @@ export class ServerSession {
     this.upstream.notify(answerWith(packet, method === 'ping' ? { result: {} } : { error }));
   }
 
-  /** A listing that is under way finishes, so that a server which announces its tools at its start isn't opened twice. */
-  private forgetTools(): void {
-    if (this.listing?.validUntilMs === Infinity) this.listing.isOutdated = true;
-    else this.listing = undefined;
+  private explainLoss(): ToolObstacle {
+    return { cause: 'lost', reason: explainLostSession(this.server.name) };
   }
+}
 
-  private explain(failure: NoAnswer): ToolObstacle {
-    const isTemporary = failure.isFinal !== true || failure.isTemporary === true;
-    return { reason: this.upstream.explain(failure), isTemporary };
-  }
+function getValidMs(tools: readonly Tool[] | ToolObstacle, { isOutdated }: Listing): number {
+  if ('reason' in tools) return (tools.retryAfterSeconds ?? 0) * 1_000;
+  return isOutdated ? 0 : LIST_VALID_MS;
+}
+
+/** A server can put a JSON-RPC error into the body of a refusal, which then arrives like an answer. */
+function readHttpRefusal(answer: Packet): NoAnswer | undefined {
+  const { status, rpc } = answer;
+  const mayBeExpired = MAYBE_UNKNOWN_SESSION.includes(status) && readOutcome(answer, false).outcome === 'failed';
+  if (status !== TOO_MANY_REQUESTS && !mayBeExpired) return undefined;
+  return {
+    why: `has answered with HTTP status ${status}: ${readError(rpc)}`,
+    isSent: false,
+    ...describeHttpStatus(answer),
+  };
+}
+
+/** A server that can't be reached may still have the session. One that hangs, or refuses to list its tools, doesn't. */
+function isBroken({ status, isFinal, isExpired }: NoAnswer): boolean {
+  return status === undefined ? isFinal === true || isExpired === true : !PASSING.includes(status);
 }

@@ -6,8 +6,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseWrittenConfig } from '../../../../src/config/file.ts';
 import type { McpKind } from '../../../../src/contract/dispatch/mcp-server.ts';
 import type { JsonObject } from '../../../../src/contract/json.ts';
-import { createReadCaller } from '../../../../src/integrations/mcp/runs/read-caller.ts';
 import { RunServerPool } from '../../../../src/integrations/mcp/runs/servers.ts';
+import { MissingWorker } from '../../../../src/kinds/kind.ts';
+import type { ToolSession } from '../../../../src/kinds/tool-servers.ts';
 import { until } from '../../../support/until.ts';
 import { listenForTest } from '../support/conformant.ts';
 import { BANK_COMMAND, declareTools, listBankCalls, pinBank } from './bank.ts';
@@ -17,24 +18,28 @@ const SECRET = 'plain words that open it';
 function openBank(settings: object = {}, credentials: Record<string, string> = {}) {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'run-servers-'));
   pinBank(folder);
-  const bank = { command: BANK_COMMAND, actions: ['pay'], ...settings };
+  const bank = { command: BANK_COMMAND, actions: ['pay'], stateless: true, ...settings };
   const { mcpServers, kinds } = parseWrittenConfig({ mcp: { bank } }, folder);
-  const pool = new RunServerPool(mcpServers, credentials, { ...process.env, MODEL_API_KEY: 'of-the-model' });
+  const env = { ...process.env, MODEL_API_KEY: 'of-the-model' };
+  const pool = new RunServerPool(mcpServers, { executorId: 'one', maxSessions: 1, credentials, env });
   onTestFinished(async () => {
     await pool.stop();
     rmSync(folder, { recursive: true });
   });
   const kind = kinds[0] as McpKind;
+  const join = async () => (await pool.joinShared('bank', false)) as ToolSession;
   return {
     folder,
     pool,
-    check: (isApproved = true) => pool.checkTool(kind, isApproved),
+    check: async () => (await (await join()).findObstacle(kind.tool))?.reason,
+    checkBriefly: () => pool.checkTool(kind),
     read: async (input: JsonObject) => {
-      await pool.checkTool(kind, true);
-      return createReadCaller(pool).call('bank/note', input);
+      const session = await join();
+      await session.findObstacle('note');
+      return session.read('note', input);
     },
-    pay: (input: JsonObject, withinMs = 60_000) =>
-      pool.callTool(kind, input, { number: 1, beginByMs: Date.now() + withinMs, timeoutSeconds: 60 }),
+    pay: async (input: JsonObject, withinMs = 60_000) =>
+      (await join()).callTool(kind, input, { number: 1, beginByMs: Date.now() + withinMs, timeoutSeconds: 60 }),
   };
 }
 
@@ -70,7 +75,6 @@ describe("an executor's MCP server", () => {
 
     expect(await pay({ to: 'ana', says: text })).toEqual({
       failed: expect.stringContaining('[redacted BANK] stands for a secret'),
-      temporary: false,
     });
     expect(listBankCalls(folder, 'ana')).toEqual([]);
   });
@@ -105,7 +109,7 @@ describe("an executor's MCP server", () => {
     await pay({ to: 'ana', fault: 'new tools' });
 
     expect(await check()).toContain('mandate mcp pin');
-    expect(await pay({ to: 'ben' })).toEqual({ failed: expect.stringContaining('has changed'), temporary: false });
+    expect(await pay({ to: 'ben' })).toEqual({ failed: expect.stringContaining('has changed') });
     expect(listBankCalls(folder, 'ben')).toEqual([]);
   });
 
@@ -117,10 +121,10 @@ describe("an executor's MCP server", () => {
   });
 
   it("is no obstacle while it starts, and gets no call that it wasn't ready for in time", async () => {
-    const { pay, check, folder } = openBank({ env: { WAIT_FOR: 'ready' } });
+    const { pay, checkBriefly, folder } = openBank({ env: { WAIT_FOR: 'ready' } });
 
-    expect(await check(false)).toBeUndefined();
-    expect(await pay({ to: 'ana' }, 50)).toMatchObject({ temporary: true });
+    expect(await checkBriefly()).toBeUndefined();
+    await expect(pay({ to: 'ana' }, 50)).rejects.toThrow(MissingWorker);
     writeFileSync(path.join(folder, 'ready'), '');
     await pay({ to: 'ben' });
     expect(listBankCalls(folder)).toEqual(['pay ben 0']);
@@ -171,8 +175,8 @@ describe('a remote server', () => {
     state.session = 'second';
     changeTools();
 
-    expect(await pay({})).toEqual({ failed: expect.stringContaining('has ended the session'), temporary: true });
-    expect(await pay({})).toEqual({ failed: expect.stringContaining('has changed'), temporary: false });
+    await expect(pay({})).rejects.toThrow(MissingWorker);
+    expect(await pay({})).toEqual({ failed: expect.stringContaining('has changed') });
     expect(state.calls).toBe(0);
   });
 

@@ -1,0 +1,89 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Context } from '@temporalio/activity';
+import { requireAgentRecord } from '../../../agent-runtime/agent-record.ts';
+import type { CalledRead } from '../../../contract/agent/reads.ts';
+import type { JsonObject } from '../../../contract/json.ts';
+import type { ToolObstacle, ToolServers, ToolSession } from '../../../kinds/tool-servers.ts';
+import { describeWorkflow } from '../../../lib/read-workflows.ts';
+import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { explainLostReadSession } from '../../../policy/agent/session-text.ts';
+import { isTurnOpen } from '../../../policy/agent/workflow-turn.ts';
+import type { Store } from '../../../store/open.ts';
+import { joinSession, saveSessionLoss, type Joined, type ServerCall } from '../../session/join-session.ts';
+import { locateEvent, type IdentifiedSender } from './sender.ts';
+
+// After this time, the read is offered to all executors again.
+const WAIT_FOR_ROOM_MS = 15_000;
+const TRY_EVERY_MS = 500;
+
+interface ReadSessionDeps {
+  readonly servers: ToolServers;
+  readonly store: Store;
+}
+
+/** Takes a read into its turn's session, and tells the agent if that has been lost. */
+export class ReadSession {
+  private readonly tool: string;
+  private readonly sent: ServerCall;
+  private readonly sender: IdentifiedSender;
+  private readonly agent: AgentRecord;
+  private readonly deps: ReadSessionDeps;
+
+  /** `name` is SERVER/TOOL. */
+  constructor(name: string, sender: IdentifiedSender, agent: AgentRecord, deps: ReadSessionDeps) {
+    const [server = '', tool = ''] = name.split('/');
+    this.tool = tool;
+    this.sent = { server, callId: sender.eventKey, isAction: false, sentAt: locateEvent(sender) };
+    this.sender = sender;
+    this.agent = agent;
+    this.deps = deps;
+  }
+
+  get isStateless(): boolean {
+    return this.deps.servers.isStateless(this.sent.server);
+  }
+
+  /** Waits a while if the executor has no room for another session. `setWaiting` stops the turn's clock. */
+  async join(setWaiting: (isWaiting: boolean) => Promise<void>): Promise<Joined> {
+    const { sent, sender, deps } = this;
+    let joined = await joinSession(sent, this.agent, deps);
+    if (!isFull(joined)) return joined;
+
+    await setWaiting(true);
+    for (const untilMs = Date.now() + WAIT_FOR_ROOM_MS; isFull(joined) && Date.now() < untilMs;) {
+      await sleep(TRY_EVERY_MS, undefined, { signal: Context.current().cancellationSignal });
+      const agent = await requireAgentRecord(sender.id, deps.store);
+      if (!isTurnOpen(agent, sender.turnNumber)) return joined;
+      joined = await joinSession(sent, agent, deps);
+    }
+    // If this fails, the turn's next check starts the clock again.
+    await setWaiting(false).catch(() => undefined);
+    return joined;
+  }
+
+  async verify(joined: ToolSession | ToolObstacle): Promise<ToolSession | ToolObstacle> {
+    return 'cause' in joined ? joined : ((await joined.findObstacle(this.tool)) ?? joined);
+  }
+
+  explain({ cause, reason }: ToolObstacle): Promise<string> {
+    return cause === 'lost' ? this.tellOfLoss() : Promise.resolve(reason);
+  }
+
+  async call(session: ToolSession, input: JsonObject): Promise<CalledRead> {
+    const answer = await session.read(this.tool, input);
+    if ('cause' in answer) return { outcome: 'failed', reason: await this.tellOfLoss() };
+    if (answer.outcome === 'read' || !session.isLost()) return answer;
+    return { ...answer, reason: `${answer.reason} ${await this.tellOfLoss()}` };
+  }
+
+  private async tellOfLoss(): Promise<string> {
+    const { workflowId = '', runId = '' } = this.sender.lineage[0] ?? {};
+    const described = await describeWorkflow(Context.current().client.workflow, workflowId, runId);
+    await saveSessionLoss(this.sent, this.agent, this.deps.store, { runId, eventId: described?.historyLength ?? 0 });
+    return explainLostReadSession(this.sent.server);
+  }
+}
+
+function isFull(joined: Joined): boolean {
+  return 'cause' in joined && joined.isFull === true;
+}

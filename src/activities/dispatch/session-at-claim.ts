@@ -1,0 +1,53 @@
+import type { Draft } from '../../contract/dispatch/draft.ts';
+import type { McpKind } from '../../contract/dispatch/mcp-server.ts';
+import type { ToolObstacle, ToolSession } from '../../kinds/tool-servers.ts';
+import type { AgentRecord } from '../../policy/agent/record.ts';
+import { joinSession, saveSessionLoss, type Elsewhere } from '../session/join-session.ts';
+import type { DraftRefusal } from './claim-checks.ts';
+import { refuseStopped } from './claim-refusal.ts';
+import type { ExecutorDeps } from './executor-deps.ts';
+
+const NO_SERVERS: DraftRefusal = { result: 'verify_failed', error: 'This executor has no MCP servers.' };
+
+/** Opens the session of an MCP action before its claim, because a claim would use up the approval for nothing. */
+export async function openActionSession(
+  draft: Draft,
+  { server, tool }: McpKind,
+  proposer: AgentRecord | undefined,
+  { store, settings: { toolServers: servers } }: ExecutorDeps,
+): Promise<ToolSession | DraftRefusal | Elsewhere> {
+  if (servers === undefined) return NO_SERVERS;
+  // A paused plan would otherwise start a process for each attempt.
+  const early = servers.isStateless(server.name) ? undefined : await store.claims.findStopOfEffects(draft);
+  if (early !== undefined) return refuseStopped(early, draft);
+
+  const call = { server: server.name, callId: draft.id, isAction: true };
+  const joined = await joinSession(call, proposer, { servers, store });
+  if ('taskQueue' in joined) return joined;
+  const ready = 'cause' in joined ? joined : await verifyOrLeave(joined, tool);
+  if (!('cause' in ready)) return ready;
+
+  // A stop may well be why the server is off.
+  const stop = await store.claims.findStopOfEffects(draft);
+  if (stop !== undefined) return refuseStopped(stop, draft);
+  if (ready.cause === 'lost' && proposer !== undefined) await saveSessionLoss(call, proposer, store);
+  return toRefusal(ready);
+}
+
+async function verifyOrLeave(session: ToolSession, tool: string): Promise<ToolSession | ToolObstacle> {
+  const obstacle = await session.findObstacle(tool);
+  if (obstacle !== undefined) session.leave();
+  return obstacle ?? session;
+}
+
+function toRefusal({ cause, reason: error }: ToolObstacle): DraftRefusal {
+  switch (cause) {
+    case 'busy':
+    case 'down':
+      return { result: 'missing_worker', error };
+    case 'refused':
+      return { result: 'verify_failed', error };
+    case 'lost':
+      return { result: 'verify_failed', error, errorCause: { code: 'session_lost' } };
+  }
+}

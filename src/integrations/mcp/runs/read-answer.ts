@@ -1,0 +1,24 @@
+import type { CalledRead } from '../../../contract/agent/reads.ts';
+import type { RunServer } from '../../../contract/dispatch/mcp-server.ts';
+import type { Packet } from '../message.ts';
+import { needsInput } from '../outcome.ts';
+import { findToolError, readResultText } from './answer.ts';
+
+// A result stays in Temporal's history, and in the model's conversation.
+const MAX_CHARACTERS = 50_000;
+
+export function toReadAnswer(server: RunServer, answer: Packet | { readonly reason: string }): CalledRead {
+  if ('reason' in answer) return { outcome: 'failed', reason: shorten(answer.reason) };
+  if (needsInput(answer))
+    return { outcome: 'failed', reason: "The tool has asked for input, which Mandate can't give." };
+  const error = findToolError(server, answer);
+  if (error === undefined) return { outcome: 'read', text: shorten(readResultText(answer)) };
+  const reason = shorten(error.trim() || 'The tool reported an error without a text.');
+  return { outcome: 'failed', reason, isToolError: true };
+}
+
+function shorten(text: string): string {
+  const kept = text.slice(0, MAX_CHARACTERS).toWellFormed();
+  if (text.length <= MAX_CHARACTERS) return kept;
+  return `${kept}\n[Cut off after ${MAX_CHARACTERS} of ${text.length} characters. If you need the rest, ask for a smaller part.]`;
+}

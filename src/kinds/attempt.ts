@@ -1,0 +1,5 @@
+export interface EffectAttempt {
+  readonly number: number;
+  readonly beginByMs: number;
+  readonly timeoutSeconds: number;
+}

@@ -1,0 +1,63 @@
+import type { CalledRead } from '../contract/agent/reads.ts';
+import type { McpKind } from '../contract/dispatch/mcp-server.ts';
+import type { JsonObject } from '../contract/json.ts';
+import type { EffectAttempt } from './attempt.ts';
+import type { ExecutionResult } from './define-kind.ts';
+
+/** Why a tool can't be called now. Nothing was sent. */
+export interface ToolObstacle {
+  /**
+   * - `busy`: the server is slow, unreachable or has asked for a break.
+   * - `down`: it doesn't start, or refuses a session. That may need an operator.
+   * - `refused`: the call can't work as it was approved, for example because its tool has changed.
+   * - `lost`: the session has ended, with whatever the server remembered of its calls.
+   */
+  readonly cause: 'busy' | 'down' | 'refused' | 'lost';
+  readonly reason: string;
+  readonly retryAfterSeconds?: number | undefined;
+  /** With `busy`: the executor holds as many sessions as it may. */
+  readonly isFull?: true;
+}
+
+/** A plan, a turn, or an action that no agent has proposed. Each has its own session on each server. */
+export interface SessionOwner {
+  readonly kind: 'plan' | 'turn' | 'action';
+  readonly name: string;
+  /** The workflow ID of its agent, or else the ID of the action. */
+  readonly agentId: string;
+}
+
+export interface OwnedCall {
+  readonly server: string;
+  readonly owner: SessionOwner;
+  readonly callId: string;
+  readonly isAction: boolean;
+  /** An earlier call, whose session is the only one that this call may use. */
+  readonly after?: string | undefined;
+}
+
+/** One call's use of a session. */
+export interface ToolSession {
+  /** Connects if necessary, and compares the tool with its pin. Never rejects. */
+  findObstacle(tool: string): Promise<ToolObstacle | undefined>;
+  /** Sends one call, unless it can't start by `beginByMs`. Throws `MissingWorker` if it may be sent later. */
+  callTool(kind: McpKind, input: JsonObject, attempt: EffectAttempt): Promise<ExecutionResult>;
+  /** Only returns an obstacle if the session is lost. Never rejects. */
+  read(tool: string, input: JsonObject): Promise<CalledRead | ToolObstacle>;
+  isLost(): boolean;
+  /** Lets the session be closed. */
+  leave(): void;
+}
+
+/** An executor's sessions with the configured MCP servers. */
+export interface ToolServers {
+  readonly executorId: string;
+  /** Returns why a tool can't be called as it was pinned. A server that is only busy is no obstacle. */
+  checkTool(kind: McpKind): Promise<string | undefined>;
+  /** A remote server only shows this in its handshake, so it's false until then. */
+  isStateless(server: string): boolean;
+  /** Returns the session that all calls share if the server is stateless, or why that isn't known yet. */
+  joinShared(server: string, hasOwnSession: boolean): Promise<ToolSession | ToolObstacle | undefined>;
+  /** Takes a place among the executor's sessions, but doesn't connect yet. */
+  joinOwn(call: OwnedCall): ToolSession | ToolObstacle;
+}

@@ -1,0 +1,136 @@
+// Many MCP servers remember something between calls, such as a page or an account. So each plan and each turn has its
+// own session on each server, and a call only runs in the session of the calls before it.
+//
+// The sessions themselves only exist in one executor's memory, which also knows the calls that each has had. The agent's
+// record says which executor that is, and which earlier call a session must have had. If the record is wrong, as after a
+// restore, the executor finds no such session and nothing runs.
+import type { AgentLifecycle } from './agent-lifecycle.ts';
+import { findCurrentStep, type CurrentStep } from '../plan/progress.ts';
+import { isAgentClosed, type AgentRecord, type AgentSessions, type HistoryPoint } from './record.ts';
+
+export interface AgentCall {
+  readonly server: string;
+  /** An action's ID, or the key of a read's event. */
+  readonly callId: string;
+  /** Where a workflow has started the call's event. */
+  readonly sentAt?: HistoryPoint | undefined;
+}
+
+export type SessionNeed =
+  | { readonly is: 'lost' }
+  | { readonly is: 'passed_over'; readonly step: number }
+  | {
+      readonly is: 'session';
+      readonly owner: string;
+      readonly executor: string | undefined;
+      readonly after: string | undefined;
+    };
+
+export function findSessionNeed(agent: AgentRecord, call: AgentCall): SessionNeed {
+  const { server, callId } = call;
+  const step = findOwnStep(agent, callId);
+  const owner = nameOwner(agent, step);
+  const { executor, firstCalls } = selectSessions(agent, owner) ?? {};
+  if (step === undefined) {
+    if (precedesLoss(agent, call)) return { is: 'lost' };
+    return { is: 'session', owner, executor, after: firstCalls?.[server]?.find((each) => each !== callId) };
+  }
+
+  const earlier = listEarlierSteps(agent, step, server);
+  const passed = earlier.find(({ number }) => agent.planProgress?.passedOver?.includes(number));
+  if (passed !== undefined) return { is: 'passed_over', step: passed.number };
+  return { is: 'session', owner, executor, after: earlier.at(-1)?.actionId };
+}
+
+export function isPlanStep(agent: AgentRecord, callId: string): boolean {
+  return findOwnStep(agent, callId) !== undefined;
+}
+
+/** Returns whether the call's plan or turn has had a session of its own on the server. */
+export function hasOwnSession(agent: AgentRecord, { server, callId }: AgentCall): boolean {
+  const sessions = selectSessions(agent, nameOwner(agent, findOwnStep(agent, callId)));
+  return (sessions?.firstCalls[server] ?? sessions?.losses?.[server]) !== undefined;
+}
+
+/** Returns the same record if there is nothing new to store. */
+export function addSessionCall(agent: AgentRecord, { server, callId }: AgentCall, executor: string): AgentRecord {
+  const step = findOwnStep(agent, callId);
+  const owner = nameOwner(agent, step);
+  const sessions = selectSessions(agent, owner) ?? { owner, executor, firstCalls: {} };
+  const known = sessions.firstCalls[server] ?? [];
+  // With two, each of a turn's calls finds one that isn't itself. A step finds it in its plan.
+  const isKnown = known.includes(callId) || known.length >= (step === undefined ? 2 : 1);
+  if (isKnown && sessions.executor === executor) return agent;
+  const firstCalls = { ...sessions.firstCalls, [server]: isKnown ? known : [...known, callId] };
+  return { ...agent, sessions: { ...sessions, executor, firstCalls } };
+}
+
+/**
+ * Lets a turn start a new session, but not with the calls that the agent has made before it could know of the loss.
+ * `toldAt` is where the history of a read's sender has got to.
+ */
+export function recordSessionLoss(changing: AgentLifecycle, call: AgentCall, toldAt?: HistoryPoint): void {
+  const { agent } = changing;
+  const { server, callId } = call;
+  const sessions = selectSessions(agent, nameOwner(agent, undefined));
+  if (sessions === undefined || isPlanStep(agent, callId) || precedesLoss(agent, call)) return;
+  const { [server]: _lost, ...firstCalls } = sessions.firstCalls;
+  const before = sessions.losses?.[server];
+  const calls = [...new Set([...(before?.calls ?? []), ...(agent.program?.waitsFor ?? []), callId])];
+  const losses = { ...sessions.losses, [server]: { calls, toldAt: toldAt ?? before?.toldAt } };
+  changing.agent = { ...agent, sessions: { ...sessions, firstCalls, losses } };
+}
+
+/** A proposal that was made together with a read may only arrive after that read has found the loss. */
+export function markIfBeforeLoss(agent: AgentRecord, call: AgentCall): AgentRecord {
+  const { sessions } = agent;
+  const loss = sessions?.losses?.[call.server];
+  if (sessions === undefined || loss === undefined || !precedesLoss(agent, call)) return agent;
+  const losses = { ...sessions.losses, [call.server]: { ...loss, calls: [...loss.calls, call.callId] } };
+  return { ...agent, sessions: { ...sessions, losses } };
+}
+
+export function hasLostSession(agent: AgentRecord, server: string): boolean {
+  return selectSessions(agent, nameOwner(agent, undefined))?.losses?.[server] !== undefined;
+}
+
+/** Returns whether a plan or a turn may still make calls on this executor. */
+export function isSessionNeeded(agent: AgentRecord | undefined, owner: string, executor: string): boolean {
+  if (agent === undefined || isAgentClosed(agent) || selectSessions(agent, owner)?.executor !== executor) return false;
+  const step = findCurrentStep(agent);
+  const isTurnClosed = agent.workflowTurn !== undefined && agent.workflowTurn.clock === undefined;
+  return owner === nameOwner(agent, step) && (step !== undefined || !isTurnClosed);
+}
+
+function precedesLoss(agent: AgentRecord, { server, callId, sentAt }: AgentCall): boolean {
+  const { calls = [], toldAt } = selectSessions(agent, nameOwner(agent, undefined))?.losses?.[server] ?? {};
+  if (calls.includes(callId)) return true;
+  return sentAt !== undefined && sentAt.runId === toldAt?.runId && sentAt.eventId <= toldAt.eventId;
+}
+
+function findOwnStep(agent: AgentRecord, callId: string): CurrentStep | undefined {
+  const step = findCurrentStep(agent);
+  return step?.actionId === callId ? step : undefined;
+}
+
+/** A program that starts again gets the stored outcomes of its proposals, so all of its turns count as one. */
+function nameOwner({ workflowTurn }: AgentRecord, step: CurrentStep | undefined): string {
+  if (step !== undefined) return `plan/${step.planId}`;
+  return workflowTurn === undefined ? 'program' : `turn/${workflowTurn.number}`;
+}
+
+function selectSessions({ sessions }: AgentRecord, owner: string): AgentSessions | undefined {
+  return sessions?.owner === owner ? sessions : undefined;
+}
+
+function listEarlierSteps(
+  { stepList, planProgress }: AgentRecord,
+  current: CurrentStep,
+  server: string,
+): { readonly number: number; readonly actionId: string }[] {
+  return (stepList?.steps ?? []).slice(0, current.number - 1).flatMap(({ step, actionId }, index) => {
+    const number = index + 1;
+    const isTicked = planProgress?.skip.includes(number) !== true;
+    return isTicked && step.action.kind.startsWith(`${server}/`) ? [{ number, actionId }] : [];
+  });
+}

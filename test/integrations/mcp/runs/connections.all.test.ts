@@ -1,0 +1,237 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { parseWrittenConfig } from '../../../../src/config/file.ts';
+import { PINS_FILE, type McpKind } from '../../../../src/contract/dispatch/mcp-server.ts';
+import type { JsonObject } from '../../../../src/contract/json.ts';
+import { RunServerPool } from '../../../../src/integrations/mcp/runs/servers.ts';
+import { MissingWorker } from '../../../../src/kinds/kind.ts';
+import type { ToolSession } from '../../../../src/kinds/tool-servers.ts';
+import { isGone } from '../../../support/processes.ts';
+import { until } from '../../../support/until.ts';
+import { CRM_COMMAND, CRM_SETTINGS, pinCrm, readCrmCalls, RemoteCrm, type Refusal } from './crm.ts';
+
+function openPool(settings: object, maxSessions = 10) {
+  const folder = mkdtempSync(path.join(os.tmpdir(), 'run-connections-'));
+  writeFileSync(path.join(folder, PINS_FILE), pinCrm('crm', 'other'));
+  const server = { ...CRM_SETTINGS, ...settings };
+  const { mcpServers, kinds } = parseWrittenConfig({ mcp: { crm: server, other: server } }, folder);
+  const pool = new RunServerPool(mcpServers, { executorId: 'one', maxSessions, credentials: {}, env: process.env });
+  onTestFinished(async () => {
+    await pool.stop();
+    rmSync(folder, { recursive: true });
+  });
+  const open = (session: unknown, input: JsonObject = {}) =>
+    (session as ToolSession).callTool(kinds[0] as McpKind, input, {
+      number: 1,
+      beginByMs: Date.now() + 60_000,
+      timeoutSeconds: 60,
+    });
+  const join = (plan: string, callId: string, after?: string, name = 'crm') =>
+    pool.joinOwn({ server: name, owner: { kind: 'plan', name: plan, agentId: plan }, callId, after, isAction: true });
+  return {
+    pool,
+    folder,
+    open,
+    join,
+    joinShared: async () => (await pool.joinShared('crm', false)) as ToolSession,
+    step: async (...call: Parameters<typeof join>) => {
+      const session = join(...call) as ToolSession;
+      return open(session).finally(() => session.leave());
+    },
+  };
+}
+
+async function openRemote(settings: object = {}) {
+  const remote = await new RemoteCrm().listen();
+  onTestFinished(() => remote.close());
+  return { remote, ...openPool({ url: remote.url, ...settings }) };
+}
+
+const onCalls = (refusal: Refusal) => (message: { method: string }) =>
+  message.method === 'tools/call' ? refusal : undefined;
+
+const RESTARTS: Refusal[] = [
+  { status: 404 },
+  { status: 400 },
+  { status: 400, error: 'Bad Request: Server not initialized' },
+  { status: 400, error: 'Bad Request: No valid session ID provided' },
+];
+
+describe('a remote server that has restarted', () => {
+  it.each(RESTARTS)('is connected again for a stateless call, if it answers with %j', async (refusal) => {
+    const { remote, open, joinShared } = await openRemote({ stateless: true });
+    const session = await joinShared();
+    await open(session);
+    remote.unknownSession = refusal;
+    remote.sessions.clear();
+
+    await expect(open(session)).rejects.toThrow(MissingWorker);
+    expect(await open(session)).toHaveProperty('happened');
+    remote.sessions.clear();
+    expect(await session.read('show', {})).toMatchObject({ outcome: 'read' });
+    expect(remote.calls).toHaveLength(3);
+  });
+
+  it.each(RESTARTS)(
+    'gets no step that was already claimed for its old session, if it answers with %j',
+    async (refusal) => {
+      const { remote, open, join, step } = await openRemote();
+      await step('anna', 'first');
+      const session = join('anna', 'second', 'first') as ToolSession;
+      expect(await session.findObstacle('open')).toBeUndefined();
+      remote.unknownSession = refusal;
+      remote.sessions.clear();
+
+      for (let attempt = 0; attempt < 2; attempt += 1)
+        expect(await open(session)).toEqual({ failed: expect.stringContaining('has forgotten') });
+      expect(remote.calls).toHaveLength(1);
+    },
+  );
+
+  it("is replaced for a plan's first step", async () => {
+    const { remote, open, join } = await openRemote();
+    const session = join('anna', 'first') as ToolSession;
+    await session.findObstacle('open');
+    remote.sessions.clear();
+
+    await expect(open(session)).rejects.toThrow(MissingWorker);
+    expect(await open(session)).toHaveProperty('happened');
+  });
+
+  it("doesn't get a call in the shared session once it has started to issue session IDs", async () => {
+    const { remote, open, joinShared } = await openRemote();
+    remote.issuesSessions = false;
+    const session = await joinShared();
+    remote.issuesSessions = true;
+
+    await expect(open(session)).rejects.toThrow(MissingWorker);
+    expect(await open(session)).toHaveProperty('failed');
+    expect(await joinShared()).toBeUndefined();
+    expect(remote.calls).toEqual([]);
+  });
+});
+
+describe("a plan's remote session", () => {
+  it('outlasts an outage of the network or a gateway', async () => {
+    const { remote, join, step } = await openRemote();
+    await step('anna', 'first');
+    const check = () => (join('anna', 'second', 'first') as ToolSession).findObstacle('open');
+    remote.refuse = () => ({ status: 503 });
+    expect(await check()).toMatchObject({ cause: 'busy' });
+    remote.refuse = () => undefined;
+    remote.close();
+    expect(await check()).toMatchObject({ cause: 'busy' });
+    await remote.listen();
+    await until('the server', async () => (await check()) === undefined);
+    await step('anna', 'second', 'first');
+
+    expect(remote.calls.map(({ session }) => session)).toEqual([...remote.sessions.keys(), ...remote.sessions.keys()]);
+  });
+
+  it.each([{}, { error: 'Slow down' }])('waits as long as a 429 asks, with the body %j', async (body) => {
+    const { remote, step } = await openRemote();
+    remote.refuse = onCalls({ status: 429, headers: { 'Retry-After': '20' }, ...body });
+
+    await expect(step('anna', 'first')).rejects.toMatchObject({ name: 'MissingWorker', holdSeconds: 20 });
+  });
+
+  it.each<Refusal>([
+    { status: 503, headers: { 'Retry-After': '1' } },
+    { status: 500, error: 'Too many requests, try again' },
+    { status: 200, error: 'HTTP 429: rate limit exceeded, try again' },
+  ])('never offers a call again after %j', async (refusal) => {
+    const { remote, step } = await openRemote();
+    remote.refuse = onCalls(refusal);
+
+    await expect(step('anna', 'first')).rejects.toMatchObject({ name: 'Error' });
+  });
+
+  it('survives a call that its server refuses with 400', async () => {
+    const { remote, step } = await openRemote();
+    await step('anna', 'first');
+    remote.refuse = onCalls({ status: 400, error: 'No such customer' });
+    expect(await step('anna', 'second', 'first')).toEqual({ failed: 'No such customer.' });
+    remote.refuse = () => undefined;
+
+    expect(await step('anna', 'third', 'first')).toHaveProperty('happened');
+  });
+});
+
+describe('a local server that hangs', () => {
+  it('is replaced', async () => {
+    const { folder, joinShared } = openPool({ command: CRM_COMMAND, stateless: true, timeoutSeconds: 1 });
+    const session = await joinShared();
+    await session.findObstacle('show');
+
+    expect(await session.read('show', { fault: 'hang' })).toMatchObject({ outcome: 'failed' });
+    expect(await session.findObstacle('show')).toBeUndefined();
+    await until("the old process's end", () => isGone(Number(readCrmCalls(folder)[0]?.session)));
+  });
+
+  it("isn't ended while an action's answer may still arrive", async () => {
+    const { folder, open, joinShared } = openPool({ command: CRM_COMMAND, stateless: true, timeoutSeconds: 1 });
+    const session = await joinShared();
+    const opening = open(session, { until: 'gate' });
+    const pid = Number((await until('the call', () => readCrmCalls(folder)[0])).session);
+    process.kill(pid, 'SIGSTOP');
+    await session.read('show', {});
+    await open(session);
+    process.kill(pid, 'SIGCONT');
+    writeFileSync(path.join(folder, 'gate'), '');
+
+    expect(await opening).toHaveProperty('happened');
+    expect(new Set(readCrmCalls(folder).map((call) => call.session)).size).toBe(2);
+    await until("the old process's end", () => isGone(pid));
+  });
+});
+
+describe("an executor's sessions", () => {
+  it("don't include one for a plan whose earlier step ran before the upgrade, or before a restore", async () => {
+    const { join, step } = await openRemote();
+    expect(join('anna', 'second', 'first')).toMatchObject({ cause: 'lost' });
+    await step('anna', 'first');
+
+    expect(join('anna', 'third', 'second')).toMatchObject({ cause: 'lost' });
+  });
+
+  it('are limited, but only for a plan that holds none', async () => {
+    const remote = await new RemoteCrm().listen();
+    onTestFinished(() => remote.close());
+    const { pool, join, step } = openPool({ url: remote.url }, 1);
+    await pool.joinShared('crm', false);
+    await step('anna', 'first');
+
+    expect(join('bert', 'first')).toMatchObject({ cause: 'busy', isFull: true });
+    expect(await step('anna', 'second', undefined, 'other')).toHaveProperty('happened');
+    await pool.closeUnneeded(async () => false);
+    expect(await step('bert', 'first')).toHaveProperty('happened');
+  });
+
+  it("don't include one for a plan whose first step has to wait", async () => {
+    const { remote, join } = await openRemote();
+    const session = join('anna', 'first') as ToolSession;
+    await session.findObstacle('open');
+    expect(remote.sessions.size).toBe(1);
+    session.leave();
+
+    await until("the session's end", () => remote.sessions.size === 0);
+  });
+
+  it('are closed after an hour without a call', async () => {
+    const { pool, join, step } = await openRemote();
+    await step('anna', 'first');
+    const startMs = Date.now();
+    onTestFinished(() => void vi.useRealTimers());
+    const joinAfter = async (minutes: number) => {
+      vi.useFakeTimers({ toFake: ['Date'], now: startMs + minutes * 60_000 });
+      await pool.closeUnneeded(async () => true);
+      const joined = join('anna', 'second', 'first');
+      if ('leave' in joined) joined.leave();
+      return 'cause' in joined ? joined.cause : 'open';
+    };
+
+    expect([await joinAfter(59), await joinAfter(61)]).toEqual(['open', 'lost']);
+  });
+});

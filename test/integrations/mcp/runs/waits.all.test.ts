@@ -1,0 +1,129 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { checkWaitingActions } from '../../../../src/cli/setup/doctor-waits.ts';
+import { until } from '../../../support/until.ts';
+import type { Run } from '../../../workflows/workflow-agent/world.ts';
+import { act, CrmWorld, show, someone } from './crm-world.ts';
+import { CRM_COMMAND, RemoteCrm } from './crm.ts';
+
+const world = new CrmWorld();
+const remote = new RemoteCrm();
+beforeAll(async () => {
+  await remote.listen();
+  const servers = { crm: { command: CRM_COMMAND }, web: { url: remote.url, stateless: true, timeoutSeconds: 2 } };
+  await world.openCrm(servers, [remote], { env: { MANDATE_MAX_MCP_SESSIONS: '1' } });
+});
+afterEach(() => void (remote.refuse = () => undefined));
+afterAll(async () => {
+  await world.close();
+  remote.close();
+});
+
+/** Answers the first calls with 429, and returns the times of all calls. */
+function limitCalls(count: number, seconds: number): number[] {
+  const times: number[] = [];
+  remote.refuse = ({ method }) =>
+    method === 'tools/call' && times.push(Date.now()) <= count
+      ? { status: 429, headers: { 'Retry-After': String(seconds) } }
+      : undefined;
+  return times;
+}
+
+async function approve(...steps: ReturnType<typeof act>[]): Promise<Run> {
+  const run = await world.plan(...steps);
+  await run.decide('approve');
+  return run;
+}
+
+async function expectCompletion(run: Run): Promise<void> {
+  (await run.next()).finish();
+  expect(await run.result()).toMatchObject({ status: 'completed', warnings: [] });
+}
+
+const diagnose = async () => (await checkWaitingActions(world.mandate.config)).map(({ detail }) => detail);
+
+describe('an approved step', () => {
+  it('waits as long as its server asks, for more attempts and longer than its timeout', async () => {
+    const by = someone();
+    const times = limitCalls(3, 2);
+    await expectCompletion(await approve(act('web/open', { by }), act('web/close', { by })));
+
+    expect(times[1]! - times[0]!).toBeGreaterThanOrEqual(2_000);
+    expect(world.describeCalls(by)).toEqual(['open default', 'close default']);
+    expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+  });
+
+  it("waits for a server that can't be reached, and doctor names it", async () => {
+    const by = someone();
+    const run = await world.plan(act('web/open', { by }));
+    remote.close();
+    await run.decide('approve');
+    await world.waitForDeferral(run);
+
+    expect(await diagnose()).toEqual([expect.stringContaining('The MCP server web cannot be reached')]);
+    await remote.listen();
+    await expectCompletion(run);
+    expect(await diagnose()).toEqual([]);
+  });
+
+  it("waits without a claim for a server that doesn't start", async () => {
+    const broken = path.join(world.folder, 'broken');
+    const run = await world.plan(act('crm/open', { by: someone() }));
+    writeFileSync(broken, '');
+    await run.decide('approve');
+
+    expect(await world.waitForDeferral(run)).toMatchObject({ status: 'approved', deferred: { awaits: 'worker' } });
+    rmSync(broken);
+    await expectCompletion(run);
+  });
+
+  it('alerts operators to a long wait, which a pause ends without another attempt', async () => {
+    const times = limitCalls(1, 3_600);
+    const run = await approve(act('web/select', { by: someone() }));
+    await world.waitForDeferral(run);
+    const alert = await until('the alert', async () =>
+      (await run.entries('notification.sent')).find((each) => each['class'] === 'worker_missing'),
+    );
+    await world.client.operate(run.id, { order: 'pause', by: 'olga' });
+    await run.action('completed_with_error');
+
+    expect(alert).toBeDefined();
+    expect(await diagnose()).toEqual([]);
+    expect(times).toHaveLength(1);
+  });
+
+  it("fails if its approval would expire before the server's wait ends", async () => {
+    limitCalls(1, 3_600);
+    const run = await world.start({
+      stage: { actions: [{ kind: 'web/reserve', approval: 'rules', ttlSeconds: 600 }] },
+    });
+    const { results } = await (await run.next()).step(act('web/reserve', { name: 'anna' }));
+
+    expect(JSON.stringify(results)).toContain('would expire before the next one');
+  });
+});
+
+describe('at the limit of its executor', () => {
+  it("a step waits before its claim, and a read without using up its turn's time", async () => {
+    const [by, reader] = [someone(), someone()];
+    const [gate, proceed] = world.createGate();
+    const waiting = await world.plan(act('crm/open', { by }));
+    const holder = await approve(act('crm/open', { by: `${by} first`, until: gate }));
+    await world.waitForCall(`${by} first`);
+    const reading = await world.startRun();
+    const shown = (await reading.next()).step(show('crm', { by: reader }));
+    await waiting.decide('approve');
+
+    expect(await world.waitForDeferral(waiting)).toMatchObject({ status: 'approved' });
+    await until('a stopped clock', async () => {
+      const clock = (await world.mandate.store.agents.get(reading.agentId))?.workflowTurn?.clock;
+      return clock !== undefined && 'leftMs' in clock;
+    });
+    expect([...world.listCalls(by), ...world.listCalls(reader)]).toEqual([]);
+    proceed();
+    (await shown).finish();
+    await Promise.all([holder, waiting].map(expectCompletion));
+    expect(world.describeCalls(reader)).toEqual(['show default']);
+  });
+});
