@@ -3,7 +3,7 @@ import { isRecord } from './own-value.ts';
 type Fields = Readonly<Record<string, unknown>>;
 
 // Up to two words that say what has failed. In "Resolved error: …" or "Marked as failed", nothing has.
-const SUBJECT = String.raw`(?:(?!(?:no|not|without|set|sent|as)\b|(?!un)[a-z]+[a-df-z]ed\b)[a-z]+ ){0,2}`;
+const SUBJECT = String.raw`(?:(?!(?:no|none|nothing|not|without|set|sent|as)\b|(?!un)[a-z]+[a-df-z]ed\b)[a-z]+ ){0,2}`;
 const ANNOUNCEMENTS = [
   String.raw`${SUBJECT}[\w.]*(?:error|exception|failure)(?: \S*\d| ?\([^)]*\))? ?(?:[:!\]\n]|- |\.?$)`,
   String.raw`${SUBJECT}(?:error|exception) (?:has )?(?:occurred|while|during|when|from)\b`,
@@ -14,12 +14,14 @@ const ANNOUNCEMENTS = [
   String.raw`(?:unable to|could not|couldn't|cannot|can't) `,
   String.raw`fatal:|traceback \(most recent`,
 ];
-// It may follow an emoji or Markdown. "Failed: 0" is a count.
-const ANNOUNCED_ERROR = new RegExp(String.raw`^[^\w"'{]*(?!\w+: 0\b)(?:${ANNOUNCEMENTS.join('|')})`, 'i');
+// "Rows failed: 0" and "error: null" report that there was none.
+const NONE = String.raw`(?:\w+ ){0,2}\w+: (?:0\b(?!\.\d)|(?:null|none|false|\[\])\s*(?:[\n,]|$))`;
+// It may follow an emoji or Markdown, but no word of any script.
+const ANNOUNCED_ERROR = new RegExp(String.raw`^[^\p{L}\d_"'{]*(?!${NONE})(?:${ANNOUNCEMENTS.join('|')})`, 'iu');
 const ANNOUNCEMENT_LENGTH = 200;
 
 const EXPLANATIONS = ['message', 'error', 'errors', 'detail', 'code'];
-const OWN_ID = /^id$|(?<!request|trace|correlation|error)(?:_id|Id)$/;
+const OWN_ID = /^(?:id|number)$|(?<!request|trace|correlation|error)(?:_id|Id)$/;
 
 /** Returns whether a result looks like an error, although nothing marks it. A guess never shows that nothing happened. */
 export function looksLikeError(result: unknown): boolean {
