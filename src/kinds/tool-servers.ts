@@ -36,11 +36,16 @@ export interface OwnedCall {
   readonly after?: string | undefined;
 }
 
+/** Thrown by a call that wasn't sent, because its session has ended. */
+export class LostSession extends Error {
+  override readonly name = 'LostSession';
+}
+
 /** One call's use of a session. */
 export interface ToolSession {
   /** Connects if necessary, and compares the tool with its pin. Never rejects. */
   findObstacle(tool: string): Promise<ToolObstacle | undefined>;
-  /** Sends one call, unless it can't start by `beginByMs`. Throws `MissingWorker` if it may be sent later. */
+  /** Sends one call, unless it can't start by `beginByMs`. Throws `LostSession`, or `MissingWorker` to be sent later. */
   callTool(kind: McpKind, input: JsonObject, attempt: EffectAttempt): Promise<ExecutionResult>;
   /** Only returns an obstacle if the session is lost. Never rejects. */
   read(tool: string, input: JsonObject): Promise<CalledRead | ToolObstacle>;
@@ -56,6 +61,8 @@ export interface ToolServers {
   checkTool(kind: McpKind): Promise<string | undefined>;
   /** A remote server only shows this in its handshake, so it's false until then. */
   isStateless(server: string): boolean;
+  /** Whether it's stateless without being configured so. */
+  isSessionless(server: string): boolean;
   /** Returns the session that all calls share if the server is stateless, or why that isn't known yet. */
   joinShared(server: string, hasOwnSession: boolean): Promise<ToolSession | ToolObstacle | undefined>;
   /** Takes a place among the executor's sessions, but doesn't connect yet. */

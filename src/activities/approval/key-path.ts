@@ -1,6 +1,12 @@
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { ActionRequest } from '../../policy/approval/request-state.ts';
-import { explainAlreadyDone, isInFlight, pickKeyHolder, toKeyError } from '../../policy/dispatch/action-key.ts';
+import {
+  explainAlreadyDone,
+  isInFlight,
+  isStalled,
+  pickKeyHolder,
+  toKeyError,
+} from '../../policy/dispatch/action-key.ts';
 import type { DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
 import type { Store } from '../../store/open.ts';
 import type { ApprovalPath } from './request-deps.ts';
@@ -18,7 +24,8 @@ export async function findUsedKeyPath(
   if (digests.key === undefined) return undefined;
   // A reopened step holds the key itself, so it only waits for an action that has started.
   const statuses = isReopened ? ['executing', 'completed'] : ['approved', 'executing', 'completed'];
-  const holder = pickKeyHolder(await claims.listDuplicates(draft.id, digests, statuses));
+  const others = await claims.listDuplicates(draft.id, digests, statuses);
+  const holder = pickKeyHolder(others.filter((other) => !isStalled(other.draft)));
   return holder && toTakenKeyPath(draft, digests, holder, true);
 }
 

@@ -1,11 +1,11 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { retryDelayMs } from '../../contract/retry.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { ExecutionFailure, ExecutionResult } from '../../kinds/define-kind.ts';
 import { MissingWorker } from '../../kinds/kind.ts';
+import { LostSession } from '../../kinds/tool-servers.ts';
 import { abortAfter } from '../../lib/abort-after.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
-import { BEGIN_WITHIN_MS, type ActivityLink } from './activity-link.ts';
+import { BEGIN_WITHIN_MS, sleepUntil, type ActivityLink } from './activity-link.ts';
 import { createAttemptEntry, type AttemptEntry } from './attempt-log.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
@@ -18,19 +18,20 @@ import {
   findStopReason,
   SUSPENDED,
 } from './retry-obstacle.ts';
-import { isWaitOver, showServerWait } from './server-wait.ts';
+import { waitForServer } from './server-wait.ts';
 
 // An attempt that the timeout cuts short turns a certain failure into an unknown outcome. A retry therefore needs at
 // least this long, or as long as the previous attempt took.
 const MIN_ATTEMPT_MS = 1_000;
 // The retry policy doesn't apply to an activity that no worker has taken. It's offered until the claim's time is up.
 const NEXT_OFFER_MS = 1_000;
-const CHECK_STOPS_EVERY_MS = 5_000;
 
 export interface LastAttempt {
   readonly result: ExecutionResult;
   /** For a temporary failure, a sentence that says why there was no further attempt. */
   readonly whyNoRetry?: string;
+  /** Set if an MCP call wasn't sent, because its session has ended. */
+  readonly isSessionLost?: boolean;
 }
 
 interface NextAttempt {
@@ -58,15 +59,21 @@ export async function runAttempts(claimed: ClaimedDraft, deps: ExecutorDeps, lin
   let failures = 0;
   for (let number = 1; ; number += 1) {
     const startedMs = Date.now();
-    const { missingWorker = false, ...result } = await runAttempt(claimed, number, attempt, deps, link);
-    if (!isTemporary(result)) return { result };
+    const {
+      missingWorker = false,
+      isSessionLost = false,
+      ...result
+    } = await runAttempt(claimed, number, attempt, deps, link);
+    if (!isTemporary(result)) return { result, isSessionLost };
 
     const failed = { number, failure: result, startedMs, endedMs: Date.now() };
     if (!missingWorker) failures += 1;
     if (failures >= retry.attempts) return number === 1 ? { result } : giveUp(failed);
-    const offerMs = claimed.session === undefined ? NEXT_OFFER_MS : retryDelayMs(retry, number);
-    const delayMs = missingWorker ? offerMs : retryDelayMs(retry, failures);
-    const next = await prepareRetry(failed, delayMs, claimed, deps, link).catch(describeFailedCheck);
+    const delayMs = missingWorker ? NEXT_OFFER_MS : retryDelayMs(retry, failures);
+    const next =
+      claimed.session === undefined
+        ? await prepareRetry(failed, delayMs, claimed, deps, link).catch(describeFailedCheck)
+        : await prepareNextCall(failed, claimed, deps, link);
     if (typeof next === 'string') return giveUp(failed, next);
     attempt = next;
   }
@@ -83,7 +90,7 @@ async function runAttempt(
   { entry, beginByMs }: NextAttempt,
   deps: ExecutorDeps,
   link: ActivityLink,
-): Promise<ExecutionResult & { readonly missingWorker?: boolean }> {
+): Promise<ExecutionResult & { readonly missingWorker?: boolean; readonly isSessionLost?: boolean }> {
   const { draft, action, timeoutSeconds, session } = claimed;
   const dueMs = getAttemptDueMs(claimed);
   const signal = abortAfter(Math.max(dueMs - Date.now(), 0));
@@ -94,6 +101,7 @@ async function runAttempt(
   const result = await running.catch(async (error: unknown) => {
     if (error instanceof MissingWorker)
       return { failed: error.message, temporary: true, holdSeconds: error.holdSeconds, missingWorker: true };
+    if (error instanceof LostSession) return { failed: error.message, isSessionLost: true };
     if (isLogged) await entry.saveEnd('unknown', errorMessage(error));
     throw error;
   });
@@ -101,6 +109,19 @@ async function runAttempt(
   if (!isLogged && !isTemporary(result)) return result;
   await ('failed' in result ? entry.saveEnd('failed', result.failed) : entry.saveEnd('ok'));
   return result;
+}
+
+/** An MCP call is only attempted again if its server hasn't taken it. */
+function prepareNextCall(
+  { number, failure }: FailedAttempt,
+  claimed: ClaimedDraft,
+  deps: ExecutorDeps,
+  link: ActivityLink,
+): Promise<NextAttempt | string> {
+  return waitForServer(failure, retryDelayMs(claimed.action.retry, number), { claimed, deps, link }, () => {
+    const waited = { number, failure: { failed: failure.failed }, startedMs: Date.now(), endedMs: Date.now() };
+    return prepareRetry(waited, 0, claimed, deps, link);
+  });
 }
 
 /** Waits until the next attempt may start. Returns a reason instead if it must not start. */
@@ -127,12 +148,7 @@ async function prepareRetry(
   for (;;) {
     const tooLate = findLateStart(claimed, retryAtMs, neededMs);
     if (tooLate !== undefined) return tooLate;
-    if (claimed.session === undefined) await sleepUntil(retryAtMs, link);
-    else if (!(await waitForServer(claimed, sanitizeError(failure.failed), retryAtMs, deps, link))) {
-      const obstacle = await findRetryObstacle(claimed, Date.now() + BEGIN_WITHIN_MS, deps, link);
-      if (obstacle !== undefined) return obstacle;
-      continue;
-    }
+    await sleepUntil(retryAtMs, link);
     // The provider may have asked another action to wait in the meantime.
     const pauseEndMs = (await store.limits.findProviderPauseEndMs(provider)) ?? 0;
     if (pauseEndMs <= Date.now() || findInterruption(link) !== undefined) break;
@@ -153,31 +169,6 @@ async function prepareRetry(
   if (lastObstacle === undefined) return { entry, beginByMs };
   await entry.saveEnd('failed', `Not started, because ${lastObstacle}.`);
   return lastObstacle;
-}
-
-/** Returns false if something may have ended the action before that time. */
-async function waitForServer(
-  claimed: ClaimedDraft,
-  reason: string,
-  untilMs: number,
-  deps: ExecutorDeps,
-  link: ActivityLink,
-): Promise<boolean> {
-  await showServerWait(claimed, reason, untilMs, deps);
-  for (;;) {
-    await sleepUntil(Math.min(untilMs, Date.now() + CHECK_STOPS_EVERY_MS), link);
-    if (Date.now() >= untilMs || findInterruption(link) !== undefined) return true;
-    if (await isWaitOver(claimed, deps, link)) return false;
-  }
-}
-
-/** Returns early if the activity is cancelled or the worker shuts down. */
-async function sleepUntil(timeMs: number, { shuttingDown, cancelled }: ActivityLink): Promise<void> {
-  const signal = AbortSignal.any([shuttingDown, cancelled]);
-  // Timers can fire a little early, and they stand still while the computer sleeps.
-  while (Date.now() < timeMs && !signal.aborted) {
-    await sleep(Math.min(timeMs - Date.now(), 1_000), undefined, { signal }).catch(() => undefined);
-  }
 }
 
 function giveUp(failed: FailedAttempt, reason?: string): LastAttempt {

@@ -3,7 +3,13 @@ import type { Draft } from '../../contract/dispatch/draft.ts';
 import { parseActionWithItsKind, type ReadyAction } from '../../kinds/table.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import { digestGist } from '../../policy/call/remarks.ts';
-import { OPEN_OR_DONE, STARTED_STATUSES, digestKey, pickKeyHolder } from '../../policy/dispatch/action-key.ts';
+import {
+  OPEN_OR_DONE,
+  STARTED_STATUSES,
+  digestKey,
+  isStalled,
+  pickKeyHolder,
+} from '../../policy/dispatch/action-key.ts';
 import { readAdjustmentsField } from '../../policy/dispatch/adjustments.ts';
 import { currentAction, isBeforeClaim, type DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
 import { toRuleInput } from '../../policy/dispatch/ruling.ts';
@@ -38,11 +44,12 @@ export async function findKeyHolder(
   { key }: DuplicateDigests,
   isReopened: boolean,
   { claims }: Pick<Store, 'claims'>,
+  isStep = false,
 ): Promise<ActionRequest | undefined> {
   if (key === undefined) return undefined;
   // Two actions that were opened together would refuse each other when both are sent for approval.
   const others = await claims.listDuplicates(draftId, { key }, isReopened ? STARTED_STATUSES : OPEN_OR_DONE);
-  return pickKeyHolder(others);
+  return pickKeyHolder(others.filter(({ draft }) => !(isStep && isStalled(draft))));
 }
 
 /** Includes actions that people have rejected, so that rewording one doesn't get around them. */

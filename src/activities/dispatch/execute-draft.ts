@@ -27,6 +27,7 @@ import { getAttemptDueMs, runAttempts, type LastAttempt } from './attempts.ts';
 import { claimDraft, type ClaimedDraft } from './claim-draft.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
+import { saveActionSessionLoss } from './session-at-claim.ts';
 import { recordOutcome } from './settle-outcome.ts';
 
 // Added to the effect's own timeout. The sum stays within the activity's margin of 30 seconds.
@@ -74,7 +75,7 @@ async function executeInTime(claimed: ClaimedDraft, deps: ExecutorDeps, link: Ac
 /** Retries until the effect's timeout has passed, so that a known outcome survives a short outage of the database. */
 async function recordOutcomeWithRetries(
   claimed: ClaimedDraft,
-  { result: acted, whyNoRetry }: LastAttempt,
+  { result: acted, whyNoRetry, isSessionLost = false }: LastAttempt,
   call: ActivityCall,
   deps: ExecutorDeps,
 ): Promise<RequestProgress> {
@@ -87,7 +88,9 @@ async function recordOutcomeWithRetries(
   const giveUpAt = Math.max(getAttemptDueMs(claimed), Date.now()) + SETTLE_MS;
   const isInTime = (): boolean => Date.now() < giveUpAt;
   try {
-    const source = { kind: 'attempt', provider, whyNoRetry } as const;
+    const source = { kind: 'attempt', provider, whyNoRetry, isSessionLost } as const;
+    // If this fails, the agent's next call finds the loss again.
+    if (isSessionLost) await saveActionSessionLoss(claimed, deps).catch(() => undefined);
     const settled = await retryWhileUnavailable(isInTime, () =>
       recordOutcome(draft, acted, source, `${call.call}/settle`, deps, written),
     );

@@ -3,6 +3,7 @@ import type { Draft } from '../../contract/dispatch/draft.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { reportClaimWithRetries, type ActivityLink } from './activity-link.ts';
 import type { Charge } from '../../store/call/budgets.ts';
+import type { Stop } from '../../store/run/stops.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import { describePause } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
@@ -11,7 +12,8 @@ import { judgeByRules } from './rules-at-claim.ts';
 
 // Each reason in this file continues the sentence "Gave up after 2 attempts, because".
 export const SUSPENDED = 'the executor was suspended or delayed for too long';
-const UNCONFIRMED = 'the executor could not confirm its claim with Temporal';
+export const ACTION_CANCELLED = 'the action was cancelled';
+export const UNCONFIRMED = 'the executor could not confirm its claim with Temporal';
 
 export function findInterruption({ shuttingDown, cancelled }: ActivityLink): string | undefined {
   if (shuttingDown.aborted) return 'the executor was shutting down';
@@ -56,11 +58,11 @@ async function askTemporal(
 ): Promise<string | undefined> {
   if (!(await reportClaimWithRetries(link, version, untilMs))) return UNCONFIRMED;
   if ((await checkProposingRun(approved, deps)) !== undefined) return `run ${draft.run} has ended`;
-  return (await link.isCancelRequested()) ? 'the action was cancelled' : findInterruption(link);
+  return (await link.isCancelRequested()) ? ACTION_CANCELLED : findInterruption(link);
 }
 
 async function askDatabase(
-  { draft, action, approved, version, written }: ClaimedDraft,
+  { draft, action, approved, version, written, session }: ClaimedDraft,
   deps: ExecutorDeps,
 ): Promise<string | undefined> {
   // Facts can take seconds, so stops are checked afterwards.
@@ -72,6 +74,8 @@ async function askDatabase(
   if (request.state.draft?.status !== 'executing') return 'the action was no longer recorded as running';
   const stop = await findStopReason(draft, deps);
   if (stop !== undefined) return stop;
+  // An MCP call keeps waiting until it can be judged.
+  if (session && ruled && 'result' in ruled && ruled.result === 'postponed') throw new Error(ruled.error);
   if (ruled !== undefined && 'result' in ruled) return `the rules didn't permit another (${ruled.error})`;
   const charged = (request.state.draft.charges ?? []).map(identifyCharge);
   if (ruled?.charges.some((charge) => !charged.includes(identifyCharge(charge))))
@@ -85,7 +89,10 @@ function identifyCharge({ name, part, amount, max, seconds }: Charge): string {
 
 export async function findStopReason(draft: Draft, { store }: ExecutorDeps): Promise<string | undefined> {
   const stop = await store.claims.findStopOfEffects(draft);
-  if (stop === undefined) return undefined;
+  return stop && explainStop(stop, draft);
+}
+
+export function explainStop(stop: Stop, draft: Draft): string {
   switch (stop.kind) {
     case 'revoked':
       return `agent ${draft.agent} was revoked`;

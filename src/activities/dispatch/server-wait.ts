@@ -1,38 +1,110 @@
 // A call that its MCP server hasn't taken keeps its claim, and is offered again until its approval expires. That can
-// take a day, so people have to see the wait, and a stop has to end it.
+// take a day. So people have to see the wait, and only something final ends it: a pause or an outage just extends it.
 import { randomUUID } from 'node:crypto';
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
-import { awaitServer } from '../../policy/dispatch/draft-delays.ts';
+import type { ExecutionFailure } from '../../kinds/define-kind.ts';
+import { sanitizeError } from '../../lib/without-secrets.ts';
+import { awaitServer, endServerWait } from '../../policy/dispatch/draft-delays.ts';
+import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change.ts';
-import type { ActivityLink } from './activity-link.ts';
+import { sleepUntil, type ActivityLink } from './activity-link.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { findStopReason } from './retry-obstacle.ts';
+import {
+  ACTION_CANCELLED,
+  explainStop,
+  findInterruption,
+  findLateStart,
+  SUSPENDED,
+  UNCONFIRMED,
+} from './retry-obstacle.ts';
 
 // As for a missing worker.
 const ALERT_AFTER_MS = 180_000;
+const CHECK_EVERY_MS = 5_000;
 
-/** Records that a claimed action waits until `untilMs`. A failure to do so is no reason to give it up. */
-export async function showServerWait(
-  { draft, claimedMs }: ClaimedDraft,
-  reason: string,
-  untilMs: number,
-  { store }: ExecutorDeps,
-): Promise<void> {
+interface Wait {
+  readonly claimed: ClaimedDraft;
+  readonly deps: ExecutorDeps;
+  readonly link: ActivityLink;
+}
+
+/**
+ * Waits until `prepare` permits the next attempt, and returns its result. A string from either says why there will be
+ * no further attempt.
+ */
+export async function waitForServer<Attempt extends object>(
+  { failed, holdSeconds = 0 }: ExecutionFailure,
+  delayMs: number,
+  wait: Wait,
+  prepare: () => Promise<Attempt | string>,
+): Promise<Attempt | string> {
+  const { draft, action, claimedMs } = wait.claimed;
+  const reason = sanitizeError(failed);
+  let untilMs = Date.now() + Math.max(delayMs, holdSeconds * 1_000);
+  // Other actions have to wait too, even if this process dies.
+  if (holdSeconds > 0) {
+    const until = new Date(Date.now() + holdSeconds * 1_000).toISOString();
+    await wait.deps.store.limits
+      .pauseProvider({ tool: draft.kind, provider: action.provider, until, reason })
+      .catch(() => undefined);
+  }
+  for (;;) {
+    const isLong = untilMs - claimedMs >= ALERT_AFTER_MS;
+    if (findLateStart(wait.claimed, untilMs, 0) === undefined)
+      await change(wait, (changing) => awaitServer(changing, { reason, untilMs, isLong }));
+    const end = await sleepWhileHeld(untilMs, wait);
+    if (end !== undefined) return end;
+
+    await change(wait, endServerWait);
+    const next = await prepare().catch(() => UNCONFIRMED);
+    if (typeof next !== 'string' || !(await mayPass(next, wait))) return next;
+    untilMs = Date.now() + CHECK_EVERY_MS;
+  }
+}
+
+/** Returns early, with the reason, if the action has to end. */
+async function sleepWhileHeld(firstMs: number, wait: Wait): Promise<string | undefined> {
+  const { claimed, link } = wait;
+  for (let untilMs = firstMs; ;) {
+    const end = findInterruption(link) ?? findLateStart(claimed, Math.max(untilMs, Date.now()), 0);
+    if (end !== undefined) return end;
+    await sleepUntil(Math.min(untilMs, Date.now() + CHECK_EVERY_MS), link);
+    const found = await checkHolds(wait).catch(() => Date.now() + CHECK_EVERY_MS);
+    if (typeof found === 'string') return found;
+    untilMs = Math.max(untilMs, found);
+    if (Date.now() >= untilMs) return undefined;
+  }
+}
+
+/** Returns why the action has to end, or until when it's held. */
+async function checkHolds({ claimed: { draft, action }, deps: { store }, link }: Wait): Promise<string | number> {
+  const stop = await store.claims.findStopOfEffects(draft);
+  if (stop?.kind === 'revoked') return explainStop(stop, draft);
+  if (await link.isCancelRequested()) return ACTION_CANCELLED;
+  if (stop !== undefined) return Date.now() + CHECK_EVERY_MS;
+  // The server may have asked another action to wait in the meantime.
+  return (await store.limits.findProviderPauseEndMs({ tool: draft.kind, provider: action.provider })) ?? 0;
+}
+
+/** A pause may have begun while the attempt was prepared. */
+async function mayPass(obstacle: string, wait: Wait): Promise<boolean> {
+  if (obstacle === SUSPENDED || obstacle === UNCONFIRMED) return true;
+  const found = await checkHolds(wait).catch(() => Infinity);
+  return typeof found === 'number' && found > Date.now();
+}
+
+/** The wait goes on even if it can't be shown. */
+async function change({ claimed, deps }: Wait, update: (changing: DraftLifecycle) => void): Promise<void> {
+  const { id } = claimed.draft;
   const nowMs = Date.now();
-  const wait = { reason, untilMs, isLong: untilMs - claimedMs >= ALERT_AFTER_MS };
-  await store.requests
-    .updateRequest<RequestProgress>({ id: draft.id, call: `wait/${randomUUID()}`, nowMs }, (current) => {
-      if (current === undefined) throw new Error(`Action ${draft.id} isn't in the database.`);
+  await deps.store.requests
+    .updateRequest<RequestProgress>({ id, call: `wait/${randomUUID()}`, nowMs }, (current) => {
+      // A version from before a restore must stay behind the claim's, or the next attempt wouldn't notice it.
+      if (current === undefined || current.version < claimed.version) throw new Error(`Action ${id} was restored.`);
       return current.state.draft?.status === 'executing'
-        ? buildDraftUpdate(current.state, nowMs, (changing) => awaitServer(changing, wait))
+        ? buildDraftUpdate(current.state, nowMs, update)
         : buildRequestUpdate(current.state, undefined, nowMs);
     })
     .catch(() => undefined);
-}
-
-/** Returns whether a stop or a cancellation has made the rest of a wait pointless. */
-export async function isWaitOver({ draft }: ClaimedDraft, deps: ExecutorDeps, link: ActivityLink): Promise<boolean> {
-  const answers = await Promise.allSettled([findStopReason(draft, deps), link.isCancelRequested()]);
-  return answers.some((answer) => answer.status === 'fulfilled' && Boolean(answer.value));
 }

@@ -1,5 +1,6 @@
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { McpKind } from '../../contract/dispatch/mcp-server.ts';
+import type { ReadyAction } from '../../kinds/table.ts';
 import type { ToolObstacle, ToolSession } from '../../kinds/tool-servers.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { joinSession, saveSessionLoss, type Elsewhere } from '../session/join-session.ts';
@@ -32,6 +33,16 @@ export async function openActionSession(
   if (stop !== undefined) return refuseStopped(stop, draft);
   if (ready.cause === 'lost' && proposer !== undefined) await saveSessionLoss(call, proposer, store);
   return toRefusal(ready);
+}
+
+/** For a loss that only showed when the call was sent. */
+export async function saveActionSessionLoss(
+  { draft, action }: { readonly draft: Draft; readonly action: ReadyAction },
+  { store }: ExecutorDeps,
+): Promise<void> {
+  const proposer = await store.agents.findProposingAgent(draft.id);
+  if (proposer && action.mcp)
+    await saveSessionLoss({ server: action.mcp.server.name, callId: draft.id }, proposer, store);
 }
 
 async function verifyOrLeave(session: ToolSession, tool: string): Promise<ToolSession | ToolObstacle> {

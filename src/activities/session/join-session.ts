@@ -6,20 +6,30 @@
 //   its place. A call that follows another finds no session there, and a first call opens a new one.
 //
 // An executor that only seemed dead finds its successor in the record, and closes its sessions.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { Context } from '@temporalio/activity';
 import { agentWorkflowId, executorTaskQueue } from '../../contract/ids.ts';
 import type { OwnedCall, ToolObstacle, ToolServers, ToolSession } from '../../kinds/tool-servers.ts';
+import { describeWorkflow } from '../../lib/read-workflows.ts';
+import type { Execution } from '../../policy/agent/earlier-actions.ts';
 import type { AgentRecord, HistoryPoint } from '../../policy/agent/record.ts';
 import { explainLostSession, explainPassedOverStep } from '../../policy/agent/session-text.ts';
 import {
   addSessionCall,
   findSessionNeed,
+  findSessionUse,
   hasOwnSession,
   isPlanStep,
+  markSessionless,
+  needsSession,
   recordSessionLoss,
   type AgentCall,
 } from '../../policy/agent/sessions.ts';
 import type { Store } from '../../store/open.ts';
+
+// Executors send one every ten seconds.
+const NEXT_HEARTBEAT_MS = 12_000;
 
 /** The session is on another executor, which polls this task queue. */
 export interface Elsewhere {
@@ -43,7 +53,12 @@ export async function joinSession(
 ): Promise<Joined> {
   const { server, callId } = call;
   const shared = await deps.servers.joinShared(server, agent !== undefined && hasOwnSession(agent, call));
-  if (shared !== undefined) return shared;
+  if (shared !== undefined) {
+    // Only an executor sees the handshake, and the worker has to know that nothing is lost between plans and turns.
+    if (agent && deps.servers.isSessionless(server) && needsSession(agent, server))
+      await deps.store.agents.update(getAgentId(agent), (changing) => markSessionless(changing, server));
+    return shared;
+  }
   if (agent === undefined)
     return deps.servers.joinOwn({ ...call, owner: { kind: 'action', name: callId, agentId: callId } });
   return joinOwnSession(call, agent, deps);
@@ -56,7 +71,7 @@ async function joinOwnSession(call: ServerCall, agent: AgentRecord, deps: Sessio
   if (need.is === 'lost') return { cause: 'lost', reason: explainLostSession(server) };
   if (need.is === 'passed_over') return { cause: 'lost', reason: explainPassedOverStep(server, need.step) };
   const { executor = servers.executorId, after } = need;
-  if (executor !== servers.executorId && (await isAlive(executor, store)))
+  if (executor !== servers.executorId && (await isAlive(executor, after !== undefined, store)))
     return { taskQueue: executorTaskQueue(executor) };
 
   const agentId = getAgentId(agent);
@@ -79,24 +94,50 @@ async function joinOwnSession(call: ServerCall, agent: AgentRecord, deps: Sessio
   return joinOwnSession(call, current, deps);
 }
 
-/** Call this before the agent hears of the loss. A plan stops instead, and the next one has its own sessions. */
+/**
+ * Call this before the agent hears of the loss. A plan stops instead, and the next one has its own sessions. `reader` is
+ * the workflow that has sent a read.
+ */
 export async function saveSessionLoss(
   call: AgentCall,
   agent: AgentRecord,
   { agents }: Pick<Store, 'agents'>,
-  toldAt?: HistoryPoint,
+  reader?: Execution,
 ): Promise<void> {
   if (isPlanStep(agent, call.callId)) return;
-  await agents.update(getAgentId(agent), (changing) => {
+  const id = getAgentId(agent);
+  const [proposal] = reader ? [] : await agents.listAcceptedProposals(id, { draftIds: [call.callId] });
+  const sender = reader ?? proposal?.sender?.lineage[0];
+  const toldAt = sender && (await readHistoryEnd(sender));
+  await agents.update(id, (changing) => {
     if (changing.agent.workflowTurn?.number === agent.workflowTurn?.number) recordSessionLoss(changing, call, toldAt);
   });
+}
+
+export async function isSessionNeeded(
+  agentId: string,
+  owner: string,
+  { servers, store: { agents } }: SessionDeps,
+): Promise<boolean> {
+  const use = findSessionUse(await agents.get(agentId), owner, servers.executorId);
+  if (use !== 'remaining actions') return use === 'open';
+  const proposals = await agents.listAcceptedProposals(agentId);
+  return proposals.some(({ status }) => status === 'pending' || status === 'approved');
+}
+
+async function readHistoryEnd({ workflowId, runId }: Execution): Promise<HistoryPoint> {
+  const described = await describeWorkflow(Context.current().client.workflow, workflowId, runId);
+  return { runId, eventId: described?.historyLength ?? 0 };
 }
 
 function getAgentId({ spec }: AgentRecord): string {
   return agentWorkflowId(spec.runId, spec.stage.name);
 }
 
-async function isAlive(executorId: string, { executors }: SessionDeps['store']): Promise<boolean> {
-  const alive = await executors.listAlive(new Date().toISOString());
-  return alive.some(({ id }) => id === executorId);
+/** After an outage of the database, every heartbeat is too old. So before a session is given up, it gets time for one. */
+async function isAlive(executorId: string, hasSession: boolean, { executors }: SessionDeps['store']): Promise<boolean> {
+  const presence = await executors.readPresence(executorId, new Date().toISOString());
+  if (presence !== 'silent' || !hasSession) return presence === 'alive';
+  await sleep(NEXT_HEARTBEAT_MS);
+  return (await executors.readPresence(executorId, new Date().toISOString())) === 'alive';
 }

@@ -19,6 +19,8 @@ export interface NoAnswer {
   readonly needsLogin?: true;
   /** Set if a remote server no longer knows the session. */
   readonly isExpired?: true;
+  /** With `isExpired`: replaces `why` if the session turns out to be fine, so that only the request was refused. */
+  readonly refusal?: string;
   /** Set if the server has asked for input during a hidden request. */
   readonly needsInput?: true;
 }

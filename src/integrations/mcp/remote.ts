@@ -136,12 +136,17 @@ export class RemoteLink implements ServerLink {
     const { status } = response;
     const text = await readText(response);
     const hasSession = this.session['mcp-session-id'] !== undefined || this.launch.isSse === true;
+    // Half of a secret would no longer be recognized.
+    const detail = this.redact(response.headers.location ?? text)
+      .replaceAll(/\s+/g, ' ')
+      .trim()
+      .slice(0, 300);
+    const why = `${status === 401 ? 'refuses the credentials with' : 'has answered with'} HTTP status ${status}${detail && `: ${detail}`}`;
     // Many servers answer an unknown session with 400.
-    if (
-      hasSession &&
-      (status === 404 || (status === 400 && /session/i.test(text) && parsePacket(text)?.rpc.id !== packet.rpc.id))
-    )
-      throw new Unanswered({ why: 'has ended the session', isSent: false, isExpired: true });
+    const isExpired =
+      status === 404 || (status === 400 && /session/i.test(text) && parsePacket(text)?.rpc.id !== packet.rpc.id);
+    if (hasSession && isExpired && !contradictsRefusal(detail, status))
+      throw new Unanswered({ why: 'has ended the session', isSent: false, isExpired: true, status, refusal: why });
     const challenge = response.headers['www-authenticate'] ?? '';
     if (status === 403 && `${challenge} ${text}`.includes('insufficient_scope')) throw this.refuseScope(challenge);
     const { id, error } = parsePacket(text)?.rpc ?? {};
@@ -150,13 +155,6 @@ export class RemoteLink implements ServerLink {
     const isAnswer = typeof error?.code === 'number' && status !== 401 && (isRefused || id === packet.rpc.id);
     if (isAnswer && isRequest(packet))
       return this.events.onPacket({ ...answerWith(packet, { error }), status, retryAfterSeconds }, packet.rpc.id);
-    // Half of a secret would no longer be recognized.
-    const detail = this.redact(response.headers.location ?? text)
-      .replaceAll(/\s+/g, ' ')
-      .trim()
-      .slice(0, 300);
-    const what = status === 401 ? 'refuses the credentials with' : 'has answered with';
-    const why = `${what} HTTP status ${status}${detail && `: ${detail}`}`;
     const isTemporary = status === 429;
     throw new Unanswered({
       why,

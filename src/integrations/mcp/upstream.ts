@@ -60,7 +60,7 @@ export interface Sending {
   readonly onLate?: (answer: Packet) => void;
   /** Set if the client must neither see the request nor give it input. */
   readonly isHidden?: true;
-  /** Set if the request was only checked against this session's tools, so that a new session must not get it. */
+  /** Set if no other session may get the request. The sender then also decides whether this one has expired. */
   readonly isBoundToSession?: boolean;
 }
 
@@ -160,7 +160,8 @@ export class Upstream {
       return { why: `cannot be started: ${(error as Error).message}`, isSent: false, isFinal: true };
     }
     const outcome = (await connection.ready) ?? (await this.exchange(connection, packet, sending));
-    if ('why' in outcome && (outcome.isExpired === true || isFirst)) this.retire(connection);
+    if ('why' in outcome && ((outcome.isExpired === true && sending.isBoundToSession !== true) || isFirst))
+      this.retire(connection);
     if ('rpc' in outcome && connection === this.current) this.isSessionless = connection.link.isSessionless === true;
     return outcome;
   }

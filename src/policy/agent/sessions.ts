@@ -62,26 +62,36 @@ export function addSessionCall(agent: AgentRecord, { server, callId }: AgentCall
   const isKnown = known.includes(callId) || known.length >= (step === undefined ? 2 : 1);
   if (isKnown && sessions.executor === executor) return agent;
   const firstCalls = { ...sessions.firstCalls, [server]: isKnown ? known : [...known, callId] };
-  return { ...agent, sessions: { ...sessions, executor, firstCalls } };
+  const sessionless = agent.sessionless && { sessionless: agent.sessionless.filter((each) => each !== server) };
+  return { ...agent, ...sessionless, sessions: { ...sessions, executor, firstCalls } };
 }
 
 /**
  * Lets a turn start a new session, but not with the calls that the agent has made before it could know of the loss.
- * `toldAt` is where the history of a read's sender has got to.
+ * `toldAt` is where the history of the call's sender has got to. A program has none.
  */
 export function recordSessionLoss(changing: AgentLifecycle, call: AgentCall, toldAt?: HistoryPoint): void {
   const { agent } = changing;
   const { server, callId } = call;
   const sessions = selectSessions(agent, nameOwner(agent, undefined));
-  if (sessions === undefined || isPlanStep(agent, callId) || precedesLoss(agent, call)) return;
+  // Once the turn has ended, nobody can be told, so none of its remaining actions gets a new session.
+  if (sessions === undefined || agent.program?.isStarted !== true) return;
+  const told = toldAt && { [toldAt.runId]: toldAt.eventId };
+  const known = sessions.losses?.[server];
+  if (known !== undefined && precedesLoss(agent, call)) {
+    // Another call has found this loss, and the turn may already have its next session.
+    const losses = { ...sessions.losses, [server]: { ...known, toldAt: { ...told, ...known.toldAt } } };
+    changing.agent = { ...agent, sessions: { ...sessions, losses } };
+    return;
+  }
+
   const { [server]: _lost, ...firstCalls } = sessions.firstCalls;
-  const before = sessions.losses?.[server];
-  const calls = [...new Set([...(before?.calls ?? []), ...(agent.program?.waitsFor ?? []), callId])];
-  const losses = { ...sessions.losses, [server]: { calls, toldAt: toldAt ?? before?.toldAt } };
+  const calls = [...new Set([...(known?.calls ?? []), ...agent.program.waitsFor, callId])];
+  const losses = { ...sessions.losses, [server]: { calls, toldAt: { ...told } } };
   changing.agent = { ...agent, sessions: { ...sessions, firstCalls, losses } };
 }
 
-/** A proposal that was made together with a read may only arrive after that read has found the loss. */
+/** A proposal that was made together with another call may only arrive after that one has found the loss. */
 export function markIfBeforeLoss(agent: AgentRecord, call: AgentCall): AgentRecord {
   const { sessions } = agent;
   const loss = sessions?.losses?.[call.server];
@@ -90,22 +100,39 @@ export function markIfBeforeLoss(agent: AgentRecord, call: AgentCall): AgentReco
   return { ...agent, sessions: { ...sessions, losses } };
 }
 
+/** `server` is one that isn't configured as stateless. */
+export function needsSession({ sessionless = [] }: AgentRecord, server: string | undefined): server is string {
+  return server !== undefined && !sessionless.includes(server);
+}
+
+export function markSessionless(changing: AgentLifecycle, server: string): void {
+  const { agent } = changing;
+  changing.agent = { ...agent, sessionless: [...new Set([...(agent.sessionless ?? []), server])] };
+}
+
 export function hasLostSession(agent: AgentRecord, server: string): boolean {
   return selectSessions(agent, nameOwner(agent, undefined))?.losses?.[server] !== undefined;
 }
 
-/** Returns whether a plan or a turn may still make calls on this executor. */
-export function isSessionNeeded(agent: AgentRecord | undefined, owner: string, executor: string): boolean {
-  if (agent === undefined || isAgentClosed(agent) || selectSessions(agent, owner)?.executor !== executor) return false;
+/** Says whether a plan or a turn may still make calls on this executor. A turn's actions can outlast it. */
+export function findSessionUse(
+  agent: AgentRecord | undefined,
+  owner: string,
+  executor: string,
+): 'none' | 'open' | 'remaining actions' {
+  if (agent === undefined || isAgentClosed(agent) || selectSessions(agent, owner)?.executor !== executor) return 'none';
   const step = findCurrentStep(agent);
+  if (owner !== nameOwner(agent, step)) return 'none';
   const isTurnClosed = agent.workflowTurn !== undefined && agent.workflowTurn.clock === undefined;
-  return owner === nameOwner(agent, step) && (step !== undefined || !isTurnClosed);
+  return step === undefined && isTurnClosed ? 'remaining actions' : 'open';
 }
 
 function precedesLoss(agent: AgentRecord, { server, callId, sentAt }: AgentCall): boolean {
-  const { calls = [], toldAt } = selectSessions(agent, nameOwner(agent, undefined))?.losses?.[server] ?? {};
-  if (calls.includes(callId)) return true;
-  return sentAt !== undefined && sentAt.runId === toldAt?.runId && sentAt.eventId <= toldAt.eventId;
+  const loss = selectSessions(agent, nameOwner(agent, undefined))?.losses?.[server];
+  if (loss === undefined) return false;
+  // A sub-agent shares the turn's session, but not what its siblings were told.
+  const isUntold = sentAt !== undefined && sentAt.eventId <= (loss.toldAt[sentAt.runId] ?? Infinity);
+  return isUntold || loss.calls.includes(callId);
 }
 
 function findOwnStep(agent: AgentRecord, callId: string): CurrentStep | undefined {

@@ -42,6 +42,14 @@ export function isInFlight({ status, restoredFrom }: DraftState): boolean {
   return status === 'executing' || (status === 'approved' && restoredFrom === undefined);
 }
 
+/**
+ * Returns whether an approved action waits for its worker or a session. A step doesn't wait for that, because it may
+ * hold the very session that the other one needs. Whichever is claimed first gets the key.
+ */
+export function isStalled({ status, deferred }: DraftState): boolean {
+  return status === 'approved' && deferred?.awaits === 'worker';
+}
+
 /** Another run may belong to someone else, so the error says nothing about its action besides the status. */
 export function toKeyError({ requestId, draft }: ActionRequest, run: string): ActionError {
   const holder = draft.request.run === run ? `Action ${requestId}` : 'An action in another run';

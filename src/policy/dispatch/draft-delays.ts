@@ -47,12 +47,21 @@ export function awaitServer(
   changing: DraftLifecycle,
   { reason, untilMs, isLong }: { readonly reason: string; readonly untilMs: number; readonly isLong: boolean },
 ): void {
-  const { deferred, waits } = changing.draft;
+  const { waits } = changing.draft;
   const wait = { result: 'frozen', awaits: 'worker', reason } as const;
-  changing.draft = { ...changing.draft, deferred: { ...wait, untilMs }, waits: isLong ? WAITS_BEFORE_ALERT : 1 };
-  if (deferred === undefined)
+  changing.draft = {
+    ...changing.draft,
+    deferred: { ...wait, untilMs },
+    waits: isLong ? WAITS_BEFORE_ALERT : Math.max(waits, 1),
+  };
+  if (waits === 0)
     changing.addFact('draft.deferred', { ...wait, until: new Date(untilMs).toISOString() }, { code: 'other' });
   if (isLong && waits < WAITS_BEFORE_ALERT) alertOfMissingWorker(changing, reason);
+}
+
+export function endServerWait(changing: DraftLifecycle): void {
+  const { deferred: _over, ...draft } = changing.draft;
+  changing.draft = draft;
 }
 
 function alertOfMissingWorker(changing: DraftLifecycle, error: string): void {

@@ -28,6 +28,7 @@ const AGENT: Erasure<AgentRecord> = {
   program: 'drop',
   workflowTurn: 'drop',
   sessions: 'drop',
+  sessionless: 'drop',
   withdrawn: 'drop',
   abandoned: 'drop',
   artifacts: 'keep',

@@ -58,6 +58,9 @@ export function explainDoneStep(isEdited: boolean): string {
   return `Already done: this call ran in an earlier plan${version}, so it was not added and does not run again. Do not repeat it.`;
 }
 
+export const DONE_IN_OTHER_SESSION =
+  'Already done: this call ran in an earlier plan, and its key only lets it run once, so it was not added. The new plan has a new session, without anything that this call opened or selected. If a later step needs that, use another tool to open it first, or leave that step out.';
+
 export function confirmClearing(removed: readonly string[], hasHole: boolean): EventAnswer {
   const message = joinSentences(
     removed.length === 0

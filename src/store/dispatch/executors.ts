@@ -60,6 +60,15 @@ export function createExecutorRegistry(database: Database) {
       );
     },
 
+    /** An executor that shuts down removes its row, while one that dies falls silent. */
+    async readPresence(id: string, now: string): Promise<'alive' | 'silent' | 'gone'> {
+      const row = await database.read((db) =>
+        db.selectFrom('executors').select('seenAt').where('id', '=', id).executeTakeFirst(),
+      );
+      if (row === undefined) return 'gone';
+      return Date.parse(row.seenAt) >= Date.parse(now) - SEEN_WITHIN_MS ? 'alive' : 'silent';
+    },
+
     async readStatus(now: string): Promise<ExecutorStatus> {
       return {
         alive: await this.listAlive(now),

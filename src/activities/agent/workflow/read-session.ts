@@ -4,7 +4,6 @@ import { requireAgentRecord } from '../../../agent-runtime/agent-record.ts';
 import type { CalledRead } from '../../../contract/agent/reads.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import type { ToolObstacle, ToolServers, ToolSession } from '../../../kinds/tool-servers.ts';
-import { describeWorkflow } from '../../../lib/read-workflows.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
 import { explainLostReadSession } from '../../../policy/agent/session-text.ts';
 import { isTurnOpen } from '../../../policy/agent/workflow-turn.ts';
@@ -77,9 +76,7 @@ export class ReadSession {
   }
 
   private async tellOfLoss(): Promise<string> {
-    const { workflowId = '', runId = '' } = this.sender.lineage[0] ?? {};
-    const described = await describeWorkflow(Context.current().client.workflow, workflowId, runId);
-    await saveSessionLoss(this.sent, this.agent, this.deps.store, { runId, eventId: described?.historyLength ?? 0 });
+    await saveSessionLoss(this.sent, this.agent, this.deps.store, this.sender.lineage[0]);
     return explainLostReadSession(this.sent.server);
   }
 }

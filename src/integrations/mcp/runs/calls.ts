@@ -6,7 +6,7 @@ import type { JsonObject } from '../../../contract/json.ts';
 import type { EffectAttempt } from '../../../kinds/attempt.ts';
 import type { ExecutionResult } from '../../../kinds/define-kind.ts';
 import { MissingWorker } from '../../../kinds/kind.ts';
-import type { ToolObstacle, ToolSession } from '../../../kinds/tool-servers.ts';
+import { LostSession, type ToolObstacle, type ToolSession } from '../../../kinds/tool-servers.ts';
 import { explainLostSession } from '../../../policy/agent/session-text.ts';
 import { readToolOutcome } from './answer.ts';
 import { toReadAnswer } from './read-answer.ts';
@@ -59,8 +59,9 @@ export class SessionCalls implements ToolSession {
       case 'busy':
       case 'down':
         throw new MissingWorker(answer.reason, answer.retryAfterSeconds);
-      case 'refused':
       case 'lost':
+        throw new LostSession(answer.reason);
+      case 'refused':
         return { failed: answer.reason };
     }
   }

@@ -50,6 +50,11 @@ export class RunServerPool implements ToolServers {
     return server.stateless || isSessionless;
   }
 
+  isSessionless(name: string): boolean {
+    const { server, isSessionless } = this.getShared(name);
+    return isSessionless && !server.stateless;
+  }
+
   async joinShared(name: string, hasOwnSession: boolean): Promise<ToolSession | ToolObstacle | undefined> {
     const session = this.getShared(name);
     if (session.server.stateless) return new SessionCalls(session);

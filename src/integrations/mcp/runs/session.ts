@@ -155,9 +155,10 @@ export class ServerSession {
   /** Only a connection that has failed, or the status 429, lets a call be sent again. */
   private async explainUnsent(failure: NoAnswer, generation: number): Promise<ToolObstacle> {
     const { status, isForbidden, retryAfterSeconds } = failure;
-    const reason = this.upstream.explain(failure);
+    const reason = this.upstream.explain({ ...failure, why: failure.refusal ?? failure.why });
     if (status === TOO_MANY_REQUESTS) return { cause: 'busy', reason, retryAfterSeconds };
     this.forgetTools();
+    // A 404 may mean the session or a customer, and only another request can tell.
     if (MAYBE_UNKNOWN_SESSION.includes(status)) await this.listTools();
     if (this.isLost) return this.explainLoss();
     const isRefused = isForbidden === true || (status !== undefined && generation === this.generation);
@@ -169,7 +170,8 @@ export class ServerSession {
     if (problem !== undefined) return { cause: 'refused', reason: problem };
     const wasConnected = this.upstream.isConnected;
     let tools = await this.askForTools();
-    if ('why' in tools && wasConnected && isBroken(tools) && !this.isLost) tools = await this.askForTools();
+    if ('why' in tools && wasConnected && isBroken(tools, this.isUsed) && !this.isLost)
+      tools = await this.askForTools();
     if (!('why' in tools)) return tools;
     const isBusy = tools.isFinal !== true || tools.isTemporary === true;
     const { retryAfterSeconds } = tools;
@@ -185,7 +187,7 @@ export class ServerSession {
     const failure = this.isOpen ? undefined : await this.open();
     const sending = { timeoutSeconds: Math.min(seconds, startSeconds), isBoundToSession: true };
     const tools = failure ?? (await readToolPages(upstream, {}, sending));
-    if ('why' in tools && isBroken(tools) && generation === this.generation) upstream.disconnect();
+    if ('why' in tools && isBroken(tools, this.isUsed) && generation === this.generation) upstream.disconnect();
     return tools;
   }
 
@@ -237,6 +239,8 @@ function readHttpRefusal(answer: Packet): NoAnswer | undefined {
 }
 
 /** A server that can't be reached may still have the session. One that hangs, or refuses to list its tools, doesn't. */
-function isBroken({ status, isFinal, isExpired }: NoAnswer): boolean {
-  return status === undefined ? isFinal === true || isExpired === true : !PASSING.includes(status);
+function isBroken({ status, isFinal }: NoAnswer, hasState: boolean): boolean {
+  if (status === undefined) return isFinal === true;
+  // A new session is worth a try after a 500, unless this one has something to lose.
+  return !PASSING.includes(status) && !(hasState && status >= 500);
 }

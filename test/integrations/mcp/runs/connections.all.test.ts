@@ -7,7 +7,7 @@ import { PINS_FILE, type McpKind } from '../../../../src/contract/dispatch/mcp-s
 import type { JsonObject } from '../../../../src/contract/json.ts';
 import { RunServerPool } from '../../../../src/integrations/mcp/runs/servers.ts';
 import { MissingWorker } from '../../../../src/kinds/kind.ts';
-import type { ToolSession } from '../../../../src/kinds/tool-servers.ts';
+import { LostSession, type ToolSession } from '../../../../src/kinds/tool-servers.ts';
 import { isGone } from '../../../support/processes.ts';
 import { until } from '../../../support/until.ts';
 import { CRM_COMMAND, CRM_SETTINGS, pinCrm, readCrmCalls, RemoteCrm, type Refusal } from './crm.ts';
@@ -84,8 +84,7 @@ describe('a remote server that has restarted', () => {
       remote.unknownSession = refusal;
       remote.sessions.clear();
 
-      for (let attempt = 0; attempt < 2; attempt += 1)
-        expect(await open(session)).toEqual({ failed: expect.stringContaining('has forgotten') });
+      for (let attempt = 0; attempt < 2; attempt += 1) await expect(open(session)).rejects.toThrow(LostSession);
       expect(remote.calls).toHaveLength(1);
     },
   );
@@ -107,7 +106,7 @@ describe('a remote server that has restarted', () => {
     remote.issuesSessions = true;
 
     await expect(open(session)).rejects.toThrow(MissingWorker);
-    expect(await open(session)).toHaveProperty('failed');
+    await expect(open(session)).rejects.toThrow(LostSession);
     expect(await joinShared()).toBeUndefined();
     expect(remote.calls).toEqual([]);
   });
@@ -118,8 +117,10 @@ describe("a plan's remote session", () => {
     const { remote, join, step } = await openRemote();
     await step('anna', 'first');
     const check = () => (join('anna', 'second', 'first') as ToolSession).findObstacle('open');
-    remote.refuse = () => ({ status: 503 });
-    expect(await check()).toMatchObject({ cause: 'busy' });
+    for (const status of [500, 503]) {
+      remote.refuse = () => ({ status });
+      expect(await check()).toMatchObject({ cause: 'busy' });
+    }
     remote.refuse = () => undefined;
     remote.close();
     expect(await check()).toMatchObject({ cause: 'busy' });
@@ -140,6 +141,7 @@ describe("a plan's remote session", () => {
   it.each<Refusal>([
     { status: 503, headers: { 'Retry-After': '1' } },
     { status: 500, error: 'Too many requests, try again' },
+    { status: 400, text: 'Checkout session: timeout of 30000ms exceeded' },
     { status: 200, error: 'HTTP 429: rate limit exceeded, try again' },
   ])('never offers a call again after %j', async (refusal) => {
     const { remote, step } = await openRemote();
@@ -148,11 +150,11 @@ describe("a plan's remote session", () => {
     await expect(step('anna', 'first')).rejects.toMatchObject({ name: 'Error' });
   });
 
-  it('survives a call that its server refuses with 400', async () => {
+  it.each([400, 404])('survives a call that its server refuses with %d, which is final', async (status) => {
     const { remote, step } = await openRemote();
     await step('anna', 'first');
-    remote.refuse = onCalls({ status: 400, error: 'No such customer' });
-    expect(await step('anna', 'second', 'first')).toEqual({ failed: 'No such customer.' });
+    remote.refuse = onCalls({ status, error: 'No such customer' });
+    expect(await step('anna', 'second', 'first')).toEqual({ failed: expect.stringContaining('No such customer') });
     remote.refuse = () => undefined;
 
     expect(await step('anna', 'third', 'first')).toHaveProperty('happened');
@@ -188,6 +190,36 @@ describe('a local server that hangs', () => {
 });
 
 describe("an executor's sessions", () => {
+  it('send no read into a new process if theirs has ended since its check', async () => {
+    const { folder, join, step } = openPool({ command: CRM_COMMAND });
+    await step('anna', 'first');
+    const session = join('anna', 'second', 'first') as ToolSession;
+    await session.findObstacle('show');
+    process.kill(Number(readCrmCalls(folder)[0]?.session), 'SIGKILL');
+    await until('the loss', () => session.isLost());
+
+    expect(await session.read('show', {})).toMatchObject({ cause: 'lost' });
+  });
+
+  it("only start an agent's next process once its last one has ended, which may hold a lock", async () => {
+    const { pool, folder, open, step } = openPool({ command: CRM_COMMAND });
+    await step('anna', 'first');
+    const pid = Number(readCrmCalls(folder)[0]?.session);
+    process.kill(pid, 'SIGSTOP');
+    const owner = { kind: 'turn', name: 'turn', agentId: 'anna' } as const;
+    await open(pool.joinOwn({ server: 'crm', owner, callId: 'second', isAction: true }));
+
+    expect(await isGone(pid)).toBe(true);
+  });
+
+  it("aren't closed if a call has joined while the agent's record was read", async () => {
+    const { pool, join, step } = await openRemote();
+    await step('anna', 'first');
+    await pool.closeUnneeded(() => step('anna', 'second', 'first').then(() => false));
+
+    expect(join('anna', 'third', 'second')).not.toHaveProperty('cause');
+  });
+
   it("don't include one for a plan whose earlier step ran before the upgrade, or before a restore", async () => {
     const { join, step } = await openRemote();
     expect(join('anna', 'second', 'first')).toMatchObject({ cause: 'lost' });

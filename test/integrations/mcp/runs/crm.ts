@@ -40,7 +40,7 @@ export function readCrmCalls(folder: string): CrmCall[] {
 interface Message {
   readonly id?: string;
   readonly method: string;
-  readonly params: { readonly name?: string; readonly arguments?: { readonly by?: string } };
+  readonly params?: { readonly name?: string; readonly arguments?: { readonly by?: string } };
 }
 
 /** A response that replaces the server's own. */
@@ -49,6 +49,7 @@ export interface Refusal {
   readonly headers?: Record<string, string>;
   /** Makes the body a JSON-RPC error. */
   readonly error?: string;
+  readonly text?: string;
 }
 
 /** The same server over HTTP. */
@@ -83,7 +84,7 @@ export class RemoteCrm {
     const refusal = this.refuse(message) ?? (isNew || this.sessions.has(session) ? undefined : this.unknownSession);
     if (refusal !== undefined) {
       const error = { code: -32_000, message: refusal.error };
-      const body = refusal.error === undefined ? '' : JSON.stringify({ jsonrpc: '2.0', id, error });
+      const body = refusal.error === undefined ? refusal.text : JSON.stringify({ jsonrpc: '2.0', id, error });
       return response.writeHead(refusal.status, refusal.headers).end(body);
     }
     if (id === undefined) return response.writeHead(202).end();

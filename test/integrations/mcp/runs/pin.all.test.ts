@@ -33,6 +33,11 @@ it('saves the listed tools, names the others, and warns about a read that may ch
   expect(stderr).toMatch(/only read: bank\/note$/m);
 });
 
+it('explains sessions, unless the server is stateless', async () => {
+  expect((await openProject({ actions: ['pay'] }).run()).all).toContain('its own session on bank');
+  expect((await openProject({ actions: ['pay'], stateless: true }).run()).all).not.toContain('session');
+});
+
 it('says what to do next if no tool is listed yet', async () => {
   expect((await openProject({}).run()).all).toContain('List the tools that you need');
 });

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readExactPlan } from '../../../../src/contract/agent/exact-plan.ts';
 import { runWorkflowId } from '../../../../src/contract/ids.ts';
+import { PageWorld } from '../../../support/page-world.ts';
 import { isGone } from '../../../support/processes.ts';
 import { until } from '../../../support/until.ts';
 import { ANA, type Run } from '../../../workflows/workflow-agent/world.ts';
@@ -45,6 +46,13 @@ async function startBetweenSteps(server: string, by: string) {
   await run.decide('approve');
   await world.waitForCall(`${by} waits`);
   return { run, proceed, session: (await world.waitForCall(by)).session };
+}
+
+/** The end of a later session shows that the executor has looked for sessions to close. */
+async function waitForClosing(): Promise<void> {
+  const by = someone();
+  (await (await (await world.startRun()).next()).step(show('crm', { by }))).finish();
+  await waitForEnd(world.listCalls(by)[0]!.session);
 }
 
 async function finish(run: Run) {
@@ -104,6 +112,7 @@ describe.concurrent.each(['crm', 'web'])('the server %s, which remembers its cus
     expect(open).toMatchObject({ session: server, asks: { code: 'ran_before' } });
     expect(open?.warnings[0]?.text).toContain('Identical to');
     expect(close?.asks).toBeUndefined();
+    expect(close?.lacksEarlierSteps).toBeUndefined();
 
     await run.decide('approve');
     await run.request(planId);
@@ -144,21 +153,85 @@ describe.concurrent.each(['crm', 'web'])('the server %s, which remembers its cus
 });
 
 describe.concurrent('a session', () => {
-  it("isn't replaced for an action that was proposed together with the read that found it lost", async () => {
+  it.each([
+    ['read', (by: string) => show('crm', { by })],
+    ['action', (by: string) => act('crm/select', { by })],
+  ])("isn't replaced for an action that was proposed together with the %s that found it lost", async (_, first) => {
     const by = someone();
     const run = await world.startRun({ hasPlan: false });
     const opened = await (await run.next()).step(show('crm', { name: by, by }));
     await endSession(world.listCalls(by)[0]!.session);
     const { agents } = world.mandate.store;
     const { judgeProposalOnce } = agents;
-    agents.judgeProposalOnce = async (id, ...rest) => {
-      if (id === run.agentId) await until('the loss', async () => (await agents.get(id))?.sessions?.losses);
-      return judgeProposalOnce(id, ...rest);
+    agents.judgeProposalOnce = async (id, proposal, ...rest) => {
+      if (id === run.agentId && proposal.action.kind === 'crm/close')
+        await until('the loss', async () => (await agents.get(id))?.sessions?.losses);
+      return judgeProposalOnce(id, proposal, ...rest);
     };
-    await opened.step(show('crm', { by }), act('crm/close', { by }));
+    await opened.step(first(by), act('crm/close', { by }));
 
-    expect(await listCodes(run)).toEqual(['session_lost']);
+    expect((await listCodes(run)).at(-1)).toBe('session_lost');
+    expect(world.describeCalls(by)).toEqual([`show ${by}`]);
   });
+
+  it('lets a turn start over after a loss that only showed when its action was sent', async () => {
+    const by = someone();
+    const run = await world.startRun({ hasPlan: false });
+    const opened = await (await run.next()).step(show('web', { name: by, by }));
+    const { session } = world.listCalls(by)[0]!;
+    remote.refuse = ({ params }) => {
+      if (params?.arguments?.by === by) remote.sessions.delete(session);
+      return undefined;
+    };
+    await (await opened.step(act('web/close', { by }))).step(act('web/open', { name: by, by }));
+
+    expect(await listCodes(run)).toEqual(['session_lost', 'completed']);
+  });
+
+  it('stays open for an action that is approved after its turn has returned', async () => {
+    const by = someone();
+    const run = await world.startRun({ hasPlan: false, approval: ANA });
+    (await (await run.next()).step(show('crm', { name: by, by }))).reply({ unawaited: [act('crm/close', { by })] });
+    await run.request();
+    (await run.next()).finish();
+    await until("the turn's end", async () => (await world.mandate.store.agents.get(run.agentId))?.hasWorked);
+    await waitForClosing();
+    await run.decide('approve');
+    await run.result();
+
+    expect(world.describeCalls(by)).toEqual([`show ${by}`, `close ${by}`]);
+  });
+
+  it("tells the agent and the approver if a plan can't repeat the keyed step that selected its customer", async () => {
+    const by = someone();
+    const run = await world.plan(act('crm/reserve', { name: by, by }));
+    await run.decide('approve');
+    const listed = await (await run.next()).step(act('crm/reserve', { name: by, by }), act('crm/close', { by }));
+    listed.finish();
+    const page = new PageWorld(world.mandate.store);
+    await page.people('ana');
+    const response = await page.get(`/requests/${await run.request()}`, await page.signIn('ana'));
+
+    expect(JSON.stringify(listed.results[0])).toContain('without anything that this call opened or selected');
+    expect(await response.text()).toContain('This plan starts a new session on crm');
+  });
+
+  it.each(['plain', 'api'])(
+    "isn't needed on %s, where a new turn gets an identical action's outcome",
+    async (server) => {
+      const by = someone();
+      const run = await world.startRun({ hasPlan: false });
+      const first = await (await run.next()).step(act(`${server}/open`, { by }));
+      await world.client.operate(run.id, { order: 'redirect', by: 'olga', adjustments: 'Go on.' });
+      first.finish();
+      const second = await run.nextInTurn(2);
+      const { results } = await second.step(act(`${server}/open`, { by }));
+
+      expect(results).toMatchObject([{ outcome: 'completed' }]);
+      expect(world.listCalls(by)).toHaveLength(1);
+      expect(second.turn.prompt).not.toMatch(new RegExp(`No session on .*${server}`));
+    },
+  );
 
   it('needs only one decision for a plan that repeats a repeatable step', async () => {
     const by = someone();
@@ -229,15 +302,13 @@ describe.concurrent('a session', () => {
   it("stays open after its run has ended, until an action's answer has arrived", async ({ onTestFinished }) => {
     const by = someone();
     const [gate, proceed] = world.createGate();
-    const [run, other] = await Promise.all([world.plan(act('crm/close', { by, until: gate })), world.startRun()]);
+    const run = await world.plan(act('crm/close', { by, until: gate }));
     await run.decide('approve');
     onTestFinished(proceed);
     const { session } = await world.waitForCall(by);
     await world.mandate.client.workflow.getHandle(runWorkflowId(run.id)).cancel();
     await until("the agent's end", async () => (await world.mandate.store.agents.get(run.agentId))?.error);
-    // The end of a later session shows that the executor has looked.
-    (await (await other.next()).step(show('crm', { by: `${by} later` }))).finish();
-    await waitForEnd(world.listCalls(`${by} later`)[0]!.session);
+    await waitForClosing();
     proceed();
 
     expect(await run.action('completed')).toMatchObject({ status: 'completed' });

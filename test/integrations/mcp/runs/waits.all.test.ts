@@ -1,6 +1,6 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkWaitingActions } from '../../../../src/cli/setup/doctor-waits.ts';
 import { until } from '../../../support/until.ts';
 import type { Run } from '../../../workflows/workflow-agent/world.ts';
@@ -78,17 +78,49 @@ describe('an approved step', () => {
     await expectCompletion(run);
   });
 
-  it('alerts operators to a long wait, which a pause ends without another attempt', async () => {
+  it("keeps waiting through a pause and a failed query, and isn't shown as waiting once it runs", async () => {
+    const by = someone();
+    const [gate, proceed] = world.createGate();
+    const times = limitCalls(1, 2);
+    const { limits } = world.mandate.store;
+    const run = await world.plan(act('web/open', { by, until: gate }));
+    const { refuse } = remote;
+    const paused = new Promise((resolve) => {
+      remote.refuse = (message) => {
+        if (message.method === 'tools/call' && times.length === 0)
+          resolve(world.client.operate(run.id, { order: 'pause', by: 'olga' }));
+        return refuse(message);
+      };
+    });
+    const findStop = vi.spyOn(world.mandate.store.claims, 'findStopOfEffects');
+    await run.decide('approve');
+    await paused;
+    findStop.mockClear();
+    await until('a second look at the pause', () => findStop.mock.calls.length >= 2);
+    findStop.mockRestore();
+    const callsInPause = times.length;
+    const failing = vi.spyOn(limits, 'findProviderPauseEndMs').mockRejectedValueOnce(new Error('connection refused'));
+    await world.client.operate(run.id, { order: 'resume', by: 'olga' });
+    await world.waitForCall(by);
+    failing.mockRestore();
+    const findings = await diagnose();
+    proceed();
+
+    expect({ callsInPause, findings }).toEqual({ callsInPause: 1, findings: [] });
+    await expectCompletion(run);
+  });
+
+  it('alerts operators to a long wait, which a revocation ends without another attempt', async () => {
     const times = limitCalls(1, 3_600);
-    const run = await approve(act('web/select', { by: someone() }));
-    await world.waitForDeferral(run);
-    const alert = await until('the alert', async () =>
+    const actions = [{ kind: 'web/select', approval: 'rules' as const }];
+    const run = await world.start({ agent: { id: 'revoked' }, stage: { actions } });
+    (await run.next()).call(act('web/select', { by: someone() }));
+    await until('the alert', async () =>
       (await run.entries('notification.sent')).find((each) => each['class'] === 'worker_missing'),
     );
-    await world.client.operate(run.id, { order: 'pause', by: 'olga' });
+    await world.client.operate(run.id, { order: 'revoke', by: 'olga' });
     await run.action('completed_with_error');
 
-    expect(alert).toBeDefined();
     expect(await diagnose()).toEqual([]);
     expect(times).toHaveLength(1);
   });
@@ -125,5 +157,20 @@ describe('at the limit of its executor', () => {
     (await shown).finish();
     await Promise.all([holder, waiting].map(expectCompletion));
     expect(world.describeCalls(reader)).toEqual(['show default']);
+  });
+
+  it("a plan that holds a session doesn't wait for the key of one that needs it", async () => {
+    const [by, name] = [someone(), someone()];
+    const [gate, proceed] = world.createGate();
+    const holder = await world.plan(act('crm/open', { by, until: gate }), act('crm/reserve', { name, by }));
+    const other = await world.plan(act('crm/reserve', { name, by }));
+    await holder.decide('approve');
+    await world.waitForCall(by);
+    await other.decide('approve');
+    await world.waitForDeferral(other);
+    proceed();
+    await Promise.all([holder, other].map(expectCompletion));
+
+    expect(world.describeCalls(by)).toEqual(['open default', `reserve ${name}`]);
   });
 });
