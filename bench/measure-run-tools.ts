@@ -12,7 +12,13 @@ import { TASK_QUEUE } from './workflow-agents/workers.ts';
 
 const [ACTIVITY, MCP] = ['pay', 'bank/pay'];
 
-/** Compares a step that calls an MCP tool with one that runs an activity kind, and a read with that step. */
+export interface PlanRun {
+  /** What Mandate's worker has used for the whole run. */
+  readonly processorMs: number;
+  readonly approvedAtMs: number;
+}
+
+/** Compares a step that calls a stateless MCP server with one that runs an activity kind, and a read with that step. */
 export async function measureRunTools(environment: BenchEnvironment, { many }: Size['planSteps']): Promise<Figure[]> {
   const measure = async (setup: AgentSetup): Promise<Figure[]> => {
     await setup.workers.start();
@@ -56,13 +62,18 @@ async function prepareKinds(folder: string): Promise<object> {
   const payload = declareTools(folder)[0]?.inputSchema;
   return {
     kinds: [{ name: ACTIVITY, activity: 'readMetrics', taskQueue: TASK_QUEUE, payload }],
-    mcp: { bank: { command: BANK_COMMAND, read: ['hold'], actions: ['pay'] } },
+    mcp: { bank: { command: BANK_COMMAND, read: ['hold'], actions: ['pay'], stateless: true } },
     rules: { kinds: 'all', file },
   };
 }
 
-/** Runs one plan, and returns the processor time of Mandate's worker per step. */
-async function measureStep(kind: string, count: number, { environment, store, workers }: AgentSetup): Promise<number> {
+async function measureStep(kind: string, count: number, setup: AgentSetup): Promise<number> {
+  return (await runPlan(kind, count, setup)).processorMs / count;
+}
+
+/** Runs a pipeline whose agent makes one plan. */
+export async function runPlan(kind: string, count: number, setup: AgentSetup): Promise<PlanRun> {
+  const { environment, store, workers } = setup;
   const { client } = environment;
   const mandate = createMandate(client);
   const usedBefore = await workers.measureProcessorMs();
@@ -78,13 +89,14 @@ async function measureStep(kind: string, count: number, { environment, store, wo
     },
   });
   const [request = ''] = await waitForRequests(runId, 1, store);
+  const approvedAtMs = Date.now();
   await client.workflow.getHandle(request).signal(approveSignal, 'ana');
   const { effects, stages } = await mandate.result(runId);
-  const usedMs = (await workers.measureProcessorMs()) - usedBefore;
+  const processorMs = (await workers.measureProcessorMs()) - usedBefore;
 
   const done = effects.filter(({ status }) => status === 'completed').length;
   if (done !== count) throw new Error(`Run ${runId} completed ${done} of ${count} steps: ${JSON.stringify(stages)}`);
-  return usedMs / count;
+  return { processorMs, approvedAtMs };
 }
 
 async function measureRead(count: number, { environment, workers }: AgentSetup): Promise<number> {

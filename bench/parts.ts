@@ -49,6 +49,8 @@ export const PARTS: Readonly<Record<string, Measure>> = {
     ...(await (await import('./measure-plans.ts')).measurePlans(environment, planSteps)),
     ...(await (await import('./measure-run-tools.ts')).measureRunTools(environment, planSteps)),
   ],
+  sessions: async (environment, { planSteps }) =>
+    (await import('./measure-sessions.ts')).measureSessions(environment, planSteps),
   'run-cost': async (environment, { planSteps }) =>
     (await import('./measure-run-cost.ts')).measureRunCost(environment, planSteps),
   inbox: async (environment, { inbox }) => ({
