@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { realpathSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
-import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { afterEach, expect, it, onTestFinished } from 'vitest';
 import type { WorkerRole } from '../../../../src/worker/required-settings.ts';
 import { bundleProgram } from '../../../support/bundle-program.ts';
 import { SHORT_LIVED } from '../../../support/node-options.ts';
@@ -18,16 +18,17 @@ class Bank extends World {
 }
 
 let world: Bank;
-beforeEach(async () => {
+afterEach(() => world.close());
+
+async function openBank(settings: { stateless?: boolean } = {}): Promise<void> {
   world = new Bank();
   await world.open({
-    config: { mcp: { bank: { command: BANK_COMMAND, actions: ['pay'], timeoutSeconds: 30 } } },
+    config: { mcp: { bank: { command: BANK_COMMAND, actions: ['pay'], timeoutSeconds: 30, ...settings } } },
     roles: [],
   });
   writeFileSync(path.join(world.folder, 'mandate.rules.yaml'), 'version: 2\nallow: [{ tool: bank/pay }]\n');
   pinBank(world.folder);
-});
-afterEach(() => world.close());
+}
 
 const listServers = () =>
   listProcessesIn(realpathSync(world.folder)).filter(({ command }) => command.includes('bank.mjs'));
@@ -66,14 +67,14 @@ async function complete({ run }: Call): Promise<string[]> {
   return listCalls();
 }
 
-async function reconcileUnknown(call: Call): Promise<string[]> {
-  const { draftId } = await call.run.action('needs_reconciliation');
+async function reconcileUnknown({ run }: Call): Promise<void> {
+  const { draftId } = await run.action('needs_reconciliation');
   expect(listCalls()).toEqual(BOTH.slice(0, 1));
   await world.client.reconcile(draftId, { outcome: 'happened', by: 'ana', reason: 'The statement has it' });
-  return complete(call);
 }
 
-it('a killed Mandate ends its local server, and leaves the call unknown without sending it again', async () => {
+it('a killed Mandate ends its stateless server, and leaves the call unknown without sending it again', async () => {
+  await openBank({ stateless: true });
   await world.startWorker();
   const victim = await startVictim(['worker', 'executor']);
   const call = await startCall();
@@ -83,10 +84,12 @@ it('a killed Mandate ends its local server, and leaves the call unknown without 
   expect(servers).toHaveLength(1);
   await until("the server's end", () => isGone(servers[0]!.pid));
   await world.mandate.work(['worker', 'executor']);
-  expect(await reconcileUnknown(call)).toEqual(BOTH);
+  await reconcileUnknown(call);
+  expect(await complete(call)).toEqual(BOTH);
 }, 300_000);
 
 it("a call gets its real outcome if Mandate's worker is killed beside a separate executor", async () => {
+  await openBank();
   await Promise.all([world.startWorker(), world.mandate.work(['executor'])]);
   const victim = await startVictim(['worker']);
   const call = await startCall();
@@ -97,15 +100,29 @@ it("a call gets its real outcome if Mandate's worker is killed beside a separate
   expect(await complete(call)).toEqual(BOTH);
 }, 300_000);
 
-it('a killed server leaves its call unknown, and is started again for the next step', async () => {
+it('a killed stateless server leaves its call unknown, and is started again for the next step', async () => {
+  await openBank({ stateless: true });
   await Promise.all([world.startWorker(), world.mandate.work(['worker', 'executor'])]);
   const call = await startCall();
   process.kill(listServers()[0]!.pid, 'SIGKILL');
 
-  expect(await reconcileUnknown(call)).toEqual(BOTH);
+  await reconcileUnknown(call);
+  expect(await complete(call)).toEqual(BOTH);
+}, 300_000);
+
+it('a killed server that may remember something leaves its call unknown, and gets no further step', async () => {
+  await openBank();
+  await Promise.all([world.startWorker(), world.mandate.work(['worker', 'executor'])]);
+  const call = await startCall();
+  for (const { pid } of listServers()) process.kill(pid, 'SIGKILL');
+  await reconcileUnknown(call);
+
+  expect((await call.run.next()).turn.prompt).toContain('stateless: true');
+  expect(listCalls()).toEqual(BOTH.slice(0, 1));
 }, 300_000);
 
 it("a call gets its real outcome if the user's worker is killed", async () => {
+  await openBank();
   const { mandate, taskQueue, model, folder } = world;
   const bundle = path.join(folder, 'bundle.js');
   writeFileSync(bundle, (await bundleAgent()).code);

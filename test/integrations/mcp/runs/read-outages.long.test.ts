@@ -6,7 +6,7 @@ const world = new ReadWorld();
 beforeAll(() => world.openBank({ roles: ['worker'] }));
 afterAll(() => world.close());
 
-it('fails a read after a minute without an executor, and the turn can still end', async () => {
+it('fails a read after a minute without an executor, and the stage if it then plans nothing', async () => {
   const run = await world.startReading({ stage: { plan: { agent: true, exact: true, replan: true, approval: ANA } } });
 
   (await run.next()).call(read({ to: 'acme' }));
@@ -16,5 +16,5 @@ it('fails a read after a minute without an executor, and the turn can still end'
   expect(next.results).toEqual([{ outcome: 'failed', reason: expect.stringContaining("executor didn't answer") }]);
   expect(await world.listReads(run)).toMatchObject([{ tool: 'bank/balance', refusal: 'no_executor' }]);
   next.finish();
-  expect(await run.result()).toMatchObject({ status: 'completed' });
+  expect(await run.result()).toMatchObject({ status: 'failed', error: expect.stringContaining('executor') });
 }, 180_000);
