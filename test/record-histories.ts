@@ -88,6 +88,11 @@ function withoutMachine(key: string, value: unknown): unknown {
   // A worker's sticky queue is named after its identity.
   if (key === 'name' && value.startsWith(IDENTITY)) return value.replace(IDENTITY, 'recorder');
   const plain = key === 'data' ? Buffer.from(value, 'base64').toString() : value;
+  // So is an executor's own task queue, which reaches the workflow in a result.
+  if (plain.includes(`/${IDENTITY}/`)) {
+    const renamed = plain.replaceAll(`/${IDENTITY}/`, '/recorder/');
+    return withoutMachine(key, key === 'data' ? Buffer.from(renamed).toString('base64') : renamed);
+  }
   for (const trace of [os.hostname(), process.cwd(), os.homedir()]) {
     if (!asWord(trace).test(plain)) continue;
     if (key !== 'data') return withoutMachine(key, value.replaceAll(asWord(trace), 'recorder'));

@@ -1,33 +1,42 @@
 import { fileURLToPath } from 'node:url';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { createMandate } from '../../../src/client.ts';
-import { agentWorkflowId, turnWorkflowId } from '../../../src/contract/ids.ts';
+import { actionWorkflowId, agentWorkflowId, executorTaskQueue, turnWorkflowId } from '../../../src/contract/ids.ts';
+import { createWorkers } from '../../../src/worker/create-workers.ts';
+import { describeHost } from '../../../src/worker/host.ts';
+import { CRM_COMMAND, CRM_SETTINGS, pinCrm } from '../../integrations/mcp/runs/crm.ts';
 import { castVote } from '../cast-vote.ts';
 import type { Mandate } from '../open-mandate.ts';
 import { anAgentStage, aRunRequest } from '../pipelines.ts';
 import { until } from '../until.ts';
-import type { Path } from './path.ts';
+import type { Path, Recorded } from './path.ts';
 
 const taskQueue = 'ops';
 const items = ['first', 'second', 'third', 'fourth', 'planned', 'listed', 'withdrawn'];
 const ANA = { approvers: [{ id: 'ana' }] };
 
 export const AGENTS_PATH = fileURLToPath(new URL('fixtures/agents.ts', import.meta.url));
-export const AGENT_WORKFLOWS = ['callEverything', 'closeItem', 'planItems', 'withdraw', 'readTwice'].map((name) => ({
-  name,
-  taskQueue,
-}));
+export const AGENT_WORKFLOWS = ['callEverything', 'closeItem', 'planItems', 'withdraw', 'readTwice', 'callOften'].map(
+  (name) => ({
+    name,
+    taskQueue,
+  }),
+);
 
 export const AGENT_SERVERS = {
   bank: {
     command: ['node', fileURLToPath(new URL('../../integrations/mcp/fixtures/bank.mjs', import.meta.url))],
     read: ['balance'],
   },
+  crm: { command: CRM_COMMAND, ...CRM_SETTINGS },
 };
 /** The files beside the configuration that {@link AGENT_SERVERS} need. */
 export const AGENT_FILES = {
-  'mandate.mcp.json': JSON.stringify({ 'bank/balance': { inputSchema: { type: 'object' } } }),
-  'mandate.rules.yaml': 'version: 2\nextends: built-in\n',
+  'mandate.mcp.json': JSON.stringify({
+    'bank/balance': { inputSchema: { type: 'object' } },
+    ...JSON.parse(pinCrm('crm')),
+  }),
+  'mandate.rules.yaml': 'version: 2\nextends: built-in\nallow: [{ tool: crm/* }]\n',
 };
 
 export const WORKFLOW_AGENTS: Record<string, Path> = {
@@ -97,7 +106,48 @@ export const WORKFLOW_AGENTS: Record<string, Path> = {
     await pauses.resume(tool, order);
     return [held, await run.findEvent(1, 1), { workflowId: run.turn(1).workflowId }];
   }),
+  'workflow-agent-handover': withWorker(async ({ mandate }) => {
+    const stopExecutor = await startSecondExecutor(mandate);
+    const actions = [{ kind: 'crm/select', approval: 'rules' as const }];
+    const run = await start(mandate, 'callOften', { reads: ['crm'], actions }, 120);
+    await until('the agent', () => mandate.store.agents.get(run.agent.workflowId));
+    await run.agent.result();
+    await stopExecutor();
+    const proposals = await mandate.store.agents.listAcceptedProposals(run.agent.workflowId);
+    const executions = proposals.map(({ draftId }) => ({ workflowId: actionWorkflowId(draftId) }));
+    const reads = await Promise.all(proposals.map((_, index) => run.findEvent(1, 2 * index)));
+    return [await findHandover(mandate, executions), await findHandover(mandate, reads)];
+  }),
 };
+
+async function startSecondExecutor({ address, namespace, config, store }: Mandate): Promise<() => Promise<void>> {
+  const connection = await NativeConnection.connect({ address });
+  const host = describeHost(process.env, process.cwd());
+  const [executor] = await createWorkers({
+    host,
+    connection,
+    namespace,
+    config,
+    store,
+    roles: ['executor'],
+    makeDraftKey: true,
+  });
+  const running = executor?.run();
+  return async () => {
+    executor?.shutdown();
+    await running;
+    await connection.close();
+  };
+}
+
+async function findHandover({ client }: Mandate, candidates: readonly Recorded[]): Promise<Recorded> {
+  for (const candidate of candidates) {
+    const { events } = await client.workflow.getHandle(candidate.workflowId).fetchHistory();
+    const queues = events?.map((event) => event.activityTaskScheduledEventAttributes?.taskQueue?.name);
+    if (queues?.some((name) => name?.startsWith(executorTaskQueue('')))) return candidate;
+  }
+  throw new Error('Every call has reached the executor that holds its session. Record the path again.');
+}
 
 function withWorker(drive: Path): Path {
   return async (surroundings) => {
