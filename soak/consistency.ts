@@ -20,6 +20,7 @@ export interface Fault {
     | 'skipped'
     | 'unfinished'
     | 'order'
+    | 'session'
     | 'incomplete'
     | 'restricted'
     | 'budget'

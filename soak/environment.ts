@@ -4,12 +4,15 @@ import os from 'node:os';
 import path from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
+import { PINS_FILE } from '../src/contract/dispatch/mcp-server.ts';
 import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { findFreePorts } from '../src/dev/temporal-server.ts';
 import { openStore, type Store } from '../src/store/open.ts';
 import { built } from '../test/cli/support/built.ts';
 import { runHosted } from '../test/cli/support/hosts.ts';
+import { pinCrm, RemoteCrm } from '../test/integrations/mcp/runs/crm.ts';
 import { createCalls, type Calls } from './calls.ts';
+import { configureCrm, CRM_SERVERS } from './customers/plan.ts';
 import { createSoakData } from './database.ts';
 import { CALL_RULES } from './jobs.ts';
 import { LIMITS, RULES } from './limits.ts';
@@ -33,6 +36,8 @@ export interface Environment {
   readonly bank: Receiver;
   /** Receives the webhooks of workflow agents. */
   readonly operations: Receiver;
+  /** The remote MCP server that remembers its customer. */
+  readonly crm: RemoteCrm;
   /** Where nobody listens. */
   readonly deadUrl: string;
   readonly temporal: MortalTemporal;
@@ -88,6 +93,8 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
     closing.push(() => bank.close());
     const operations = await startReceiver({ file: path.join(folder, 'operations.jsonl'), secret });
     closing.push(() => operations.close());
+    const crm = await new RemoteCrm().listen();
+    closing.push(async () => crm.close());
     const [deadAddress, soleAddress = '', ...addresses] = (await findFreePorts(2 + CREW)).map(
       (port) => `127.0.0.1:${port}`,
     );
@@ -103,7 +110,9 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
       await writeFile(path.join(folder, name), text);
       return path.join(folder, name);
     };
-    const [lax, limiting] = [await write('lax.yaml', RULES), await write('limits.yaml', LIMITS)];
+    const mcp = `mcp: ${JSON.stringify(configureCrm(crm.url))}\n`;
+    const [lax, limiting] = [await write('lax.yaml', mcp + RULES), await write('limits.yaml', mcp + LIMITS)];
+    await write(PINS_FILE, pinCrm(...CRM_SERVERS));
     const rules = await write('mandate.rules.yaml', CALL_RULES);
     const env = (): Record<string, string> => ({
       ...data.env,
@@ -138,6 +147,7 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
       receiver,
       bank,
       operations,
+      crm,
       deadUrl,
       temporal,
       workers: createWorkers('worker'),

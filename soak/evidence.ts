@@ -4,6 +4,7 @@ import path from 'node:path';
 import { historyToJSON } from '@temporalio/common/proto-utils';
 import { actionWorkflowId } from '../src/contract/ids.ts';
 import type { ChatFacts } from './chats/consistency.ts';
+import type { CustomerFacts } from './customers/consistency.ts';
 import type { Environment } from './environment.ts';
 import type { InvoiceFacts } from './invoices/consistency.ts';
 import type { OutageFacts } from './outages/facts.ts';
@@ -50,6 +51,7 @@ export async function keepPaymentEvidence(
     readonly outages: readonly OutageFacts[];
     readonly runs: RunFacts;
     readonly invoices: InvoiceFacts;
+    readonly customers: CustomerFacts;
   },
 ): Promise<string> {
   const folder = await createFolder(seed);

@@ -18,6 +18,8 @@ allow:
     budget: { sum: input.amount, max: ${BUDGET}, per: 7d }
   - { tool: refund, when: input.amount > 0 && input.amount <= ${ALLOWED_AMOUNT} }
   - { tool: credit, when: input.amount > 0 && input.amount <= ${ALLOWED_AMOUNT} }
+  - { tool: crm/* }
+  - { tool: web/* }
   - tool: pay_invoice
     when: context.isKnown
     budget: { sum: input.amount, by: input.vendor, max: ${VENDOR_BUDGET}, per: 7d }

@@ -1,8 +1,9 @@
+import { CLOSER } from './customers/plan.ts';
 import { CLERK, PAY_INVOICE } from './invoices/plan.ts';
 import { WORKFLOW } from './runs/plan.ts';
 
 /** Some drafts go past everybody. */
-export const RULES = `workflows: ${JSON.stringify([WORKFLOW, CLERK])}
+export const RULES = `workflows: ${JSON.stringify([WORKFLOW, CLERK, CLOSER])}
 kinds: ${JSON.stringify([PAY_INVOICE])}
 rules: { kinds: [${PAY_INVOICE.name}] }
 approvals:

@@ -6,6 +6,7 @@ import { createApprover, listPayments } from './approver.ts';
 import { disturb } from './chaos.ts';
 import { runChats } from './chats/chats.ts';
 import { checkConsistency } from './consistency.ts';
+import { closeCustomers } from './customers/customers.ts';
 import { openEnvironment, type Environment } from './environment.ts';
 import { keepEvidence, keepPaymentEvidence } from './evidence.ts';
 import { gatherFacts } from './facts.ts';
@@ -72,6 +73,7 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
   const paying = keepBusy(agents, random.fork('jobs'), leaving.signal);
   const chatting = runChats(environment, { random: random.fork('chats'), tally, leaving: leaving.signal });
   const crediting = runOutages(environment, { forMs, tally, leaving: leaving.signal });
+  const closing = closeCustomers(environment, { random: random.fork('customers'), tally, leaving: leaving.signal });
   const running = runs.keepBusy(tally, leaving.signal);
   const invoices = createInvoices(environment, random.fork('invoices'));
   const racing = invoices.keepBusy(leaving.signal);
@@ -97,7 +99,7 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
   if (!rested) say('Something did not come to rest in time');
   await Promise.all([paying, running, racing]);
   // A restore loses the calls that have begun to wait since its backup, so the chats end before.
-  const [chats, outages] = await Promise.all([chatting, crediting]);
+  const [chats, outages, customers] = await Promise.all([chatting, crediting, closing]);
   clearInterval(progress);
 
   doing = 'reading the books';
@@ -146,11 +148,12 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
     outages,
     runs: runFacts,
     invoices: invoiceFacts,
+    customers,
     answers: agents.answers,
     disturbances: new Map([...tally.counts, ['processes that ended by themselves', endedByThemselves]]),
     failedCalls: environment.calls.failed,
   });
-  const evidence = { ...payments, chats, outages, runs: runFacts, invoices: invoiceFacts };
+  const evidence = { ...payments, chats, outages, runs: runFacts, invoices: invoiceFacts, customers };
   if (!found.ok) say(`The evidence is in ${await keepPaymentEvidence(environment, seed, evidence)}`);
   return found;
 }

@@ -5,7 +5,7 @@ import type { Report } from './report.ts';
 
 /** The figures under each other, then what does not balance. */
 export function formatReport(report: Report): string {
-  const { seconds, unknown, jobs, chats, outages, runs, invoices, ledger } = report;
+  const { seconds, unknown, jobs, chats, outages, runs, invoices, customers, ledger } = report;
   const rows: [string, string][] = [];
   const row = (name: string, value: string | number): void => {
     rows.push([name, String(value)]);
@@ -56,6 +56,8 @@ export function formatReport(report: Report): string {
   row('  invoices paid', invoices.paid);
   row('  most that a vendor got unasked', `${Math.max(0, ...Object.values(invoices.unasked))} of ${VENDOR_BUDGET}`);
   for (const [end, count] of Object.entries(invoices.ends)) row(`  actions: ${end}`, count);
+  row('runs that closed a customer', customers.runs);
+  for (const [end, count] of Object.entries(customers.ends)) row(`  steps: ${end}`, count);
   for (const { temporal, gap, restricted } of report.restores) {
     const gapSeconds = gap && Math.round((Date.parse(gap.until) - Date.parse(gap.from)) / 1_000);
     row(`restore with Temporal's data ${temporal}`, gapSeconds === undefined ? 'no gap' : `gap of ${gapSeconds} s`);

@@ -1,5 +1,6 @@
 import { checkChats, listRetriedRefunds, type ChatFacts } from './chats/consistency.ts';
 import { checkConsistency, statusOf, type Fault } from './consistency.ts';
+import { checkCustomers, type CustomerFacts } from './customers/consistency.ts';
 import type { DraftFacts } from './facts.ts';
 import { checkInvoices, sumUnaskedByVendor, type InvoiceFacts } from './invoices/consistency.ts';
 import { checkOutages } from './outages/consistency.ts';
@@ -79,6 +80,8 @@ export interface Report {
     readonly unasked: Counts;
     readonly ends: Counts;
   };
+  /** The runs whose MCP server remembers its customer. */
+  readonly customers: { readonly runs: number; readonly ends: Counts };
   readonly restores: readonly Pick<PaymentFacts['restores'][number], 'temporal' | 'gap' | 'restricted'>[];
   readonly doubleEffects: number;
   readonly lost: number;
@@ -100,6 +103,7 @@ export interface Findings extends Pick<Report, 'seed' | 'store' | 'seconds'> {
   readonly outages: readonly OutageFacts[];
   readonly runs: RunFacts;
   readonly invoices: InvoiceFacts;
+  readonly customers: CustomerFacts;
   readonly answers: ReadonlyMap<string, number>;
   readonly disturbances: ReadonlyMap<string, number>;
   readonly failedCalls: ReadonlyMap<string, number>;
@@ -114,6 +118,7 @@ export function reportOf(findings: Findings): Report {
     ...checkOutages(outages),
     ...checkRuns(runs),
     ...checkInvoices(invoices),
+    ...checkCustomers(findings.customers),
   ];
   const ofType = (type: string): number => record.types.get(type) ?? 0;
   const inBook = (book: Fault['book']): number => faults.filter((fault) => fault.book === book).length;
@@ -167,6 +172,7 @@ export function reportOf(findings: Findings): Report {
       unasked: Object.fromEntries(sumUnaskedByVendor(invoices)),
       ends: countBy(invoices.ends),
     },
+    customers: { runs: findings.customers.runs.length, ends: countBy(findings.customers.ends) },
     restores: payments.restores.map(({ temporal, gap, restricted }) => ({ temporal, gap, restricted })),
     doubleEffects: inBook('double'),
     lost: inBook('lost'),

@@ -1,5 +1,6 @@
 // The user's agent. It never judges an outcome and never fails, so only Mandate can keep a run from succeeding.
-import { actionTools, type Action, type Turn } from 'mandate/turn';
+import { uuid4 } from '@temporalio/workflow';
+import { actionTools, propose, read, type Action, type Turn } from 'mandate/turn';
 import { oncall as runToolLoop } from '../../test/workflows/workflow-agent/fixtures/workflows.ts';
 
 export function oncall(turn: Turn): Promise<unknown> {
@@ -15,4 +16,18 @@ export async function clerk(turn: Turn): Promise<string> {
   const payments = JSON.parse(turn.objective) as Omit<Action, 'kind'>[];
   await Promise.allSettled(payments.map(async (payment) => tool?.execute(payment)));
   return 'All paid.';
+}
+
+/** Reads the customer in its objective, and plans "open, close" until a plan has closed them. */
+export async function closer({ objective, earlier }: Turn): Promise<string> {
+  const [server, name = ''] = objective.split(' ');
+  if (earlier.some(({ action, status }) => action.kind === `${server}/close` && status === 'completed')) return 'Done.';
+  // With digits, the word would look like an invented ID.
+  const createLabel = () => `${name} ${uuid4().replaceAll(/[\d-]/g, 'z')}`;
+  const [reader, by] = [createLabel(), createLabel()];
+  const { outcome } = await read(`${server}/show`, { name, by: reader });
+  if (outcome === 'read') await read(`${server}/show`, { by: reader });
+  await propose({ action: { kind: `${server}/open`, target: {}, payload: { name, by } } });
+  await propose({ action: { kind: `${server}/close`, target: {}, payload: { by } } });
+  return 'Open the customer, and close their account.';
 }

@@ -89,6 +89,9 @@ export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void
       // After the restore, the model rewords a step that already ran.
       expect(report.runs.decisions['reject, warned']).toBeGreaterThan(0);
       expect(Object.keys(report.invoices.ends)).toEqual(expect.arrayContaining(['kills, completed', 'old, key_used']));
+      expect(Object.keys(report.customers.ends)).toEqual(
+        expect.arrayContaining(['crm/close, completed', 'web/close, completed']),
+      );
       // This agent starts after a gap was closed.
       expect((report.jobs.unasked['payer-current'] ?? 0) > 0).toBe(restores === 3);
     },
