@@ -20,9 +20,12 @@ export interface ChildOptions {
     | 'before the program'
     | 'after the proposal'
     | undefined;
+  /** Limits a hold before or after the claim to these kinds. */
+  readonly holdKinds?: readonly string[] | undefined;
 }
 
 export interface ChildWorker {
+  readonly pid: number | undefined;
   /** Waits until it has reached the point at which it should stop. */
   held(): Promise<unknown>;
   /** Kills the process with SIGKILL, so that it cannot clean up. */
@@ -33,15 +36,13 @@ export interface ChildWorker {
 /** Starts workers in another process with the same store, data folder and credentials. */
 export async function startChildWorker(
   { address, namespace, folder, config }: Mandate,
-  { roles, holdAt, env }: Pick<ChildOptions, 'roles' | 'holdAt'> & { readonly env?: Record<string, string> },
+  { env, ...own }: Pick<ChildOptions, 'roles' | 'holdAt' | 'holdKinds'> & { readonly env?: Record<string, string> },
 ): Promise<ChildWorker> {
   const options: ChildOptions = {
     address,
     namespace,
     bundle: inject('workflowBundle'),
-    roles,
-
-    holdAt,
+    ...own,
   };
   const child = execa(process.execPath, [...SHORT_LIVED, await bundleProgram(PROGRAM), JSON.stringify(options)], {
     reject: false,
@@ -74,6 +75,7 @@ export async function startChildWorker(
 
   await says('ready');
   return {
+    pid: child.pid,
     held: () => says('held'),
     signal: (name) => void child.kill(name),
     async kill() {

@@ -10,7 +10,7 @@ import { installQuietRuntime } from '../../../src/testing/runtime.ts';
 import { LAX_RULES } from '../../support/open-mandate.ts';
 import type { ChildOptions } from '../../support/start-child-worker.ts';
 
-const { address, namespace, bundle, roles, holdAt } = JSON.parse(process.argv[2] ?? '') as ChildOptions;
+const { address, namespace, bundle, roles, holdAt, holdKinds } = JSON.parse(process.argv[2] ?? '') as ChildOptions;
 
 installQuietRuntime();
 const config = { ...readConfig(process.env), approvalRules: MinimumApprovalRules.parse(LAX_RULES) };
@@ -31,12 +31,12 @@ await Promise.all(workers.map((worker) => worker.run()));
 function holding(requests: Store['requests']): Store['requests'] {
   switch (holdAt) {
     case 'before the claim':
-      return { ...requests, claimRequestEffect: hold };
     case 'after the claim':
       return {
         ...requests,
         async claimRequestEffect(...given) {
-          await requests.claimRequestEffect(...given);
+          if (holdKinds?.includes(given[1].kind) === false) return requests.claimRequestEffect(...given);
+          if (holdAt === 'after the claim') await requests.claimRequestEffect(...given);
           return hold();
         },
       };
