@@ -47,7 +47,11 @@ export async function closeCustomers(environment: Environment, options: Customer
   const closing = [...CRM_SERVERS, ...CRM_SERVERS].map(async (server) => {
     while (!leaving.aborted) await closeOne(server);
   });
-  await Promise.all([...closing, expireSessions(environment, options)]);
+  // The last runs may only reach their steps after the other disturbances have ended.
+  const ended = new AbortController();
+  const expiring = expireSessions(environment, { ...options, leaving: ended.signal });
+  await Promise.all(closing).finally(() => ended.abort());
+  await expiring;
   return { runs, calls: listCrmCalls(environment), ends };
 }
 

@@ -15,13 +15,13 @@ const ANNOUNCEMENTS = [
   String.raw`fatal:|traceback \(most recent`,
 ];
 // "Rows failed: 0" and "error: null" report that there was none.
-const NONE = String.raw`(?:\w+ ){0,2}\w+: (?:0\b(?!\.\d)|(?:null|none|false|\[\])\s*(?:[\n,]|$))`;
+const NONE = String.raw`(?:\w+ )?\w+: (?:0 *(?:[\n,]|\.?$)|(?:null|none|false|\[\]) *[\n,])`;
 // It may follow an emoji or Markdown, but no word of any script.
 const ANNOUNCED_ERROR = new RegExp(String.raw`^[^\p{L}\d_"'{]*(?!${NONE})(?:${ANNOUNCEMENTS.join('|')})`, 'iu');
 const ANNOUNCEMENT_LENGTH = 200;
 
 const EXPLANATIONS = ['message', 'error', 'errors', 'detail', 'code'];
-const OWN_ID = /^(?:id|number)$|(?<!request|trace|correlation|error)(?:_id|Id)$/;
+const OWN_ID = /^id$|(?<!request|trace|correlation|error)(?:_id|Id)$/;
 
 /** Returns whether a result looks like an error, although nothing marks it. A guess never shows that nothing happened. */
 export function looksLikeError(result: unknown): boolean {

@@ -13,7 +13,7 @@ import { judgeByRules } from './rules-at-claim.ts';
 // Each reason in this file continues the sentence "Gave up after 2 attempts, because".
 export const SUSPENDED = 'the executor was suspended or delayed for too long';
 export const ACTION_CANCELLED = 'the action was cancelled';
-export const UNCONFIRMED = 'the executor could not confirm its claim with Temporal';
+const UNCONFIRMED = 'the executor could not confirm its claim with Temporal';
 
 export function findInterruption({ shuttingDown, cancelled }: ActivityLink): string | undefined {
   if (shuttingDown.aborted) return 'the executor was shutting down';

@@ -4,20 +4,14 @@ import { randomUUID } from 'node:crypto';
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import type { ExecutionFailure } from '../../kinds/define-kind.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
-import { awaitServer, endServerWait } from '../../policy/dispatch/draft-delays.ts';
+import { awaitResume, awaitServer, endServerWait } from '../../policy/dispatch/draft-delays.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change.ts';
 import { sleepUntil, type ActivityLink } from './activity-link.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
+import { refuseStopped } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import {
-  ACTION_CANCELLED,
-  explainStop,
-  findInterruption,
-  findLateStart,
-  SUSPENDED,
-  UNCONFIRMED,
-} from './retry-obstacle.ts';
+import { ACTION_CANCELLED, explainStop, findInterruption, findLateStart } from './retry-obstacle.ts';
 
 // As for a missing worker.
 const ALERT_AFTER_MS = 180_000;
@@ -27,6 +21,12 @@ interface Wait {
   readonly claimed: ClaimedDraft;
   readonly deps: ExecutorDeps;
   readonly link: ActivityLink;
+}
+
+interface Hold {
+  readonly untilMs: number;
+  /** Describes the pause, if it's not the server that holds the action. */
+  readonly pause?: string | undefined;
 }
 
 /**
@@ -39,7 +39,7 @@ export async function waitForServer<Attempt extends object>(
   wait: Wait,
   prepare: () => Promise<Attempt | string>,
 ): Promise<Attempt | string> {
-  const { draft, action, claimedMs } = wait.claimed;
+  const { draft, action } = wait.claimed;
   const reason = sanitizeError(failed);
   let untilMs = Date.now() + Math.max(delayMs, holdSeconds * 1_000);
   // Other actions have to wait too, even if this process dies.
@@ -49,49 +49,51 @@ export async function waitForServer<Attempt extends object>(
       .pauseProvider({ tool: draft.kind, provider: action.provider, until, reason })
       .catch(() => undefined);
   }
-  for (;;) {
-    const isLong = untilMs - claimedMs >= ALERT_AFTER_MS;
-    if (findLateStart(wait.claimed, untilMs, 0) === undefined)
-      await change(wait, (changing) => awaitServer(changing, { reason, untilMs, isLong }));
-    const end = await sleepWhileHeld(untilMs, wait);
+  for (let wasRefused = false; ;) {
+    const end = await sleepWhileHeld(untilMs, reason, wait);
     if (end !== undefined) return end;
-
     await change(wait, endServerWait);
-    const next = await prepare().catch(() => UNCONFIRMED);
-    if (typeof next !== 'string' || !(await mayPass(next, wait))) return next;
+    const next = await prepare().catch(() => undefined);
+    // A pause or a failed query may only have lasted a moment, so a refusal has to come twice in a row.
+    if (typeof next === 'object' || (next !== undefined && wasRefused)) return next;
+    wasRefused = next !== undefined;
     untilMs = Date.now() + CHECK_EVERY_MS;
   }
 }
 
 /** Returns early, with the reason, if the action has to end. */
-async function sleepWhileHeld(firstMs: number, wait: Wait): Promise<string | undefined> {
+async function sleepWhileHeld(firstMs: number, reason: string, wait: Wait): Promise<string | undefined> {
   const { claimed, link } = wait;
-  for (let untilMs = firstMs; ;) {
+  let hold: Hold = { untilMs: firstMs };
+  for (let shown: string | undefined; ;) {
+    const { untilMs, pause } = hold;
     const end = findInterruption(link) ?? findLateStart(claimed, Math.max(untilMs, Date.now()), 0);
     if (end !== undefined) return end;
+    const isLong = untilMs - claimed.claimedMs >= ALERT_AFTER_MS;
+    if (shown !== (pause ?? reason))
+      await change(wait, (changing) =>
+        pause === undefined
+          ? awaitServer(changing, { reason, untilMs, isLong })
+          : awaitResume(changing, pause, untilMs),
+      );
+    shown = pause ?? reason;
+
     await sleepUntil(Math.min(untilMs, Date.now() + CHECK_EVERY_MS), link);
-    const found = await checkHolds(wait).catch(() => Date.now() + CHECK_EVERY_MS);
+    const found = await checkHolds(wait).catch((): Hold => ({ pause, untilMs: Date.now() + CHECK_EVERY_MS }));
     if (typeof found === 'string') return found;
-    untilMs = Math.max(untilMs, found);
-    if (Date.now() >= untilMs) return undefined;
+    hold = { ...found, untilMs: Math.max(untilMs, found.untilMs) };
+    if (Date.now() >= hold.untilMs) return undefined;
   }
 }
 
-/** Returns why the action has to end, or until when it's held. */
-async function checkHolds({ claimed: { draft, action }, deps: { store }, link }: Wait): Promise<string | number> {
+/** Returns why the action has to end, or what holds it. */
+async function checkHolds({ claimed: { draft, action }, deps: { store }, link }: Wait): Promise<string | Hold> {
   const stop = await store.claims.findStopOfEffects(draft);
   if (stop?.kind === 'revoked') return explainStop(stop, draft);
   if (await link.isCancelRequested()) return ACTION_CANCELLED;
-  if (stop !== undefined) return Date.now() + CHECK_EVERY_MS;
+  if (stop !== undefined) return { untilMs: Date.now() + CHECK_EVERY_MS, pause: refuseStopped(stop, draft).error };
   // The server may have asked another action to wait in the meantime.
-  return (await store.limits.findProviderPauseEndMs({ tool: draft.kind, provider: action.provider })) ?? 0;
-}
-
-/** A pause may have begun while the attempt was prepared. */
-async function mayPass(obstacle: string, wait: Wait): Promise<boolean> {
-  if (obstacle === SUSPENDED || obstacle === UNCONFIRMED) return true;
-  const found = await checkHolds(wait).catch(() => Infinity);
-  return typeof found === 'number' && found > Date.now();
+  return { untilMs: (await store.limits.findProviderPauseEndMs({ tool: draft.kind, provider: action.provider })) ?? 0 };
 }
 
 /** The wait goes on even if it can't be shown. */

@@ -127,7 +127,7 @@ export async function isSessionNeeded(
 
 async function readHistoryEnd({ workflowId, runId }: Execution): Promise<HistoryPoint> {
   const described = await describeWorkflow(Context.current().client.workflow, workflowId, runId);
-  return { runId, eventId: described?.historyLength ?? 0 };
+  return { workflowId, runId, eventId: described?.historyLength ?? 0 };
 }
 
 function getAgentId({ spec }: AgentRecord): string {

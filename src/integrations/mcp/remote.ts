@@ -14,6 +14,8 @@ const EVENTS = 'text/event-stream';
 const RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 const GOODBYE_MS = 1_000;
+// This timeout is the session's, and not that of a tool.
+const EXPIRED_SESSION = /\bsession (?:\S+ )?(?:timed out|expired)\b.*/i;
 
 /** The sign-in at a remote server. */
 export interface RemoteAuth {
@@ -145,8 +147,11 @@ export class RemoteLink implements ServerLink {
     // Many servers answer an unknown session with 400.
     const isExpired =
       status === 404 || (status === 400 && /session/i.test(text) && parsePacket(text)?.rpc.id !== packet.rpc.id);
-    if (hasSession && isExpired && !contradictsRefusal(detail, status))
-      throw new Unanswered({ why: 'has ended the session', isSent: false, isExpired: true, status, refusal: why });
+    const isDoubted = contradictsRefusal(detail.replace(EXPIRED_SESSION, ''), status);
+    if (hasSession && isExpired) {
+      const isSent = isDoubted && packet.rpc.method === 'tools/call';
+      throw new Unanswered({ why: isSent ? why : 'has ended the session', isSent, isExpired, status, refusal: why });
+    }
     const challenge = response.headers['www-authenticate'] ?? '';
     if (status === 403 && `${challenge} ${text}`.includes('insufficient_scope')) throw this.refuseScope(challenge);
     const { id, error } = parsePacket(text)?.rpc ?? {};
@@ -158,7 +163,7 @@ export class RemoteLink implements ServerLink {
     const isTemporary = status === 429;
     throw new Unanswered({
       why,
-      isSent: !isRefused || contradictsRefusal(detail, status),
+      isSent: !isRefused || isDoubted,
       status,
       retryAfterSeconds,
       ...(isRefused && { isFinal: true }),

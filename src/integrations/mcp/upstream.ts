@@ -107,7 +107,7 @@ export class Upstream {
   /** Sends a request at most once, unless the server refuses it for its expired session. Never rejects. */
   async request(packet: Packet, sending: Sending = {}): Promise<Packet | NoAnswer> {
     let outcome = await this.attempt(packet, sending);
-    if ('why' in outcome && outcome.isExpired === true && sending.isBoundToSession !== true)
+    if ('why' in outcome && outcome.isExpired === true && !outcome.isSent && sending.isBoundToSession !== true)
       outcome = await this.attempt(packet, sending);
     if ('why' in outcome) return outcome;
     if (outcome.rpc.error === undefined) this.remember(packet);

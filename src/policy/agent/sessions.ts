@@ -76,7 +76,7 @@ export function recordSessionLoss(changing: AgentLifecycle, call: AgentCall, tol
   const sessions = selectSessions(agent, nameOwner(agent, undefined));
   // Once the turn has ended, nobody can be told, so none of its remaining actions gets a new session.
   if (sessions === undefined || agent.program?.isStarted !== true) return;
-  const told = toldAt && { [toldAt.runId]: toldAt.eventId };
+  const told = toldAt && { [toldAt.workflowId]: toldAt };
   const known = sessions.losses?.[server];
   if (known !== undefined && precedesLoss(agent, call)) {
     // Another call has found this loss, and the turn may already have its next session.
@@ -130,9 +130,11 @@ export function findSessionUse(
 function precedesLoss(agent: AgentRecord, { server, callId, sentAt }: AgentCall): boolean {
   const loss = selectSessions(agent, nameOwner(agent, undefined))?.losses?.[server];
   if (loss === undefined) return false;
+  if (loss.calls.includes(callId)) return true;
+  if (sentAt === undefined) return false;
   // A sub-agent shares the turn's session, but not what its siblings were told.
-  const isUntold = sentAt !== undefined && sentAt.eventId <= (loss.toldAt[sentAt.runId] ?? Infinity);
-  return isUntold || loss.calls.includes(callId);
+  const told = loss.toldAt[sentAt.workflowId];
+  return told === undefined || (told.runId === sentAt.runId && sentAt.eventId <= told.eventId);
 }
 
 function findOwnStep(agent: AgentRecord, callId: string): CurrentStep | undefined {

@@ -59,6 +59,11 @@ export function awaitServer(
   if (isLong && waits < WAITS_BEFORE_ALERT) alertOfMissingWorker(changing, reason);
 }
 
+/** Shows that a pause holds a claimed call that was waiting for its server. */
+export function awaitResume(changing: DraftLifecycle, reason: string, untilMs: number): void {
+  changing.draft = { ...changing.draft, deferred: { result: 'frozen', reason, untilMs } };
+}
+
 export function endServerWait(changing: DraftLifecycle): void {
   const { deferred: _over, ...draft } = changing.draft;
   changing.draft = draft;

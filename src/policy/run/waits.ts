@@ -38,7 +38,8 @@ export function toDecisionWait(people: readonly string[]): RunWait {
 
 function findCause({ status, restoredFrom, deferred }: DraftState): RunWait['cause'] | undefined {
   if (status === 'needs_reconciliation') return 'unknown_outcome';
-  if (status === 'executing') return deferred?.awaits;
+  // A claimed MCP call can wait for its server.
+  if (status === 'executing') return deferred?.awaits ?? deferred?.result;
   if (status !== 'pending' && status !== 'approved') return undefined;
   if (restoredFrom !== undefined) return 'restored';
   return deferred?.awaits ?? deferred?.result;

@@ -4,6 +4,7 @@ import type { AgentRecord, HistoryPoint } from '../../../src/policy/agent/record
 import { addSessionCall, findSessionNeed, recordSessionLoss } from '../../../src/policy/agent/sessions.ts';
 
 const call = (callId: string, sentAt?: HistoryPoint) => ({ server: 'crm', callId, sentAt });
+const at = (workflowId: string, eventId: number, runId = 'first') => ({ workflowId, runId, eventId });
 
 function aTurn(calls: string[], program = { isStarted: true, waitsFor: [] as string[] }): AgentRecord {
   const agent = { program, workflowTurn: { number: 1 } } as unknown as AgentRecord;
@@ -35,13 +36,19 @@ describe("a turn's session", () => {
     expect(findSessionNeed(agent, call('remaining'))).toMatchObject({ after: 'first' });
   });
 
+  it('stays replaced for a workflow that continues as new', () => {
+    const told = lose(aTurn(['first']), call('finder'), at('parent', 10));
+
+    expect(findSessionNeed(told, call('next', at('parent', 5, 'second')))).toMatchObject({ is: 'session' });
+  });
+
   it('is only replaced for a sub-agent once that has been told too', () => {
-    const told = lose(aTurn(['first']), call('finder'), { runId: 'parent', eventId: 10 });
+    const told = lose(aTurn(['first']), call('finder'), at('parent', 10));
     const reopened = addSessionCall(told, call('again'), 'one');
-    const untold = call('child', { runId: 'child', eventId: 20 });
-    const agent = lose(reopened, untold, { runId: 'child', eventId: 22 });
+    const untold = call('child', at('child', 20));
+    const agent = lose(reopened, untold, at('child', 22));
 
     expect(findSessionNeed(reopened, untold)).toEqual({ is: 'lost' });
-    expect(findSessionNeed(agent, call('next', { runId: 'child', eventId: 25 }))).toMatchObject({ after: 'again' });
+    expect(findSessionNeed(agent, call('next', at('child', 25)))).toMatchObject({ after: 'again' });
   });
 });

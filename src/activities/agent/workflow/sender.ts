@@ -61,7 +61,8 @@ export async function requireSender({
 }
 
 export function locateEvent({ lineage, historyEventId }: IdentifiedSender): HistoryPoint {
-  return { runId: lineage[0]?.runId ?? '', eventId: historyEventId };
+  const { workflowId = '', runId = '' } = lineage[0] ?? {};
+  return { workflowId, runId, eventId: historyEventId };
 }
 
 export function toNumbering(originalRunId: string): string {

@@ -158,10 +158,10 @@ export class ServerSession {
     const reason = this.upstream.explain({ ...failure, why: failure.refusal ?? failure.why });
     if (status === TOO_MANY_REQUESTS) return { cause: 'busy', reason, retryAfterSeconds };
     this.forgetTools();
-    // A 404 may mean the session or a customer, and only another request can tell.
-    if (MAYBE_UNKNOWN_SESSION.includes(status)) await this.listTools();
+    // A 404 may mean the session or a customer, and only a request that works shows that the session is fine.
+    const isInDoubt = MAYBE_UNKNOWN_SESSION.includes(status) && 'reason' in (await this.listTools());
     if (this.isLost) return this.explainLoss();
-    const isRefused = isForbidden === true || (status !== undefined && generation === this.generation);
+    const isRefused = isForbidden === true || (status !== undefined && !isInDoubt && generation === this.generation);
     return { cause: isRefused ? 'refused' : 'busy', reason };
   }
 

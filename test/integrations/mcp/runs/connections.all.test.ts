@@ -54,6 +54,7 @@ const onCalls = (refusal: Refusal) => (message: { method: string }) =>
 
 const RESTARTS: Refusal[] = [
   { status: 404 },
+  { status: 404, text: 'Session expired due to inactivity timeout' },
   { status: 400 },
   { status: 400, error: 'Bad Request: Server not initialized' },
   { status: 400, error: 'Bad Request: No valid session ID provided' },
@@ -88,6 +89,15 @@ describe('a remote server that has restarted', () => {
       expect(remote.calls).toHaveLength(1);
     },
   );
+
+  it("lets a call wait if it isn't ready to say whether it knows the session", async () => {
+    const { remote, open, joinShared } = await openRemote({ stateless: true });
+    const session = await joinShared();
+    await open(session);
+    remote.refuse = ({ method }) => ({ status: method === 'tools/call' ? 404 : 503 });
+
+    await expect(open(session)).rejects.toThrow(MissingWorker);
+  });
 
   it("is replaced for a plan's first step", async () => {
     const { remote, open, join } = await openRemote();

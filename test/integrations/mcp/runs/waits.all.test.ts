@@ -92,12 +92,10 @@ describe('an approved step', () => {
         return refuse(message);
       };
     });
-    const findStop = vi.spyOn(world.mandate.store.claims, 'findStopOfEffects');
     await run.decide('approve');
     await paused;
-    findStop.mockClear();
-    await until('a second look at the pause', () => findStop.mock.calls.length >= 2);
-    findStop.mockRestore();
+    await until('the pause', async () => (await world.listActions(run))[0]?.deferred?.reason.includes('olga'));
+    expect(await diagnose()).toEqual([]);
     const callsInPause = times.length;
     const failing = vi.spyOn(limits, 'findProviderPauseEndMs').mockRejectedValueOnce(new Error('connection refused'));
     await world.client.operate(run.id, { order: 'resume', by: 'olga' });
@@ -108,6 +106,23 @@ describe('an approved step', () => {
 
     expect({ callsInPause, findings }).toEqual({ callsInPause: 1, findings: [] });
     await expectCompletion(run);
+  });
+
+  it('keeps waiting if the last check before its next attempt fails once', async () => {
+    const { calls, claims } = world.mandate.store;
+    const { saveAttempt } = calls;
+    const saving = vi.spyOn(calls, 'saveAttempt').mockImplementation((attempt) => {
+      if (attempt.outcome === 'begun') {
+        saving.mockRestore();
+        vi.spyOn(claims, 'findStopOfEffects').mockRejectedValueOnce(new Error('connection refused'));
+      }
+      return saveAttempt(attempt);
+    });
+    const times = limitCalls(1, 1);
+    await expectCompletion(await approve(act('web/open', { by: someone() })));
+    vi.restoreAllMocks();
+
+    expect(times).toHaveLength(2);
   });
 
   it('alerts operators to a long wait, which a revocation ends without another attempt', async () => {
