@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { AgentAnswer, AgentEvent, AgentPacket, OutputEvent } from '../src/contract/agent/protocol.ts';
 import { ReadAnswer, ReadEvent } from '../src/contract/agent/reads.ts';
-import { ClearPlanEvent, EventAnswer, TurnPacket } from '../src/contract/agent/workflow-protocol.ts';
+import { ClearPlanEvent, EventAnswer, TurnPacket, UsageEvent } from '../src/contract/agent/workflow-protocol.ts';
 import * as terms from '../src/contract/approval/terms.ts';
 import { BuiltInKind, Kind } from '../src/contract/dispatch/kinds.ts';
 import { JsonObject } from '../src/contract/json.ts';
@@ -40,13 +40,14 @@ export function agentProtocolJsonSchema(): Record<string, unknown> {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
     title: 'Mandate agent protocol',
     description:
-      'JSON Lines between Mandate and an agent. Standard input: one Packet, then Answers. Standard output: Events. A workflow agent takes a Turn instead, and gets an EventAnswer for each Event or ClearPlanEvent, and a ReadAnswer for each ReadEvent.',
+      'JSON Lines between Mandate and an agent. Standard input: one Packet, then Answers. Standard output: Events. A workflow agent takes a Turn instead, and gets an EventAnswer for each Event, ClearPlanEvent or UsageEvent, and a ReadAnswer for each ReadEvent.',
     $defs: {
       Packet: schemaOf(AgentPacket),
       Event: schemaOf(AgentEvent),
       Answer: schemaOf(AgentAnswer),
       Turn: schemaOf(TurnPacket),
       ClearPlanEvent: schemaOf(ClearPlanEvent),
+      UsageEvent: schemaOf(UsageEvent),
       EventAnswer: schemaOf(EventAnswer),
       ReadEvent: schemaOf(ReadEvent),
       ReadAnswer: schemaOf(ReadAnswer),

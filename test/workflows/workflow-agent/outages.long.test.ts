@@ -115,14 +115,14 @@ describe.concurrent("Mandate's activities", () => {
     const run = await world.start({ runId, stage: { plan: { agent: true } } });
     (await run.next()).finish();
     const reports = [tool('error', 'Timeout', 'No metrics'), tool('confidence', 0.8), tool('output', 'notes', 'slow')];
-    const next = await (await run.next()).step(...reports, scale(), scale());
+    const next = await (await run.next()).step(...reports, tool('usage', { inputTokens: 90 }), scale(), scale());
     // An early or repeated signal only causes a check.
     await world.mandate.client.workflow.getHandle(run.agentId).signal('goOn');
     next.reply({ unawaited: [postStatus()], end: 'return', result: 'Done' });
 
     expect(await run.result()).toMatchObject({ status: 'completed' });
     expect(next.results).toMatchObject(
-      ['recorded', 'recorded', 'recorded', 'completed', 'completed'].map((outcome) => ({ outcome })),
+      ['recorded', 'recorded', 'recorded', 'recorded', 'completed', 'completed'].map((outcome) => ({ outcome })),
     );
     expect(await run.effects()).toEqual(['scale', 'scale', 'post_status']);
     const events = (await run.entries('agent.event')).map(({ event }) => event as string);
@@ -130,6 +130,7 @@ describe.concurrent("Mandate's activities", () => {
       'confidence',
       'error',
       'message',
+      'usage',
     ]);
     expect(await run.entries('output.recorded')).toMatchObject([{ name: 'notes' }, { name: 'result' }]);
     expect([...crashes].sort()).toEqual([

@@ -12,6 +12,28 @@ beforeAll(async () => {
 afterAll(() => world.close());
 
 describe.concurrent('a workflow agent', () => {
+  it('adds up the tokens that its turns report', async () => {
+    const run = await world.start({ stage: { plan: { agent: true } } });
+    const report = tool('usage', { inputTokens: 1_000, outputTokens: 200 });
+    (await (await run.next()).step(report)).finish();
+    const next = await (
+      await run.next()
+    ).step(report, tool('usage', { outputTokens: 5 }), tool('usage', { inputTokens: -1 }));
+    next.finish();
+
+    expect(next.results).toMatchObject(['recorded', 'recorded', 'refused'].map((outcome) => ({ outcome })));
+    expect((await world.client.result(run.id)).stages[0]?.usage).toMatchObject({ tokens: 2_405 });
+  });
+
+  it('has no usage if its provider reports no tokens', async () => {
+    const run = await world.start();
+    const next = await (await run.next()).step(tool('usage', {}));
+    next.finish();
+
+    expect(next.results).toEqual([{ outcome: 'recorded' }]);
+    expect((await world.client.result(run.id)).stages[0]).not.toHaveProperty('usage');
+  });
+
   it('plans, acts and answers without a worker in the agents role', async () => {
     const run = await world.start({ approval: ANA, stage: { plan: { agent: true, approval: ANA } } });
     const planning = await run.next();

@@ -1,12 +1,14 @@
 import { Context } from '@temporalio/activity';
 import type { Plan } from '../../../contract/agent/plan.ts';
 import type { DecisionLine, OutputEvent, ProposalEvent } from '../../../contract/agent/protocol.ts';
+import type { UsageEvent } from '../../../contract/agent/workflow-protocol.ts';
 import { digestOf } from '../../../contract/canonical.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import type { LedgerEntryType } from '../../../contract/ledger.ts';
 import { omitRoundedIntegers } from '../../../contract/large-integer.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
+import { applyReportedUsage } from '../../../policy/agent/budget.ts';
 import { addMessage } from '../../../policy/agent/decision-message.ts';
 import { outputClass } from '../../../policy/agent/phase.ts';
 import { markOutcomeReceived } from '../../../policy/agent/program.ts';
@@ -69,7 +71,7 @@ export class TurnEvents {
     this.stopper.abort();
   }
 
-  async handleEvent(event: TurnEvent): Promise<DecisionLine | undefined> {
+  async handleEvent(event: TurnEvent | UsageEvent): Promise<DecisionLine | undefined> {
     const { agent, workspace, deps, retrying } = this.options;
     switch (event.type) {
       case 'proposal':
@@ -88,6 +90,9 @@ export class TurnEvents {
         break;
       case 'finding':
         await this.applyEvent((changing) => changing.handleFinding(event));
+        break;
+      case 'usage':
+        await this.applyEvent((changing) => applyReportedUsage(changing, event));
         break;
       case 'plan':
         this.plan = event.plan;
