@@ -20,6 +20,8 @@ const AGENT: Erasure<AgentRecord> = {
   earlierPlans: 'drop',
   planFeedback: 'drop',
   comments: 'drop',
+  answers: 'drop',
+  questionsAsked: 'drop',
   baseline: () => ({}),
   hasRecovered: 'keep',
   isStruck: 'keep',
