@@ -118,7 +118,7 @@ describe.concurrent("the template's loop", () => {
     await run.decide('approve');
 
     expect(await run.result()).toMatchObject({ status: 'completed', summary: 'Paid.' });
-    expect(JSON.stringify((await world.mandate.store.agents.get(run.agentId))?.usage)).toMatch(/300|330/);
+    expect((await world.mandate.store.agents.get(run.agentId))?.usage).toMatchObject({ tokens: 330 });
   });
 
   it('fails a job that the model gives up', async () => {
