@@ -5,8 +5,17 @@ import { createGoogleGenerativeAI } from '@ai-sdk/google';
 import { createOpenAI } from '@ai-sdk/openai';
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
 import { ApplicationFailure, Context } from '@temporalio/activity';
-import { APICallError, generateText, InvalidResponseDataError, jsonSchema } from 'ai';
-import type { AssistantContent, LanguageModel, ModelMessage, ToolSet } from 'ai';
+import {
+  APICallError,
+  generateText,
+  InvalidResponseDataError,
+  jsonSchema,
+  wrapLanguageModel,
+  type AssistantContent,
+  type JSONValue,
+  type ModelMessage,
+  type ToolSet,
+} from 'ai';
 import { Agent, fetch as undiciFetch } from 'undici';
 import { scriptedReply } from './scripted-model.ts';
 
@@ -33,7 +42,9 @@ export interface Reply {
   usage?: { inputTokens: number; outputTokens: number };
 }
 
+type Tools = ModelRequest['tools'];
 type Result = Awaited<ReturnType<typeof generateText>>;
+type Body = { error?: unknown; choices?: { message: Record<string, JSONValue> }[] } | undefined;
 
 // Together AI says `eos` instead of `stop`.
 const NORMAL_ENDS = ['stop', 'tool_calls', 'eos', 'end_turn', 'tool_use', 'STOP'];
@@ -46,7 +57,7 @@ const dispatcher = new Agent({ headersTimeout: 0, bodyTimeout: 0 });
 const fetch = ((url: string, init: object) => undiciFetch(url, { ...init, dispatcher })) as typeof globalThis.fetch;
 
 export async function callModel({ system, messages, tools }: ModelRequest): Promise<Reply> {
-  const model = chooseModel();
+  const model = chooseModel(tools);
   if (model === undefined) return scriptedReply(messages);
 
   // Heartbeats tell Temporal that this worker is alive, and let it cancel the call.
@@ -55,11 +66,11 @@ export async function callModel({ system, messages, tools }: ModelRequest): Prom
   const result = await generateText({
     model,
     system,
-    messages,
-    tools: toToolSet(tools),
+    messages: repairConversation(messages),
+    tools: toToolSet(tools, messages, model.provider),
     providerOptions: { openai: { store: false } }, // the reasoning stays in the conversation, not at OpenAI
     maxRetries: 0, // Temporal retries
-    timeout: 600_000,
+    timeout: { stepMs: 600_000 },
     abortSignal: activity.cancellationSignal,
   })
     .catch((error: Error) => (activity.cancellationSignal.aborted ? activity.cancelled : failCall(error)))
@@ -68,7 +79,7 @@ export async function callModel({ system, messages, tools }: ModelRequest): Prom
   return toReply(result);
 }
 
-function chooseModel(): LanguageModel | undefined {
+function chooseModel(tools: Tools) {
   const { MODEL, MODEL_URL, MODEL_NAME = 'default', MODEL_API_KEY = 'none' } = process.env;
   // Under any other name, the SDK drops the signatures of a Gemini model at MODEL_URL.
   if (MODEL_URL)
@@ -79,28 +90,61 @@ function chooseModel(): LanguageModel | undefined {
   if (provider === 'openai') return createOpenAI({ fetch })(name);
   if (provider === 'anthropic') return createAnthropic({ fetch })(name);
   if (provider === 'bedrock') return createAmazonBedrock({ fetch })(name);
-  if (provider === 'google') {
-    const { GEMINI_API_KEY: apiKey, GOOGLE_GEMINI_BASE_URL: url } = process.env;
-    return createGoogleGenerativeAI({ fetch, ...(apiKey && { apiKey }), ...(url && { baseURL: `${url}/v1beta` }) })(
-      name,
-    );
-  }
+  if (provider === 'google') return createGemini(name, tools);
   throw ApplicationFailure.nonRetryable(
     `MODEL is "${MODEL}". Set it to openai/NAME, anthropic/NAME, google/NAME or bedrock/NAME.`,
   );
 }
 
-function toToolSet(tools: ModelRequest['tools']): ToolSet {
-  // Strict mode would make a model fill in every optional argument, and rejects many schemas.
-  const entries = tools.map(({ name, description, parameters }) => [
-    name,
-    { description, inputSchema: jsonSchema(parameters), strict: false },
-  ]);
-  return Object.fromEntries(entries);
+/** The SDK converts each schema to a subset of OpenAPI that many tools don't fit, so this sends the tools itself. */
+function createGemini(name: string, tools: Tools) {
+  const { GEMINI_API_KEY: apiKey, GOOGLE_GEMINI_BASE_URL: url } = process.env;
+  const functionDeclarations = tools.map(({ parameters, ...tool }) => ({ ...tool, parametersJsonSchema: parameters }));
+  const added = tools.length > 0 ? { tools: [{ functionDeclarations }] } : {};
+  const google = createGoogleGenerativeAI({
+    ...(apiKey && { apiKey }),
+    ...(url && { baseURL: `${url}/v1beta` }),
+    fetch: (to, init) =>
+      fetch(to, { ...init, body: JSON.stringify({ ...JSON.parse(init?.body as string), ...added }) }),
+  });
+  return wrapLanguageModel({
+    model: google(name),
+    middleware: { specificationVersion: 'v3', transformParams: async ({ params }) => ({ ...params, tools: [] }) },
+  });
+}
+
+function toToolSet(tools: Tools, messages: Message[], provider: string): ToolSet {
+  // Bedrock rejects a conversation that has a call but no tools.
+  if (tools.length === 0 && provider === 'amazon-bedrock' && messages.some(({ role }) => role === 'tool'))
+    return { unused: { description: "Don't call this.", inputSchema: jsonSchema({ type: 'object', properties: {} }) } };
+
+  // OpenAI's default is strict mode, in which a model has to fill in every optional argument.
+  const mode = provider === 'openai.responses' ? { strict: false } : {};
+  return Object.fromEntries(
+    tools.map(({ name, description, parameters }) => [
+      name,
+      { description, inputSchema: jsonSchema(parameters), ...mode },
+    ]),
+  );
+}
+
+/** Some providers reject a user's message that doesn't follow the model's, or an invented name such as `crm/find`. */
+function repairConversation(messages: Message[]): Message[] {
+  return messages.flatMap((message, index): Message[] => {
+    if (message.role === 'user' && index > 0 && messages[index - 1]?.role !== 'assistant')
+      return [{ role: 'assistant', content: '(No reply.)' }, message];
+    if (typeof message.content === 'string') return [message];
+    const content = message.content.map((part) =>
+      'toolName' in part ? { ...part, toolName: part.toolName.replaceAll(/[^\w-]/g, '_').slice(0, 64) || '_' } : part,
+    );
+    return [{ ...message, content } as Message];
+  });
 }
 
 /** The agent would mistake an incomplete reply for its final answer, and half a plan would go to the approver. */
-function checkComplete({ finishReason, rawFinishReason: reason = 'stop', text }: Result): void {
+function checkComplete({ finishReason, rawFinishReason: reason = 'stop', text, response }: Result): void {
+  const error = (response.body as Body)?.error;
+  if (error) throw ApplicationFailure.retryable(`The model didn't reply: ${JSON.stringify(error)}`);
   if (reason === 'model_context_window_exceeded')
     throw ApplicationFailure.nonRetryable("The model's context filled up during its reply.", 'ContextTooLong');
   if (finishReason === 'length')
@@ -113,13 +157,23 @@ function checkComplete({ finishReason, rawFinishReason: reason = 'stop', text }:
 function toReply({ text, toolCalls, response, usage: { inputTokens, outputTokens } }: Result): Reply {
   const calls = toolCalls.map(({ toolCallId: id, toolName: name, input }) => ({ id, name, input: asObject(input) }));
   const isEmpty = calls.length === 0 && text.trim() === '';
-  const parts = response.messages.flatMap(({ role, content }) => (role === 'assistant' ? repairParts(content) : []));
   return {
-    messages: isEmpty ? [] : [{ role: 'assistant', content: parts }],
+    messages: isEmpty ? [] : [toMessage(response)],
     text: text.trim(),
     calls,
     ...(inputTokens !== undefined && outputTokens !== undefined && { usage: { inputTokens, outputTokens } }),
   };
+}
+
+function toMessage({ messages, body }: Result['response']): Message {
+  const parts = messages.flatMap(({ role, content }) => (role === 'assistant' ? repairParts(content) : []));
+  const original = (body as Body)?.choices?.[0]?.message;
+  if (original === undefined) return { role: 'assistant', content: parts };
+
+  // Each server at MODEL_URL has its own fields for reasoning, which the SDK would rename or drop.
+  const { tool_calls: _, ...openaiCompatible } = original;
+  const content = parts.filter(({ type }) => type !== 'reasoning');
+  return { role: 'assistant', content, providerOptions: { openaiCompatible } };
 }
 
 /** Providers reject a whole conversation that has blank text, or arguments that aren't a JSON object. */
@@ -148,10 +202,10 @@ function failCall(error: Error): never {
     throw ApplicationFailure.create({ message: `The model call failed: ${error.message}`, nonRetryable: !isTemporary });
   }
 
-  const { statusCode: status, responseHeaders, responseBody = '' } = error;
-  const body = typeof responseBody === 'string' ? responseBody : JSON.stringify(responseBody);
-  // Gateways such as OpenRouter can send an error with status 200.
-  const reason = status === 200 ? body.trim().slice(0, 1000) || error.message : error.message;
+  // An error can come with status 200. If it's from OpenAI, the SDK says 400 and has already parsed the body.
+  const { statusCode, responseHeaders, responseBody = '', data } = error;
+  const [status, body] = typeof responseBody === 'string' ? [statusCode, responseBody] : [200, error.message];
+  const reason = data === undefined && body.trim() ? body.trim().slice(0, 1000) : error.message;
   const message = `The model call failed: ${status === undefined ? reason : `${status} ${reason}`}`;
   if (status === 413 || (status !== 429 && CONTEXT_TOO_LONG.test(body)))
     throw ApplicationFailure.nonRetryable(message, 'ContextTooLong');
