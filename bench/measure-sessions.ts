@@ -89,7 +89,7 @@ async function measureRealServer(parent: string, count: number): Promise<Figure[
 
   const [times, sizes]: [number[], number[]] = [[], []];
   while (times.length < count) {
-    const session = new ServerSession(server, {}, process.env, true);
+    const session = new ServerSession(server, { credentials: {}, env: process.env, dataFolder: server.folder }, true);
     try {
       const startedAt = performance.now();
       const tools = await session.listTools();

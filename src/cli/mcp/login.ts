@@ -13,6 +13,7 @@ import { explainNoSignIn, MCP_LOGIN_COMMAND } from '../../integrations/mcp/oauth
 import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { HOOKS_INSTEAD, print } from './report.ts';
+import type { RunLogin } from './run-server.ts';
 import { findTarget, listWrappingClients } from './target.ts';
 
 const WAIT_MINUTES = 5;
@@ -32,17 +33,44 @@ export async function logInToServer(name: string, { url, client, scope }: LoginO
   const servers = (url === undefined ? wrapping : [undefined]).map((each) =>
     findTarget({ ...options, ...(each !== undefined && { client: each }) }, dataFolder, process.env),
   );
+  const ofRuns = url === undefined && client === undefined ? await findRunServer(name, servers.length > 0) : undefined;
+  const canSignIn = (server: McpServer): boolean => explainNoSignIn(server, scope) === undefined;
+  if (ofRuns !== undefined && (servers.length === 0 || canSignIn(ofRuns.server))) {
+    await signInForRuns(ofRuns, scope);
+    if (!servers.some(canSignIn)) return;
+  }
   if (servers.length === 0)
-    throw usageError(`No MCP server ${quoteInvalidValue(name)} is wrapped in this project.`, {
-      hint: `Run mandate mcp wrap, or pass its URL: ${MCP_LOGIN_COMMAND} NAME --url URL`,
-    });
+    throw usageError(
+      `No MCP server ${quoteInvalidValue(name)} is wrapped in this project, or listed in its mandate.yaml.`,
+      {
+        hint: `Run mandate mcp wrap, or pass its URL: ${MCP_LOGIN_COMMAND} NAME --url URL`,
+      },
+    );
   await prepareDataFolder(dataFolder, () => undefined);
   // The clients of a project may each have their own settings for a server, and so their own login.
-  const possible = servers.filter((server) => explainNoSignIn(server, scope) === undefined);
+  const possible = servers.filter(canSignIn);
   const byLogin = new Map(
     (possible.length > 0 ? possible : servers).map((each) => [getLoginFile(dataFolder, each), each]),
   );
   for (const server of byLogin.values()) await signInToServer(server, dataFolder, scope);
+}
+
+async function signInForRuns({ server, dataFolder }: RunLogin, scope: string | undefined): Promise<void> {
+  await prepareDataFolder(dataFolder, () => undefined);
+  await signInToServer(server, dataFolder, scope);
+  print(`Executors with the data folder ${dataFolder} use this login, without a restart.`);
+}
+
+/** Returns a server of the configuration's `mcp` section. */
+async function findRunServer(name: string, isWrapped: boolean): Promise<RunLogin | undefined> {
+  const { describeRunServer } = await import('./run-server.ts');
+  try {
+    return describeRunServer(name, process.env);
+  } catch (error) {
+    // A wrapped server's login doesn't depend on that file.
+    if (isWrapped) return undefined;
+    throw error;
+  }
 }
 
 /** Lets a person sign in with a browser on any machine, and stores the tokens. */

@@ -36,6 +36,8 @@ export interface ReadTool {
   /** SERVER/TOOL. */
   readonly tool: string;
   readonly server: string;
+  /** Its server's. */
+  readonly instructions?: string | undefined;
   readonly description: string;
   /** For a model. */
   readonly schema: JsonObject;

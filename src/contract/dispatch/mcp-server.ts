@@ -31,6 +31,15 @@ const ActionTool = z.custom<string | z.input<typeof ActionSettings>>().transform
   return parsed.data ?? z.NEVER;
 });
 
+const OAuthText = z.string().min(1).exactOptional();
+const OAuthFields = z.strictObject({
+  clientId: OAuthText,
+  clientSecret: OAuthText,
+  scope: OAuthText,
+  resource: OAuthText,
+  redirectUrl: OAuthText,
+});
+
 const ServerFields = z.strictObject({
   /** The program of a local server, and its arguments. */
   command: z.array(z.string(), 'must be a list of the program and its arguments').min(1).optional(),
@@ -41,7 +50,14 @@ const ServerFields = z.strictObject({
     .regex(/^https?:\/\//, 'must start with https:// or http://')
     .optional(),
   headers: Texts.optional(),
-  /** The executor's variables that a local server gets. `${NAME}` inserts one into the four fields above. */
+  /** The terms of a remote server's login. `false` says that it has none. */
+  oauth: z
+    .union(
+      [z.literal(false), OAuthFields],
+      'must be false, or have clientId, clientSecret, scope, resource or redirectUrl',
+    )
+    .optional(),
+  /** The executor's variables that a local server gets. `${NAME}` inserts one into the fields above. */
   credentials: z.array(Credential).default([]),
   /** The tools that agents may call without approval. The server's own annotations don't count. */
   read: z.array(ToolName).max(200).default([]),
@@ -114,8 +130,8 @@ export function insertCredentials(text: string, credentials: Readonly<Record<str
 }
 
 function listPlaceholders(server: ServerFields): { field: string; name: string }[] {
-  return (['command', 'env', 'url', 'headers'] as const).flatMap((field) => {
-    const value = server[field] ?? [];
+  return (['command', 'env', 'url', 'headers', 'oauth'] as const).flatMap((field) => {
+    const value = server[field] || [];
     const texts = typeof value === 'string' ? [value] : Object.values(value);
     return texts.flatMap((text) => [...text.matchAll(PLACEHOLDER)].map(([, name = '']) => ({ field, name })));
   });
@@ -128,6 +144,7 @@ function validateServer(server: ServerFields, context: z.RefinementCtx): void {
   if ((command === undefined) === (url === undefined))
     refuse([], 'set either "command", for a local server, or "url", for a remote one');
   if (command !== undefined && headers !== undefined) refuse(['headers'], 'only a server with a "url" has headers');
+  if (command !== undefined && server.oauth) refuse(['oauth'], 'only a server with a "url" has a login');
   if (url !== undefined && env !== undefined) refuse(['env'], 'only a server with a "command" has variables');
 
   const placeholders = listPlaceholders(server);

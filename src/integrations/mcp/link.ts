@@ -1,4 +1,4 @@
-import type { Packet } from './message.ts';
+import { UNSUPPORTED_VERSION, type Packet } from './message.ts';
 
 /** Why a request has no answer. */
 export interface NoAnswer {
@@ -21,13 +21,20 @@ export interface NoAnswer {
   readonly isExpired?: true;
   /** With `isExpired`: replaces `why` if the session turns out to be fine, so that only the request was refused. */
   readonly refusal?: string;
+  /** Set if the server doesn't speak the request's version of the protocol. */
+  readonly isWrongVersion?: true;
   /** Set if the server has asked for input during a hidden request. */
   readonly needsInput?: true;
 }
 
 /** Describes an error that a server has sent as its answer. */
-export function describeHttpStatus({ status = 200, retryAfterSeconds }: Packet): Partial<NoAnswer> {
-  return { status, retryAfterSeconds, ...(status === 429 && { isTemporary: true }) };
+export function describeHttpStatus({ status = 200, retryAfterSeconds, rpc }: Packet): Partial<NoAnswer> {
+  return {
+    status,
+    retryAfterSeconds,
+    ...(status === 429 && { isTemporary: true }),
+    ...(rpc.error?.code === UNSUPPORTED_VERSION && { isWrongVersion: true }),
+  };
 }
 
 export class Unanswered extends Error {

@@ -36,6 +36,7 @@ export type RpcAnswer = { readonly result: object } | { readonly error: RpcError
 export const CANCELLED = 'notifications/cancelled';
 export const PROGRESS = 'notifications/progress';
 export const META = 'io.modelcontextprotocol/';
+export const UNSUPPORTED_VERSION = -32_022;
 export const RPC_CODES = { parse: -32_700, request: -32_600, method: -32_601, params: -32_602, internal: -32_603 };
 
 /** Returns undefined if the text is not a JSON object. */

@@ -1,5 +1,13 @@
 import type { ServerProfile } from '../../contract/mcp.ts';
-import { answerWith, getStatedVersion, META, RPC_CODES, type Packet, type RpcAnswer } from './message.ts';
+import {
+  answerWith,
+  getStatedVersion,
+  META,
+  RPC_CODES,
+  UNSUPPORTED_VERSION,
+  type Packet,
+  type RpcAnswer,
+} from './message.ts';
 
 /** The versions with sessions, the latest first. */
 export const HANDSHAKE_VERSIONS = ['2025-11-25', '2025-06-18', '2025-03-26', '2024-11-05'];
@@ -7,7 +15,6 @@ export const HANDSHAKE_VERSIONS = ['2025-11-25', '2025-06-18', '2025-03-26', '20
 export const STATED_VERSION = '2026-07-28';
 
 const UNCACHED = { ttlMs: 0, cacheScope: 'private' };
-const UNSUPPORTED_VERSION = -32_022;
 
 /** Answers a request from a profile: for Mandate's own tools, or in place of a server that is late. */
 export function answerFromProfile(request: Packet, profile: ServerProfile): Packet {

@@ -31,6 +31,8 @@ const SETTING_UP: readonly unknown[] = [
   'resources/unsubscribe',
 ];
 const LEFT: NoAnswer = { why: 'was not asked, because the client has left', isSent: false, isFinal: true };
+// An answer may quote the token of its request, which a later request has renewed since.
+const HIDDEN_TOKENS = 10;
 const LOG = 'notifications/message';
 const ASKING_FOR_INPUT: readonly unknown[] = ['elicitation/create', 'sampling/createMessage'];
 const NEEDS_INPUT: NoAnswer = { why: 'has asked for input', isSent: true, isFinal: true, needsInput: true };
@@ -88,6 +90,8 @@ export class Upstream {
   private readonly options: UpstreamOptions;
   private readonly setUp = new Map<string, Packet>();
   private readonly all = new Set<Connection>();
+  /** The latest values of `Authorization` from a login, the newest first. */
+  private authorizations: readonly string[] = [];
   private current: Connection | undefined;
   private isClosed = false;
   /** What the latest handshake has shown. */
@@ -134,6 +138,11 @@ export class Upstream {
   remember(packet: Packet): void {
     const { method, params } = packet.rpc;
     if (SETTING_UP.includes(method)) this.setUp.set(JSON.stringify(params?.['uri'] ?? method), packet);
+  }
+
+  /** Lets the next process or session begin with another protocol. */
+  forgetSetUp(): void {
+    this.setUp.clear();
   }
 
   explain({ why }: NoAnswer): string {
@@ -206,7 +215,10 @@ export class Upstream {
   }
 
   private hide(launch: Extract<Launch, { url: string }>, Authorization: string): void {
-    const headers = { ...launch.headers, Authorization };
+    const earlier = this.authorizations.filter((each) => each !== Authorization).slice(0, HIDDEN_TOKENS);
+    this.authorizations = [Authorization, ...earlier];
+    const replaced = Object.fromEntries(earlier.map((each, index) => [`earlier token ${index + 1}`, each]));
+    const headers = { ...launch.headers, ...replaced, Authorization };
     this.redact = this.createRedactor({ ...launch, headers });
   }
 

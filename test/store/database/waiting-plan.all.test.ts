@@ -130,6 +130,7 @@ describeOnSqlite('the MCP steps of version 0.8.0', (fresh) => {
     const host = describeHost(process.env, folder);
     await loadConfiguredKinds(config);
     const toolServers = new RunServerPool(config.mcpServers, {
+      dataFolder: config.dataFolder,
       executorId: 'desk',
       maxSessions: 1,
       credentials: {},

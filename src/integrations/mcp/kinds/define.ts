@@ -9,7 +9,7 @@ import type { EffectContext, ExecutorSettings } from '../../../kinds/kind.ts';
 import type { LoadedKind } from '../../../kinds/load-kind.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
 import { createToolSchemas, readToolArguments } from './arguments.ts';
-import { readPinnedTool, type PinnedTool } from './pins.ts';
+import { readPinnedInstructions, readPinnedTool, type PinnedTool } from './pins.ts';
 import { titleToolCall } from './title.ts';
 
 type ToolContext = KindContext<JsonObject, JsonObject> &
@@ -25,7 +25,7 @@ export function loadMcpKind({ definition: given, ...kind }: McpKindSource): Load
   const pinned = readPinnedTool(server, tool);
   try {
     const definition = (given ?? defineMcpKind(kind, pinned)) as LoadedKind['definition'];
-    const mcp = { kind, pinDigest: digestOf(omitUndefined(pinned)) };
+    const mcp = { kind, pinDigest: digestOf(omitUndefined(pinned)), instructions: readPinnedInstructions(server) };
     return { name, undo: parseReversibility(undo) as Reversibility, definition, mcp };
   } catch (cause) {
     throw new Error(`The MCP tool ${name} can't be used: ${errorMessage(cause)}`, { cause });

@@ -13,8 +13,11 @@ import { ownValue } from '../../../values/own-value.ts';
 export const PinnedTool = z.object({ description: z.string().optional(), inputSchema: JsonObject });
 export type PinnedTool = z.infer<typeof PinnedTool>;
 
-/** By SERVER/TOOL. */
-const Pins = z.record(z.string(), PinnedTool);
+/** What a model reads about a server. It's apart from the tools, whose pins their approvals cover. */
+const PinnedServer = z.object({ instructions: z.string() });
+
+/** A tool is under SERVER/TOOL, and its server under SERVER. */
+const Pins = z.record(z.string(), z.union([PinnedTool, PinnedServer], 'must have an inputSchema or instructions'));
 export type Pins = z.infer<typeof Pins>;
 
 export const PIN_COMMAND = 'mandate mcp pin';
@@ -24,13 +27,22 @@ const pinsByServer = new WeakMap<RunServer, Pins>();
 
 /** Only an executor can start a server, so every role reads its tools from a file. Throws if that lacks the tool. */
 export function readPinnedTool(server: RunServer, tool: string): PinnedTool {
-  const pins = pinsByServer.get(server) ?? readPins(server.folder);
-  pinsByServer.set(server, pins);
-  const pinned = ownValue(pins, `${server.name}/${tool}`);
-  if (pinned !== undefined) return pinned;
+  const pinned = ownValue(loadPins(server), `${server.name}/${tool}`);
+  if (pinned !== undefined && 'inputSchema' in pinned) return pinned;
   throw new Error(
     `The MCP tool ${server.name}/${tool} isn't in ${PINS_FILE} yet. Save its definition with: ${PIN_COMMAND}`,
   );
+}
+
+export function readPinnedInstructions(server: RunServer): string | undefined {
+  const pinned = ownValue(loadPins(server), server.name);
+  return pinned !== undefined && 'instructions' in pinned ? pinned.instructions : undefined;
+}
+
+function loadPins(server: RunServer): Pins {
+  const pins = pinsByServer.get(server) ?? readPins(server.folder);
+  pinsByServer.set(server, pins);
+  return pins;
 }
 
 export function readPins(folder: string): Pins {

@@ -4,7 +4,7 @@ import { errorMessage } from '../../../contract/text.ts';
 import { toArgumentsSchema } from '../../../kinds/input-schema.ts';
 import { parseWithSchema } from '../../../kinds/read-with.ts';
 import { createToolSchemas, readToolArguments } from './arguments.ts';
-import { readPinnedTool } from './pins.ts';
+import { readPinnedInstructions, readPinnedTool } from './pins.ts';
 
 // Compiling a schema is slow, and each role of a process asks.
 const toolsByServer = new WeakMap<RunServer, readonly ReadTool[]>();
@@ -26,6 +26,7 @@ function loadReadTool(server: RunServer, name: string): ReadTool {
     return {
       tool,
       server: server.name,
+      instructions: readPinnedInstructions(server),
       description,
       schema: toArgumentsSchema(payload),
       validate(input) {

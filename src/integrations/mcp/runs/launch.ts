@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { insertCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
@@ -14,8 +15,11 @@ export function describeLaunch(
   credentials: Readonly<Record<string, string>>,
   env: NodeJS.ProcessEnv,
 ): McpServer {
-  const { name, folder, url, headers = {}, command: [command = '', ...args] = [] } = server;
-  const written: Launch = url === undefined ? { command, args, env: server.env ?? {} } : { url, headers, oauth: false };
+  const { name, folder, url, oauth, headers = {}, command: [command = '', ...args] = [] } = server;
+  const written: Launch =
+    url === undefined
+      ? { command, args, env: server.env ?? {} }
+      : { url, headers, ...(oauth !== undefined && { oauth }) };
   const launch = mapTexts(written, (text) => insertCredentials(text, credentials));
   const listed = Object.fromEntries(server.credentials.map((each) => [each, credentials[each] ?? '']));
 
@@ -24,7 +28,11 @@ export function describeLaunch(
   );
   const PATH = [path.join(folder, 'node_modules', '.bin'), env['PATH']].filter(Boolean).join(path.delimiter);
   return {
-    id: `run/${name}`,
+    // This names its login, which executors share even if their configurations are in different folders.
+    id: `run-${name}-${createHash('sha256')
+      .update(url ?? '')
+      .digest('hex')
+      .slice(0, 12)}`,
     name,
     launch: 'url' in launch ? launch : { ...launch, env: { ...listed, ...launch.env } },
     baseEnv: { ...Object.fromEntries(inherited), PATH },

@@ -2,16 +2,14 @@ import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.t
 import type { OwnedCall, ToolObstacle, ToolServers, ToolSession } from '../../../kinds/tool-servers.ts';
 import { SessionCalls, waitAtMost } from './calls.ts';
 import { OwnSessions, type IsNeeded } from './own-sessions.ts';
-import { ServerSession } from './session.ts';
+import { ServerSession, type SessionHost } from './session.ts';
 
 // A check for a request has five seconds in all.
 const CHECK_MS = 3_000;
 
-export interface PoolOptions {
+export interface PoolOptions extends SessionHost {
   readonly executorId: string;
   readonly maxSessions: number;
-  readonly credentials: Readonly<Record<string, string>>;
-  readonly env: NodeJS.ProcessEnv;
 }
 
 /** The MCP servers of one executor. Each has a shared session for checks, which a stateless server's calls use too. */
@@ -20,10 +18,10 @@ export class RunServerPool implements ToolServers {
   private readonly shared: ReadonlyMap<string, ServerSession>;
   private readonly own: OwnSessions;
 
-  constructor(servers: readonly RunServer[], { executorId, maxSessions, credentials, env }: PoolOptions) {
+  constructor(servers: readonly RunServer[], { executorId, maxSessions, ...host }: PoolOptions) {
     this.executorId = executorId;
-    this.shared = new Map(servers.map((server) => [server.name, new ServerSession(server, credentials, env)]));
-    this.own = new OwnSessions((server) => new ServerSession(server, credentials, env, true), maxSessions);
+    this.shared = new Map(servers.map((server) => [server.name, new ServerSession(server, host)]));
+    this.own = new OwnSessions((server) => new ServerSession(server, host, true), maxSessions);
   }
 
   /** Starts the servers in the background, so that the first plan doesn't wait for them. */

@@ -7,18 +7,13 @@ import { explainLostSession } from '../../../policy/agent/session-text.ts';
 import { readToolPages } from '../catalog.ts';
 import { PIN_COMMAND, readPinnedTool } from '../kinds/pins.ts';
 import { describeHttpStatus, type NoAnswer } from '../link.ts';
-import { answerWith, createOwnRequest, createPacket, isRequest, RPC_CODES, type Packet } from '../message.ts';
+import { answerWith, createOwnRequest, isRequest, RPC_CODES, type Packet } from '../message.ts';
 import { readError, readOutcome } from '../outcome.ts';
-import { HANDSHAKE_VERSIONS } from '../stand-in.ts';
 import { Upstream } from '../upstream.ts';
+import { shakeHands, type Introduction } from './handshake.ts';
 import { describeLaunch, findCredentialProblem } from './launch.ts';
+import { renewInTime } from './login.ts';
 
-// Without capabilities, a server can't ask for a model, for input or for other folders.
-const HANDSHAKE = {
-  protocolVersion: HANDSHAKE_VERSIONS[0],
-  capabilities: {},
-  clientInfo: { name: 'mandate', version: '1' },
-};
 // A remote server may be redeployed without telling its clients.
 const LIST_VALID_MS = 60_000;
 const TOO_MANY_REQUESTS = 429;
@@ -31,6 +26,14 @@ const PASSING: readonly unknown[] = [401, TOO_MANY_REQUESTS, 502, 503, 504];
 export interface LostAnswer {
   readonly cause: 'unanswered';
   readonly reason: string;
+}
+
+export interface SessionHost {
+  /** May have other servers' credentials too. */
+  readonly credentials: Readonly<Record<string, string>>;
+  readonly env: NodeJS.ProcessEnv;
+  /** Has the servers' logins. */
+  readonly dataFolder: string;
 }
 
 interface Listing {
@@ -51,15 +54,14 @@ export class ServerSession {
   private readonly upstream: Upstream;
   private readonly credentials: Readonly<Record<string, string>>;
   private readonly isPrivate: boolean;
-  private isOpen = false;
+  private introduction: Introduction | undefined;
   /** Set if a call has had no answer, so that the connection may hang. */
   private isSuspect = false;
   private listing: Listing | undefined;
   /** In a private session: the generation of each call that may have reached the server. */
   private readonly sent = new Map<Packet, number>();
 
-  /** `all` may have other servers' credentials too. */
-  constructor(server: RunServer, all: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv, isPrivate = false) {
+  constructor(server: RunServer, { credentials: all, env, dataFolder }: SessionHost, isPrivate = false) {
     const names = listServerCredentials(server);
     const credentials = Object.fromEntries(names.map((name) => [name, all[name] ?? '']));
     this.server = server;
@@ -68,8 +70,8 @@ export class ServerSession {
     this.upstream = new Upstream({
       server: describeLaunch(server, credentials, env),
       folder: server.folder,
-      // It's only needed for OAuth.
-      dataFolder: server.folder,
+      dataFolder,
+      renewLogin: renewInTime,
       credentials,
       onPacket: (packet) => this.receive(packet),
       onReset: () => {
@@ -87,9 +89,15 @@ export class ServerSession {
     return [...this.sent.values()].some((generation) => generation !== this.generation);
   }
 
-  /** Whether a remote server has answered the handshake without a session ID. */
+  /** Whether a remote server has shown that it has no sessions. A local one is a process, which may remember things. */
   get isSessionless(): boolean {
-    return this.isOpen && this.upstream.isSessionless;
+    if (this.introduction === undefined || this.server.url === undefined) return false;
+    return this.introduction.envelope !== undefined || this.upstream.isSessionless;
+  }
+
+  /** What the server says about using its tools. It's known once they have been listed. */
+  get instructions(): string | undefined {
+    return this.introduction?.instructions;
   }
 
   /** Starts the server if it isn't running. Never rejects. */
@@ -127,7 +135,7 @@ export class ServerSession {
       const reason = `${placeholder} stands for a secret that Mandate hides, and would be stored in its place.`;
       return { cause: 'refused', reason };
     }
-    const request = createOwnRequest('tools/call', { name, arguments: input });
+    const request = createOwnRequest('tools/call', { name, arguments: input, ...this.introduction?.envelope });
     const schema = readPinnedTool(this.server, name).inputSchema;
 
     // Nothing may be awaited between this check and the request, which takes the current connection at once.
@@ -152,7 +160,7 @@ export class ServerSession {
     return this.upstream.close();
   }
 
-  /** Only a connection that has failed, or the status 429, lets a call be sent again. */
+  /** Only a connection or a login that has failed, or the status 429, lets a call be sent again. */
   private async explainUnsent(failure: NoAnswer, generation: number): Promise<ToolObstacle> {
     const { status, isForbidden, retryAfterSeconds } = failure;
     const reason = this.upstream.explain({ ...failure, why: failure.refusal ?? failure.why });
@@ -184,28 +192,27 @@ export class ServerSession {
     const { startSeconds } = upstream;
     const seconds = isSuspect && upstream.isConnected ? (this.server.timeoutSeconds ?? startSeconds) : startSeconds;
     this.isSuspect = false;
-    const failure = this.isOpen ? undefined : await this.open();
+    const failure = this.introduction ? undefined : await this.open();
     const sending = { timeoutSeconds: Math.min(seconds, startSeconds), isBoundToSession: true };
-    const tools = failure ?? (await readToolPages(upstream, {}, sending));
-    if ('why' in tools && isBroken(tools, this.isUsed) && generation === this.generation) upstream.disconnect();
+    const tools = failure ?? (await readToolPages(upstream, this.introduction?.envelope ?? {}, sending));
+    if ('why' in tools && isBroken(tools, this.isUsed) && generation === this.generation) this.disconnect(tools);
     return tools;
   }
 
   /** `Upstream` repeats the handshake by itself for each later process or session. */
   private async open(): Promise<NoAnswer | undefined> {
-    const answer = await this.upstream.ask('initialize', HANDSHAKE);
+    const answer = await shakeHands(this.upstream);
     if ('why' in answer) return answer;
-    const { error } = answer.rpc;
-    if (error !== undefined)
-      return {
-        why: `refuses a session: ${error.message}`,
-        isSent: false,
-        isFinal: true,
-        ...describeHttpStatus(answer),
-      };
-    this.upstream.notify(createPacket({ method: 'notifications/initialized' }));
-    this.isOpen = true;
+    this.introduction = answer;
     return undefined;
+  }
+
+  private disconnect({ isWrongVersion }: NoAnswer): void {
+    this.upstream.disconnect();
+    // The server may have been redeployed with the other protocol.
+    if (!isWrongVersion && this.introduction?.envelope === undefined) return;
+    this.introduction = undefined;
+    this.upstream.forgetSetUp();
   }
 
   private receive(packet: Packet): void {
@@ -238,8 +245,9 @@ function readHttpRefusal(answer: Packet): NoAnswer | undefined {
   };
 }
 
-/** A server that can't be reached may still have the session. One that hangs, or refuses to list its tools, doesn't. */
-function isBroken({ status, isFinal }: NoAnswer, hasState: boolean): boolean {
+/** A session may outlast an outage or a login, but not a server that hangs or refuses to list its tools. */
+function isBroken({ status, isFinal, needsLogin }: NoAnswer, hasState: boolean): boolean {
+  if (needsLogin) return false;
   if (status === undefined) return isFinal === true;
   // A new session is worth a try after a 500, unless this one has something to lose.
   return !PASSING.includes(status) && !(hasState && status >= 500);

@@ -17,7 +17,13 @@ function openPool(settings: object, maxSessions = 10) {
   writeFileSync(path.join(folder, PINS_FILE), pinCrm('crm', 'other'));
   const server = { ...CRM_SETTINGS, ...settings };
   const { mcpServers, kinds } = parseWrittenConfig({ mcp: { crm: server, other: server } }, folder);
-  const pool = new RunServerPool(mcpServers, { executorId: 'one', maxSessions, credentials: {}, env: process.env });
+  const pool = new RunServerPool(mcpServers, {
+    executorId: 'one',
+    maxSessions,
+    credentials: {},
+    env: process.env,
+    dataFolder: folder,
+  });
   onTestFinished(async () => {
     await pool.stop();
     rmSync(folder, { recursive: true });
@@ -219,7 +225,7 @@ describe("an executor's sessions", () => {
     const owner = { kind: 'turn', name: 'turn', agentId: 'anna' } as const;
     await open(pool.joinOwn({ server: 'crm', owner, callId: 'second', isAction: true }));
 
-    expect(await isGone(pid)).toBe(true);
+    expect(isGone(pid)).toBe(true);
   });
 
   it("aren't closed if a call has joined while the agent's record was read", async () => {

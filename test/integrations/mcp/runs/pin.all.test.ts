@@ -27,7 +27,7 @@ it('saves the listed tools, names the others, and warns about a read that may ch
   const { exitCode, stdout, stderr } = await run();
 
   expect(exitCode).toBe(0);
-  expect(Object.keys(readPins())).toEqual(['bank/balance', 'bank/note', 'bank/pay']);
+  expect(Object.keys(readPins())).toEqual(['bank', 'bank/balance', 'bank/note', 'bank/pay']);
   expect(readPins()['bank/pay']).toMatchObject({ description: 'Calls pay.', inputSchema: { type: 'object' } });
   expect(stdout).toMatch(/Not listed: delete_account/);
   expect(stderr).toMatch(/only read: bank\/note$/m);

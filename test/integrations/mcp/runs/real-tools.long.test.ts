@@ -88,7 +88,7 @@ it.each(Object.entries(SERVERS))(
       return readConfigFile(file);
     };
     const env = { PATH: process.env['PATH'], HOME: folder, MANDATE_DATA: path.join(folder, 'data') };
-    const session = new ServerSession(configure([]).mcpServers[0]!, {}, env);
+    const session = new ServerSession(configure([]).mcpServers[0]!, { credentials: {}, env, dataFolder: folder });
     const tools = await session.listTools();
     await session.close();
     if ('reason' in tools) throw new Error(tools.reason);

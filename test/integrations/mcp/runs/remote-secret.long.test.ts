@@ -12,6 +12,7 @@ import { until } from '../../../support/until.ts';
 import { tool } from '../../../workflows/workflow-agent/model.ts';
 import { ANA, World } from '../../../workflows/workflow-agent/world.ts';
 import { listenForTest } from '../support/conformant.ts';
+import { readHistories } from './histories.ts';
 
 // Neither its name nor its shape gives it away.
 const SECRET = 'plainwordsthatopenit';
@@ -54,18 +55,6 @@ async function startShop() {
   }
   const { url } = await listenForTest((request, response) => void handle(request, response));
   return { url, received };
-}
-
-async function readHistories({ mandate: { client } }: World): Promise<string> {
-  const texts: string[] = [];
-  for await (const { history } of client.workflow.list().intoHistories())
-    texts.push(JSON.stringify(decodePayloads(history)));
-  return texts.join('\n');
-}
-
-function decodePayloads(value: unknown): unknown {
-  if (value instanceof Uint8Array) return Buffer.from(value).toString();
-  return typeof value === 'object' && value !== null ? Object.values(value).map(decodePayloads) : value;
 }
 
 it("with separate roles, a remote server's secret reaches no history, stored data, log or model", async () => {

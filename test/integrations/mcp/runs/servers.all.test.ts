@@ -21,7 +21,13 @@ function openBank(settings: object = {}, credentials: Record<string, string> = {
   const bank = { command: BANK_COMMAND, actions: ['pay'], stateless: true, ...settings };
   const { mcpServers, kinds } = parseWrittenConfig({ mcp: { bank } }, folder);
   const env = { ...process.env, MODEL_API_KEY: 'of-the-model' };
-  const pool = new RunServerPool(mcpServers, { executorId: 'one', maxSessions: 1, credentials, env });
+  const pool = new RunServerPool(mcpServers, {
+    executorId: 'one',
+    maxSessions: 1,
+    credentials,
+    env,
+    dataFolder: folder,
+  });
   onTestFinished(async () => {
     await pool.stop();
     rmSync(folder, { recursive: true });
