@@ -20,9 +20,14 @@ function costText({ usd, tokens }: StageUsage): string | undefined {
   return usd > 0 && usd < 0.005 ? 'less than $0.01' : `about $${usd.toFixed(2)}`;
 }
 
+/** Mandate doesn't count a workflow's calls, so zero may mean that nobody knows. */
+function callsText({ calls }: StageUsage): string | undefined {
+  return calls === 0 ? undefined : countText(calls, 'call');
+}
+
 export function usageText(usage: StageUsage): string {
   const tokens = usage.usd === undefined ? [] : [countText(usage.tokens, 'token')];
-  return [costText(usage), ...tokens, countText(usage.calls, 'call')].filter(Boolean).join(', ');
+  return [costText(usage), ...tokens, callsText(usage)].filter(Boolean).join(', ');
 }
 
 /** Returns the cost of several stages, or undefined if none reports its usage. */
@@ -54,7 +59,7 @@ export function denialText({ rule, because }: EvidenceCall): string {
 export function progressText({ lastRound, usage }: StageActivity): string {
   // An overseer can allow more rounds than the pipeline does.
   const round = lastRound && `round ${lastRound.round + 1} of ${Math.max(lastRound.maxRounds, lastRound.round + 1)}`;
-  return [round, usage && costText(usage), usage && countText(usage.calls, 'call')].filter(Boolean).join(', ');
+  return [round, usage && costText(usage), usage && callsText(usage)].filter(Boolean).join(', ');
 }
 
 /** Returns, for example, `2 files, +2 -1`. */

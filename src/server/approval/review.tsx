@@ -163,7 +163,7 @@ function Facts({
           <dd>{usageText(usage)}</dd>
         </>
       )}
-      {(deniedCount > 0 || usage !== undefined) && (
+      {(deniedCount > 0 || (usage?.calls ?? 0) > 0) && (
         <>
           <dt>Denied calls</dt>
           <dd>

@@ -29,7 +29,9 @@ interface Metric {
   readonly scale: Scale;
   /** Returns undefined if the periods have nothing to measure. */
   readonly measure: (figures: readonly Figures[]) => number | undefined;
-  readonly describe?: (figures: readonly Figures[]) => string;
+  /** What to show if `measure` returns undefined. Default: None. */
+  readonly missing?: string;
+  readonly describe?: (figures: readonly Figures[]) => string | undefined;
 }
 
 const SHORT = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
@@ -90,15 +92,16 @@ const METRICS: readonly Metric[] = [
     href: '/ledger?type=approval.decision',
     scale: TIME,
     measure: findMedianWait,
-    describe: (all) => `Median of ${countText(countWaits(all), 'decision')}`,
+    describe: (all) => (countWaits(all) === 0 ? undefined : `Median of ${countText(countWaits(all), 'decision')}`),
   },
   {
     title: 'Cost of runs',
     kind: 'running',
     href: '/runs',
     scale: MONEY,
-    measure: (all) => sum(all, 'microUsd'),
-    describe: (all) => `Estimated, ${SHORT.format(sum(all, 'tokens'))} tokens`,
+    measure: (all) => sum(all, 'microUsd') || undefined,
+    missing: 'Unknown',
+    describe: describeUsage,
   },
   {
     title: 'Runs started',
@@ -136,7 +139,7 @@ export function ActivityCharts({ buckets, figures, previous }: ActivityFigures):
                 <b>{format(metric, total)}</b>
                 {before !== undefined && before > 0 && <small>{scale.format(before)} in the period before</small>}
               </p>
-              <small>{total !== undefined && describe?.(figures)}</small>
+              <small>{describe?.(figures)}</small>
               <BarChart bars={bars} top={top} formatTick={scale.formatTick} />
             </section>
           );
@@ -168,8 +171,14 @@ export function ActivityCharts({ buckets, figures, previous }: ActivityFigures):
   );
 }
 
-function format({ scale }: Metric, value: number | undefined): string {
-  return value === undefined ? 'None' : scale.format(value);
+function format({ scale, missing = 'None' }: Metric, value: number | undefined): string {
+  return value === undefined ? missing : scale.format(value);
+}
+
+function describeUsage(figures: readonly Figures[]): string {
+  const tokens = `${SHORT.format(sum(figures, 'tokens'))} tokens reported`;
+  if (sum(figures, 'microUsd') > 0) return `Estimated by the agents that report prices, ${tokens}`;
+  return sum(figures, 'tokens') > 0 ? `${tokens}, without prices` : 'No agent reported its usage';
 }
 
 function sum(figures: readonly Figures[], name: Sum): number {

@@ -75,10 +75,21 @@ describeOnEachDatabase('the overview', (fresh) => {
     const inUtc = await read();
 
     expect(inUtc).toMatch(/Calls allowed 1,202 .* Time to a decision 2 min Median of 3 decisions/);
-    expect(inUtc).toContain('9 Mar 1,202 1 2 2 min $0.75 1 10 Mar 0 0 0 None $0.00 0');
+    expect(inUtc).toContain('9 Mar 1,202 1 2 2 min $0.75 1 10 Mar 0 0 0 None Unknown 0');
     expect(await read('', { zone: 'Asia/Kathmandu' })).toContain('9 Mar 1 0 1 2 min $0.75 1 10 Mar 1,201 1 1 None');
     expect(await read('?period=24h')).toContain('Calls allowed 1,201 1 in the period before');
     expect(await read('?period=constructor')).toMatch(/is unknown.*Calls allowed 1,202/);
+  });
+
+  it('shows reported tokens, and no cost that nobody reported', async () => {
+    const store = await openFresh(fresh);
+    await recordWork(store);
+    const { read } = await openOverview(store);
+    expect(await read('?period=24h')).toMatch(/Cost of runs Unknown .*No agent reported its usage/);
+
+    await store.agents.update('agent/run-1/work', (changing) => addUsage(changing, { tokens: 2_400 }));
+
+    expect(await read('?period=24h')).toMatch(/Cost of runs Unknown .*2\.4K tokens reported, without prices/);
   });
 
   it('has the same figures for a record from before its tables', async () => {
