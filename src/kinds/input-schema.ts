@@ -1,4 +1,5 @@
 import type { Json, JsonObject } from '../contract/json.ts';
+import { omitUnusedDefinitions } from '../lib/json-schema/unused-definitions.ts';
 import { toPortableRoot, toPortableSchema } from './portable-schema.ts';
 
 // The keywords that contain other schemas. The rest, such as `default`, contain data.
@@ -31,7 +32,7 @@ function convert(schema: unknown, root: string): JsonObject {
   try {
     const options = { target: 'draft-07', libraryOptions: { unrepresentable: 'any' } };
     const { $schema: _, ...converted } = (schema as ConvertibleSchema)['~standard'].jsonSchema.input(options);
-    return adapt({ type: 'object', ...converted }, root);
+    return adapt(omitUnusedDefinitions({ type: 'object', ...converted }), root);
   } catch {
     // Not every library can convert its schemas. The kind still validates each action.
     return adapt({ type: 'object' }, root);

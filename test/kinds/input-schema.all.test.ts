@@ -2,7 +2,8 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { BuiltInKind } from '../../src/contract/dispatch/kinds.ts';
-import { toInputSchema } from '../../src/kinds/input-schema.ts';
+import { createToolSchemas, readToolArguments } from '../../src/integrations/mcp/kinds/arguments.ts';
+import { toArgumentsSchema, toInputSchema } from '../../src/kinds/input-schema.ts';
 import { describeKindForModel } from '../../src/kinds/table.ts';
 
 it.each([
@@ -81,4 +82,22 @@ it.each(BuiltInKind.options)('offers a portable schema for %s', (kind) => {
 
   expect(JSON.stringify(schema)).not.toMatch(REJECTED_BY_OPENAI);
   expect(ajv.validateSchema(schema)).toBe(true);
+});
+
+it.each(['$defs', 'definitions'])('leaves out the %s that a tool never refers to', (section) => {
+  const to = (name: string) => ({ $ref: `#/${section}/${name}` });
+  const definitions = {
+    page: { type: 'object', properties: { parent: to('page'), title: to('rich~1text/properties/plain') } },
+    'rich/text': { type: 'object', properties: { plain: { type: 'string' } } },
+    comment: { type: 'object', properties: { author: to('user') } },
+    user: { type: 'string' },
+  };
+  const offer = (properties: object) =>
+    createToolSchemas(readToolArguments({ type: 'object', properties, [section]: definitions } as never), []);
+  const { payload } = offer({ page: to('page') });
+
+  expect(Object.keys(toArgumentsSchema(payload)[section] ?? {})).toEqual(['page', 'rich/text']);
+  expect(JSON.stringify(toInputSchema({ payload }))).not.toMatch(/comment|user/);
+  expect(new Ajv2020({ strict: false }).validate(toArgumentsSchema(payload), { page: { title: 1 } })).toBe(false);
+  expect(toArgumentsSchema(offer({ id: { type: 'string' } }).payload)).not.toHaveProperty([section]);
 });

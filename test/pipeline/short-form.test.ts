@@ -7,6 +7,7 @@ import { readConfig } from '../../src/config/config.ts';
 import { parseWrittenConfig } from '../../src/config/file.ts';
 import { OPERATIONS } from '../../src/contract/api.ts';
 import { listFaults } from '../../src/contract/issues.ts';
+import { ExpandedPipeline } from '../../src/contract/run/short-pipeline.ts';
 import { readValidPipeline } from '../../src/pipeline/load-pipeline.ts';
 import { validateRunRequest } from '../../src/policy/run/admission.ts';
 import { aGate, SHORT_PIPELINE } from '../support/pipelines.ts';
@@ -66,6 +67,7 @@ it.each([
   [{ reads: ['git/git_status'] }, /reads\[0\]: must be a server's name/],
   [{ approvers: undefined }, /: approvers: is missing/],
   [{ approvers: ['lea', '{{inputs.boss}}'], approval: { title: 'Pay' } }, /:5:\d+: approvers\[1\]: /],
+  [{ approvers: Array.from({ length: 1_001 }, (_, n) => `p${n}`) }, /approvers: must have at most \d+ entries/],
   [{ approvers: ['clerk'] }, /:5:1: approvers: .*acting agent/],
   [{ approval: { title: '{{inputs.who}}' } }, /:6:\d+: approval\.title: /],
   [{ approval: { onTimeout: 'approve' } }, /:6:\d+: approval\.onTimeout: a timeout can't approve/],
@@ -90,6 +92,24 @@ it.each([{ read: ['wiki'] }, { approval: { titel: 'Pay' } }, { approvers: [{ id:
     expect(message.split('\n')).toEqual([expect.stringContaining('unknown field')]);
   },
 );
+
+it.each([
+  ['the short form', (actions: string[]) => ({ ...SHORT, actions })],
+  [
+    'a stage',
+    (kinds: string[]) => {
+      const actions = kinds.map((kind) => ({ kind, approval: 'none' }));
+      const agent = { id: 'clerk', workflow: 'clerk', objective: 'Pay.' };
+      return { name: 'clerk', stages: [{ kind: 'agent', name: 'work', agent, actions }] };
+    },
+  ],
+])('allows 128 tools in %s, and names that limit', (_form, write) => {
+  const parse = (length: number) =>
+    ExpandedPipeline.safeParse(write(Array.from({ length }, (_, n) => `hub/tool_${n}`)));
+
+  expect(parse(128).error).toBeUndefined();
+  expect(parse(129).error?.issues).toMatchObject([{ message: 'a stage can have at most 128 tools' }]);
+});
 
 it('keeps pointing there after it was loaded', async () => {
   const refused = validateRunRequest({ pipeline: await load({}), requester: 'lea' }, 'run');

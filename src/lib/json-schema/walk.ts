@@ -66,13 +66,20 @@ export function extendPointer(pointer: string, ...steps: readonly (string | numb
 
 /** Only follows pointers into the same schema. */
 export function findSchemaAt(root: JsonObject, pointer: Json | undefined): JsonObject | undefined {
-  if (typeof pointer !== 'string' || !/^#(?:\/|$)/.test(pointer)) return undefined;
+  const steps = splitPointer(pointer);
+  if (steps === undefined) return undefined;
   let found: Json | undefined = root;
-  for (const step of pointer.split('/').slice(1)) {
+  for (const step of steps) {
     if (typeof found !== 'object' || found === null) return undefined;
-    found = ownValue(found as JsonObject, unescapeStep(step));
+    found = ownValue(found as JsonObject, step);
   }
   return isRecord(found) ? found : undefined;
+}
+
+/** Returns undefined for anything but a pointer into the same schema. */
+export function splitPointer(pointer: Json | undefined): string[] | undefined {
+  if (typeof pointer !== 'string' || !/^#(?:\/|$)/.test(pointer)) return undefined;
+  return pointer.split('/').slice(1).map(unescapeStep);
 }
 
 function unescapeStep(step: string): string {
