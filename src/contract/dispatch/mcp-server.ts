@@ -1,11 +1,13 @@
 import { z } from 'zod';
 import { ActivityKind, UndoSetting } from './activity-kind.ts';
+import { CLIENT_FIELDS, toOwnFields } from './client-entry.ts';
 import { ActionTimeout, CREDENTIAL_NAME } from './kinds.ts';
 
 /** The file beside the configuration that has the reviewed definitions of the listed tools. */
 export const PINS_FILE = 'mandate.mcp.json';
 
-const PLACEHOLDER = /\$\{([^}]*)\}/g;
+// Cursor and VS Code write ${env:NAME}.
+export const PLACEHOLDER = /\$\{(?:env:)?([^}]*)\}/g;
 
 const ToolName = z.string().regex(/^[\w.-]{1,79}$/, "must be a tool's name, without its server");
 const Credential = z.string().regex(CREDENTIAL_NAME, "must be the name of a variable that isn't one of Mandate's own");
@@ -42,7 +44,7 @@ const OAuthFields = z.strictObject({
 
 const ServerFields = z.strictObject({
   /** The program of a local server, and its arguments. */
-  command: z.array(z.string(), 'must be a list of the program and its arguments').min(1).optional(),
+  command: z.array(z.string()).optional(),
   /** A local server's variables, besides its `credentials`. */
   env: Texts.optional(),
   url: z
@@ -79,8 +81,12 @@ const ServerName = z
   .string()
   .regex(/^(?=.{1,20}$)[a-z][a-z\d]*(?:[_-][a-z\d]+)*$/, 'must be up to 20 lower-case letters, digits, _ and -');
 
+const WrittenServer = ServerFields.extend(CLIENT_FIELDS)
+  .transform((entry, context): ServerFields => toOwnFields(entry, context))
+  .superRefine(validateServer);
+
 /** The section `mcp` of the configuration file. */
-export const RunServers = z.record(ServerName, ServerFields.superRefine(validateServer), {
+export const RunServers = z.record(ServerName, WrittenServer, {
   error: (issue) => (issue.code === 'invalid_key' ? issue.issues[0]?.message : undefined),
 });
 

@@ -32,6 +32,15 @@ describe('the section mcp', () => {
     [{}, 'either "command"'],
     [{ ...LOCAL, url: 'https://db.example' }, 'either "command"'],
     [{ command: 'db-server --port 1' }, 'must be a list'],
+    [{ url: 'https://db.example', args: [] }, 'only a server with a "command" has arguments'],
+    [{ url: 'https://db.example', type: 'sse' }, 'Streamable HTTP'],
+    [{ serverUrl: 'https://db.example' }, 'call this field "url"'],
+    [{ ...LOCAL, envFile: '.env' }, '"credentials"'],
+    [{ ...LOCAL, autoApprove: ['query'] }, 'under "read"'],
+    [{ ...LOCAL, timeout: 60 }, '"timeoutSeconds"'],
+    [{ ...LOCAL, cwd: 'db' }, 'starts in the folder of this file'],
+    [{ ...LOCAL, disabled: true }, 'remove the entry'],
+    [{ ...LOCAL, env: { KEYS: '${env:MANDATE_DRAFT_KEYS}' } }, "one of Mandate's own"],
     [{ ...LOCAL, read: ['query'], actions: ['query'] }, 'also under "read"'],
     [{ ...LOCAL, actions: ['query', { tool: 'query' }] }, 'listed twice'],
     [{ ...LOCAL, actions: ['db/query'] }, 'without its server'],
@@ -69,6 +78,68 @@ describe('the section mcp', () => {
     expect(listServerCredentials(server!)).toEqual(['DB_TOKEN', 'DB_URL']);
     expect(launch).toEqual({ command: 'db-server', args: ['postgres://db'], env: { DB_TOKEN: 't' } });
     expect(Object.keys(baseEnv).sort()).toEqual(['HOME', 'PATH']);
+  });
+});
+
+describe("another client's entry", () => {
+  const TOKEN = `ghp_${'a1B2'.repeat(9)}`;
+  const read = (written: object) => {
+    const file = path.join(createFolder(), 'mandate.yaml');
+    writeFileSync(file, JSON.stringify(written));
+    return readConfigFile(file);
+  };
+
+  it('starts its command with its args and variables', () => {
+    const db = {
+      type: 'stdio',
+      command: '/my tools/npx',
+      args: ['-y', 'db'],
+      env: { KEY: '${env:DB_KEY}' },
+      disabled: false,
+    };
+    const { mcpServers, warnings } = read({ mcp: { db } });
+
+    expect(warnings).toEqual([]);
+    expect(listServerCredentials(mcpServers[0]!)).toEqual(['DB_KEY']);
+    expect(describeLaunch(mcpServers[0]!, { DB_KEY: 'k' }, {}).launch).toEqual({
+      command: '/my tools/npx',
+      args: ['-y', 'db'],
+      env: { KEY: 'k' },
+    });
+  });
+
+  it.each([{ mcpServers: { db: LOCAL } }, { mcp: { mcpServers: { db: LOCAL } } }])(
+    'belongs under mcp: %j',
+    (written) => {
+      expect(() => read(written)).toThrow('directly under "mcp"');
+    },
+  );
+
+  it.each([
+    [{ ...LOCAL, env: { TOKEN: '$DB_TOKEN' } }, /env\.TOKEN: the server gets the name/],
+    [{ ...LOCAL, env: { TOKEN: '%DB_TOKEN%' } }, /env\.TOKEN: the server gets the name/],
+    [{ url: 'https://db.example', headers: { Authorization: 'Bearer $DB_TOKEN' } }, /Authorization: the server gets/],
+    [{ command: 'db', args: ['${workspaceFolder}/data'] }, /args\[0\]: an editor's/],
+    [{ ...LOCAL, env: { GITHUB: TOKEN } }, /env\.GITHUB: this looks like a secret/],
+    [{ ...LOCAL, env: { DB_PASSWORD: 'a1B2' } }, /env\.DB_PASSWORD: this looks/],
+    [{ command: 'db', args: ['--api-key', 'a1B2a1B2'] }, /args\[1\]: this looks/],
+    [{ command: ['db', 'postgres://ana:a1B2@db/shop'] }, /command\[1\]: this looks/],
+    [{ url: 'https://db.example', headers: { Authorization: 'Bearer a1B2' } }, /Authorization: this looks/],
+    [{ url: 'https://db.example/?key=a1B2' }, /url: this looks/],
+  ])('gets a warning without the value for %j', (db, expected) => {
+    const { warnings } = read({ mcp: { db } });
+
+    expect(warnings).toEqual([expect.stringMatching(expected)]);
+    expect(warnings?.join()).not.toMatch(/a1B2|DB_TOKEN/);
+  });
+
+  it.each([
+    { command: ['sh', '-c', 'db --token $DB_TOKEN'], credentials: ['DB_TOKEN'] },
+    { command: 'db', args: ['--token', '${DB_TOKEN}', 'postgres://ana:${DB_PASSWORD}@db/shop'] },
+    { ...LOCAL, env: { GOOGLE_APPLICATION_CREDENTIALS: './key.json', USE_TOKEN: 'true', TOKEN: '${DB_TOKEN}' } },
+    { type: 'http', url: 'https://db.example/?$top=1', headers: { Authorization: 'Bearer ${DB_TOKEN}' } },
+  ])('gets no warning for %j', (db) => {
+    expect(read({ mcp: { db } }).warnings).toEqual([]);
   });
 });
 
