@@ -96,7 +96,6 @@ async function createProject(): Promise<void> {
 
 async function deployProject(): Promise<void> {
   await machine.run('root', quoteGuide('git clone').replace('URL_OF_PROJECT', './oncall'));
-  await machine.write('mandate', '/var/lib/mandate/data/mandate.yaml', quoteGuide('taskQueue: oncall'));
   await machine.run('root', quoteGuide('systemctl restart mandate'));
   await machine.getService('mandate').waitFor(READY);
   await machine.write('root', '/etc/systemd/system/oncall.service', quoteGuide('User=oncall'));
