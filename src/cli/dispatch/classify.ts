@@ -1,9 +1,7 @@
 import { text as readAll } from 'node:stream/consumers';
 import type { Command } from 'commander';
 import { parseActionWithItsKind } from '../../kinds/table.ts';
-import { readConfig } from '../../config/config.ts';
 import { describeReadError, readUserFile } from '../../files/read-file.ts';
-import { loadConfiguredKinds } from '../../config/kinds.ts';
 import { Action } from '../../contract/action.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
@@ -14,6 +12,7 @@ import type { Classification } from '../../policy/classify/restriction.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
+import { loadProject } from '../project/own-config.ts';
 
 interface ClassifyOptions {
   readonly command?: string;
@@ -87,7 +86,7 @@ async function findRestrictedEffectsOfAction(actionFile: string): Promise<Classi
   }
   const action = Action.safeParse(value);
   if (!action.success) throw createActionFileError(summarizeIssues(action.error, value));
-  await loadConfiguredKinds(readConfig(process.env));
+  await loadProject(process.env);
   const read = parseActionWithItsKind(action.data);
   if (!read.ok) throw createActionFileError(read.reason);
   return { findings: read.findings, unreadable: [] };

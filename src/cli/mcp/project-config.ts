@@ -11,11 +11,11 @@ export function findProjectConfig(env: NodeJS.ProcessEnv): string | undefined {
 }
 
 /** If the project has its own data folder, that's where its executor looks for logins. */
-export function readProjectServers(env: NodeJS.ProcessEnv): Pick<Config, 'mcpServers' | 'dataFolder'> {
-  const { mcpServers, dataFolder } = readConfig({ ...env, MANDATE_CONFIG: findProjectConfig(env) });
+export function readProjectServers(env: NodeJS.ProcessEnv): Pick<Config, 'mcpServers' | 'dataFolder' | 'fileWarnings'> {
+  const { mcpServers, dataFolder, fileWarnings } = readConfig({ ...env, MANDATE_CONFIG: findProjectConfig(env) });
   const own = path.resolve(PROJECT_DATA);
   const isSelected = Boolean(env['MANDATE_DATA'] || env['MANDATE_CONFIG']);
   // A new project only creates that folder at its first start, which needs the pins.
   const hasOwn = (): boolean => existsSync(own) || readOptionalText('.gitignore').includes(PROJECT_DATA);
-  return { mcpServers, dataFolder: !isSelected && hasOwn() ? own : dataFolder };
+  return { mcpServers, fileWarnings, dataFolder: !isSelected && hasOwn() ? own : dataFolder };
 }

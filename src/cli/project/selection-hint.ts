@@ -40,7 +40,7 @@ export function findSelectionHint(command: EndedCommand, env: NodeJS.ProcessEnv,
   const { words, hasFailed } = command;
   const [name = ''] = words;
   const createsSomething = name === 'new' || name === 'start' || (name === 'dev' && !words.includes('--stop'));
-  const findsProjectItself = name === 'mcp' && words[1] === 'pin' && !env['MANDATE_CONFIG'];
+  const findsProjectItself = (name === 'check' || (name === 'mcp' && words[1] === 'pin')) && !env['MANDATE_CONFIG'];
   if (createsSomething || findsProjectItself || words.includes('--json')) return undefined;
 
   const selectedData = findDataFolder(env);
