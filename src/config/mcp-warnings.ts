@@ -31,7 +31,7 @@ export function listServerWarnings(written: unknown): Fault[] {
 
 function listSettings(server: unknown): Setting[] {
   if (!isRecord(server)) return [];
-  const { command = [], args = [], env = {}, url, headers = {} } = server as WrittenServer;
+  const { command = [], args = [], env = {}, url, headers = {}, oauth } = server as WrittenServer;
   const isForShell = SHELL.test(path.basename([command].flat()[0] ?? ''));
   const listWords = (field: string, words: readonly string[]): Setting[] =>
     words.map((text, index) => {
@@ -46,6 +46,11 @@ function listSettings(server: unknown): Setting[] {
     ...Object.entries(env).map(([name, text]) => ({ segments: ['env', name], text, label: `${name}=` })),
     ...(url === undefined ? [] : [{ segments: ['url'], text: url, label: '' }]),
     ...Object.entries(headers).map(([name, text]) => ({ segments: ['headers', name], text, label: `${name}: ` })),
+    ...Object.entries(typeof oauth === 'object' ? oauth : {}).map(([name, text]) => ({
+      segments: ['oauth', name],
+      text,
+      label: `${name}=`,
+    })),
   ];
 }
 
@@ -54,6 +59,7 @@ interface WrittenServer {
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly url?: string;
+  readonly oauth?: boolean | Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
 }
 

@@ -125,6 +125,7 @@ describe("another client's entry", () => {
     [{ command: 'db', args: ['--api-key', 'a1B2a1B2'] }, /args\[1\]: this looks/],
     [{ command: ['db', 'postgres://ana:a1B2@db/shop'] }, /command\[1\]: this looks/],
     [{ url: 'https://db.example', headers: { Authorization: 'Bearer a1B2' } }, /Authorization: this looks/],
+    [{ url: 'https://db.example', oauth: { clientId: 'db', clientSecret: 'a1B2' } }, /clientSecret: this looks/],
     [{ url: 'https://db.example/?key=a1B2' }, /url: this looks/],
   ])('gets a warning without the value for %j', (db, expected) => {
     const { warnings } = read({ mcp: { db } });
