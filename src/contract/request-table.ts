@@ -19,6 +19,8 @@ export const RequestAnswer = z.enum([
   'withdrawn',
   // The rules allowed it without an approval. Only listed on request.
   'allowed',
+  // A person has answered an agent's question, which approves nothing.
+  'answered',
 ]);
 export type RequestAnswer = z.infer<typeof RequestAnswer>;
 

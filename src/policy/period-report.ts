@@ -1,4 +1,5 @@
 import type { DecisionCounts, KindRow, PersonRow } from '../contract/period-report.ts';
+import { isQuestionAction } from '../contract/approval/question.ts';
 import type { RequestState } from './approval/request-state.ts';
 
 interface Tally {
@@ -25,6 +26,7 @@ export class DecisionCounter {
   add({ question, createdAtMs }: RequestState, kind: string): void {
     // A call that inherits an approval has a copy of its votes.
     if (question === undefined || question.approvedIn !== undefined) return;
+    if (isQuestionAction(question.approval.action)) return;
     const { accepted, status, endedAtMs = 0, default: applied } = question.approval;
     for (const { decision, atMs } of accepted.filter((each) => this.includes(each.atMs))) {
       for (const tally of [

@@ -6,12 +6,16 @@ import { REMOVED } from './retention.ts';
 const VERBS = { approve: 'approved', reject: 'rejected', take_back: 'took the approval back' } as const;
 
 /** Returns, for example, `ana edited and approved at 14:02 ("too much")`. */
-export function rowDecisionText(decision: RowDecision, formatTime: (iso: string) => string): string {
+export function rowDecisionText(
+  decision: RowDecision,
+  formatTime: (iso: string) => string,
+  answer?: RequestRow['answer'],
+): string {
   const { by, verdict, at, reason, counts, edits, isForSession } = decision;
   return [
     by,
     edits && 'edited and',
-    VERBS[verdict],
+    answer === 'answered' && verdict === 'approve' ? 'answered' : VERBS[verdict],
     isForSession && 'for the session',
     `at ${formatTime(at)}`,
     // Quoted, so that a reason cannot pass for a further decision.
@@ -34,7 +38,8 @@ export function rowEditsText({ decisions }: RequestRow): string {
 }
 
 /** Returns the people whose decisions of one sort count. A take-back is a rejection. */
-export function listVoters({ decisions }: RequestRow, verdict: 'approve' | 'reject'): string[] {
+export function listVoters({ answer, decisions }: RequestRow, verdict: 'approve' | 'reject'): string[] {
+  if (answer === 'answered' && verdict === 'approve') return [];
   const counted = decisions.filter((each) => each.counts && (each.verdict === 'approve') === (verdict === 'approve'));
   return counted.map(({ by }) => by);
 }

@@ -110,7 +110,7 @@ function toCells(row: RequestRow, formatTime: (iso: string) => string): Cell[] {
     rowAmountText(amount, currency),
     citeWithNumber({ rule, line }) === rule ? rule : `${line}: ${rule}`,
     answer.replaceAll('_', ' '),
-    decisions.map((each) => rowDecisionText(each, formatTime)).join('; '),
+    decisions.map((each) => rowDecisionText(each, formatTime, row.answer)).join('; '),
     rowEditsText(row),
     outcome === 'none' ? '' : outcome.replaceAll('_', ' '),
     toIdCell(row.requestId),

@@ -144,7 +144,7 @@ export function parseAddressee(line: string): string | undefined {
 
 /** Returns the text after a word that starts a line, as in `changes TEXT`, or undefined for other lines. */
 export function readAfterWord(
-  word: 'approve' | 'correct' | 'changes' | 'diff' | 'reject',
+  word: 'answer' | 'approve' | 'correct' | 'changes' | 'diff' | 'reject',
   line: string,
 ): string | undefined {
   if (line.length > MAX_LENGTH) return undefined;

@@ -55,6 +55,7 @@ export interface AgentOutcome {
   readonly error?: string;
   /** A note for people about an agent that completed. */
   readonly note?: string;
+  readonly noteCode?: string;
   readonly warnings?: readonly RunWarning[];
   /** True if a request of this agent timed out with `onTimeout: cancelRun`. */
   readonly cancelsRun: boolean;

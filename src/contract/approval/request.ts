@@ -147,6 +147,8 @@ export const InboxItem = z.object({
   review: Review.exactOptional(),
   /** Set if the run's agent gets the reasons of approvals too, and not only those of rejections. */
   sharesComments: z.boolean().exactOptional(),
+  /** Set for an agent's question. The reason of a vote to approve is the answer, and approves no action. */
+  isQuestion: z.literal(true).exactOptional(),
   /** Whether an open call, action or plan can be sent back with the reason `Request changes: ...`. Absent in lists. */
   mayRequestChanges: z.boolean().exactOptional(),
   /** Set if the rules file's approvers are asked about an action that Mandate executes. */
@@ -180,6 +182,8 @@ export const DecisionAnswer = z.object({
   deadline: z.string().exactOptional(),
   /** The `onTimeout` option that was applied, if the request has expired. */
   default: z.string().exactOptional(),
+  /** Set if the request is an agent's question. */
+  isQuestion: z.literal(true).exactOptional(),
 });
 export type DecisionAnswer = Readonly<z.infer<typeof DecisionAnswer>>;
 

@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import type { Verdict } from '../../contract/approval/terms.ts';
 import { tryParseJson } from '../../contract/json.ts';
 import { COMMENT_NOTES } from '../../policy/approval/comments.ts';
 import { ownValue } from '../../values/own-value.ts';
@@ -90,7 +89,12 @@ export async function handleInteraction(payload: unknown, { call, onAnswer }: In
     case BUTTONS.reject: {
       const verdict = action.action_id === BUTTONS.reject ? 'reject' : 'approve';
       const hint = verdict === 'approve' ? ownValue<string>(COMMENT_NOTES, action.block_id) : REJECTION_NOTE;
-      const view = createReasonDialog(verdict, JSON.stringify({ ...answer, verdict }), hint);
+      const approve = action.block_id === 'answer' ? 'Answer' : 'Approve';
+      const view = createReasonDialog(
+        verdict === 'approve' ? approve : 'Reject',
+        JSON.stringify({ ...answer, verdict }),
+        hint,
+      );
       await call('views.open', { trigger_id, view }, AbortSignal.timeout(DIALOG_WITHIN_MS));
       return undefined;
     }
@@ -99,20 +103,24 @@ export async function handleInteraction(payload: unknown, { call, onAnswer }: In
   }
 }
 
-function createReasonDialog(verdict: Verdict, metadata: string, hint: string | undefined): object {
+function createReasonDialog(
+  label: 'Approve' | 'Answer' | 'Reject',
+  metadata: string,
+  hint: string | undefined,
+): object {
   const createPlainText = (text: string): object => ({ type: 'plain_text', text });
   return {
     type: 'modal',
     callback_id: DIALOG,
     private_metadata: metadata,
-    title: createPlainText(verdict === 'approve' ? 'Approve' : 'Reject'),
-    submit: createPlainText(verdict === 'approve' ? 'Approve' : 'Reject'),
+    title: createPlainText(label),
+    submit: createPlainText(label),
     close: createPlainText('Cancel'),
     blocks: [
       {
         type: 'input',
         block_id: 'reason',
-        label: createPlainText('Reason'),
+        label: createPlainText(label === 'Answer' ? label : 'Reason'),
         ...(hint !== undefined && { hint: createPlainText(hint) }),
         element: { type: 'plain_text_input', action_id: 'reason', multiline: true, max_length: MAX_REASON },
       },

@@ -19,6 +19,7 @@ import {
   type CallCorrection,
 } from '../call/model-messages.ts';
 import { describeEarlierStatus } from './earlier-actions.ts';
+import { describeConfirmation } from './outcome-text.ts';
 
 // These messages follow the rules in `model-messages.ts`. They say "call", because a model proposes by calling a tool.
 
@@ -43,6 +44,7 @@ export interface DecisionBackground {
 export function addMessage<Given extends Decision>(decision: Given, background: DecisionBackground = {}): Given {
   const message = joinSentences(
     describeOutcome(decision, background),
+    describeConfirmation(decision.receipt),
     describeEdits(decision, background),
     describeIdentical(decision, background),
     describeComments(decision),

@@ -1,13 +1,13 @@
-// Both the model and people read these, so they say what happened first, and the setting last.
-
-const IF_STATELESS = 'If the server remembers nothing between calls, an operator can set "stateless: true" for it.';
+/** Only for people. The model reads the other texts too. */
+export const IF_STATELESS =
+  'If the server remembers nothing between calls, an operator can set "stateless: true" for it.';
 
 export function explainLostSession(server: string): string {
-  return `The session with the MCP server ${server} has ended, and the server has forgotten what the earlier calls opened or selected. This call may depend on that, so it wasn't sent. ${IF_STATELESS}`;
+  return `The session with the MCP server ${server} has ended, and the server has forgotten what the earlier calls opened or selected. This call may depend on that, so it wasn't sent.`;
 }
 
 export function explainPassedOverStep(server: string, step: number): string {
-  return `Step ${step} had already run elsewhere, so it didn't run in this plan's session with the MCP server ${server}. This call may depend on what that step opens or selects, so it wasn't sent. ${IF_STATELESS}`;
+  return `Step ${step} had already run elsewhere, so it didn't run in this plan's session with the MCP server ${server}. This call may depend on what that step opens or selects, so it wasn't sent.`;
 }
 
 export function explainLostReadSession(server: string): string {

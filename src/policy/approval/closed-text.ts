@@ -1,7 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 
-interface ClosedRequest extends Pick<InboxItem, 'status' | 'deadline' | 'requester'> {
+interface ClosedRequest extends Pick<InboxItem, 'status' | 'deadline' | 'requester' | 'isQuestion'> {
   readonly default?: string | undefined;
   readonly votes: readonly Pick<InboxItem['votes'][number], 'by' | 'verdict' | 'reason'>[];
 }
@@ -13,6 +13,7 @@ export function explainClosedRequest(name: string, request: ClosedRequest): stri
 
 function describeClosing(request: ClosedRequest): string {
   const { status, default: applied, deadline, requester } = request;
+  if (status === 'approved' && request.isQuestion) return `was already answered${nameDeciders(request)}.`;
   if (status === 'approved' || status === 'rejected') return `was already ${status}${nameDeciders(request)}.`;
   if (status === 'superseded') return 'was replaced by a newer one.';
   const advice = `If it's still needed, ask ${requester} for a new request.`;

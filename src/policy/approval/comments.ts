@@ -31,8 +31,11 @@ function shorten(text: string, maxLength: number): string {
 /** Returns, for example, `lea approved the plan, and wrote: "OK, but leave Payroll"`. */
 export function quoteComment({ by, verdict, text }: ApproverComment, subject: string): string {
   const { verb, reason } = describeVote({ verdict, reason: text });
-  const verbs = { approved: 'approved', rejected: 'voted against', 'requested changes': 'asked for changes to' };
-  return `${by} ${verbs[verb]} ${subject}, and wrote: ${JSON.stringify(reason)}`;
+  const verbs: Partial<Record<typeof verb, string>> = {
+    rejected: 'voted against',
+    'requested changes': 'asked for changes to',
+  };
+  return `${by} ${verbs[verb] ?? verb} ${subject}, and wrote: ${JSON.stringify(reason)}`;
 }
 
 const CHANGES_NOTHING = "A comment doesn't change what you approve.";
@@ -41,11 +44,13 @@ const CHANGES_NOTHING = "A comment doesn't change what you approve.";
 export const COMMENT_NOTES = {
   agent: `The agent will read your comment. ${CHANGES_NOTHING}`,
   waitingAgent: `The agent will read your comment, unless it has already finished. ${CHANGES_NOTHING}`,
+  answer: "The agent and the plan's approvers will read your answer. It approves no action.",
   requester: `The requester can read your comment. ${CHANGES_NOTHING}`,
   people: `If you approve, the agent won't get your comment. ${CHANGES_NOTHING}`,
 };
 
 export function findCommentReader(item: InboxItem): keyof typeof COMMENT_NOTES {
+  if (item.isQuestion) return 'answer';
   const isAction = item.workflowId === actionWorkflowId(item.requestId);
   if (item.sharesComments === true) return isAction ? 'waitingAgent' : 'agent';
   // An application that requests an approval gets the votes in its result, and may be an agent itself.

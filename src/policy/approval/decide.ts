@@ -4,6 +4,7 @@ import { Decision, type ApprovalStatus, type Edits } from '../../contract/approv
 import type { CodedReason } from '../../contract/call/grounds.ts';
 import { canonicalize, digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
+import { isQuestionAction } from '../../contract/approval/question.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { advanceRequest } from './deadline.ts';
 import { expandEdits, isEditableName, readNamedValue, tryExpandEdits } from './edit-paths.ts';
@@ -19,6 +20,7 @@ import {
   type Vote,
 } from './state.ts';
 
+const ANSWER_REQUIRED = 'the answer is missing; write it as the reason';
 export const REASON_REQUIRED = 'reason: is missing; add a reason, which this request requires for approvals too';
 
 export interface Accepted {
@@ -117,7 +119,7 @@ function judgeParsedDecision(
   if (state.terms.rule.needsReason && !/\S/.test(decision.reason ?? '')) {
     return {
       state,
-      answer: refuseInvalidDecision(REASON_REQUIRED),
+      answer: refuseInvalidDecision(isQuestionAction(state.action) ? ANSWER_REQUIRED : REASON_REQUIRED),
     };
   }
   const place = findVoteGroup(state, decision);

@@ -1,6 +1,7 @@
 import type { ApprovalResult, DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
+import { markQuestion } from '../../contract/approval/question.ts';
 import { timeoutOutcome } from './deadline.ts';
 import type { DecisionResult } from './decide.ts';
 import type { RequestIdentity, ApprovalQuestion } from './request-state.ts';
@@ -45,6 +46,7 @@ export function toInboxItem(
     status,
     ...omitUndefined({ default: approval.default, lastRefusal, withdrawal, warningCode: question.warnings?.[0]?.code }),
     ...omitUndefined({ sharesComments }),
+    ...markQuestion(action),
     ...(converted && { isRuled: true, converted }),
     overdue: status === 'suspended',
   };
@@ -75,8 +77,11 @@ function toVoteRecords(approval: ApprovalState): DecisionRecord[] {
 }
 
 /** Returns the answer to an approver's decision. */
-export function toDecisionAnswer(answer: DecisionResult, { status, default: applied }: ApprovalState): DecisionAnswer {
-  const how = { outcome: answer.outcome, status, ...omitUndefined({ default: applied }) };
+export function toDecisionAnswer(
+  answer: DecisionResult,
+  { status, default: applied, action }: ApprovalState,
+): DecisionAnswer {
+  const how = { outcome: answer.outcome, status, ...omitUndefined({ default: applied }), ...markQuestion(action) };
   if (answer.outcome === 'accepted') return { ...how, ...(answer.duplicate ? { duplicate: true } : {}) };
   const deadline = answer.deadlineMs === undefined ? undefined : new Date(answer.deadlineMs).toISOString();
   return { ...how, message: answer.message, ...omitUndefined({ deadline, refusedEdit: answer.refusedEdit }) };

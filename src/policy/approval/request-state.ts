@@ -10,6 +10,7 @@ import type { GrantedStandingApproval } from '../../contract/standing-approval.t
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { NewNotification } from '../../contract/notification.ts';
+import { markQuestion } from '../../contract/approval/question.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { describeVote } from '../review/requested-changes.ts';
 import { explainClosedRequest } from './closed-text.ts';
@@ -137,15 +138,23 @@ export function isDecidedByVotes({ status }: Pick<InboxItem, 'status'>): boolean
 export function requestStatusText({
   status,
   default: applied,
+  isQuestion,
 }: {
   readonly status: string;
+  readonly isQuestion?: boolean | undefined;
   readonly default?: string | undefined;
 }): string {
+  if (isQuestion && status === 'approved') return 'answered';
+  if (isQuestion && status === 'rejected') return 'stopped';
   return status === 'expired' && applied === 'approve' ? 'approved automatically' : status;
 }
 
-export function voteText(vote: InboxItem['votes'][number]): string {
-  const { verb, reason } = describeVote(vote);
+export function votesText({ votes, isQuestion }: Pick<InboxItem, 'votes' | 'isQuestion'>): string {
+  return votes.map((vote) => voteText(vote, isQuestion)).join('; ');
+}
+
+function voteText(vote: InboxItem['votes'][number], isQuestion: boolean | undefined): string {
+  const { verb, reason } = describeVote(vote, isQuestion);
   return `${escapeControls(vote.by)} ${verb}${reason === undefined ? '' : ` (${escapeControls(reason)})`}`;
 }
 
@@ -154,14 +163,16 @@ export function createClosedRequestAnswer(item: InboxItem): DecisionAnswer {
   const { deadline, default: applied } = item;
   const status = finalStatus(item);
   const message = explainClosedRequest(`Request ${item.requestId}`, { ...item, status });
-  if (status !== 'expired') return { outcome: 'AlreadyDecided', status, message };
+  if (status !== 'expired') return { outcome: 'AlreadyDecided', status, message, ...markQuestion(item.action) };
   return { outcome: 'TooLate', status, message, deadline, ...(applied === undefined ? {} : { default: applied }) };
 }
 
 /** Returns `accepted` if this person's vote was counted, and otherwise why the request is closed. */
 export function answerLateDecision(item: InboxItem, voterId: string | undefined, verdict: Verdict): DecisionAnswer {
   const counted = item.votes.some((vote) => vote.by === voterId && vote.verdict === verdict);
-  return counted ? { outcome: 'accepted', status: finalStatus(item) } : createClosedRequestAnswer(item);
+  return counted
+    ? { outcome: 'accepted', status: finalStatus(item), ...markQuestion(item.action) }
+    : createClosedRequestAnswer(item);
 }
 
 /** Returns `cancelled` for an open request, whose workflow was terminated before it could record an end. */

@@ -18,7 +18,7 @@ import { mayBeConverted, omitRuleFields, readAgentTitle } from './ruled-request.
 import { openSetText } from './sets.ts';
 import { readCodingAgentCall, readJudgedCall, type CodingAgentCallRequest } from './agent-call-request.ts';
 import { codingAgentCallRows, labelledValuesText } from './agent-call-text.ts';
-import { isOpen, requestStatusText, voteText } from './request-state.ts';
+import { isOpen, requestStatusText, votesText } from './request-state.ts';
 import { formatAdjustments } from './shown-adjustments.ts';
 
 /** The place of a request in its run. */
@@ -57,10 +57,11 @@ export function requestText(
       ? actionRequestRows(item, placeInRun, shown)
       : codingAgentCallRequestRows(item, call, shown)),
     ['to approve', item.newDuplicates && `mandate approve ${item.requestId} --despite ${item.newDuplicates.join(',')}`],
+    ['to answer', item.isQuestion && isOpen(item) ? `mandate approve ${item.requestId} --reason ANSWER` : undefined],
     ['risk', escapeOptional(item.risk)],
     ['reversible', isListedPlan ? undefined : reversibleText(item)],
     ['WARNING', nonDelegable === undefined ? undefined : restrictedEffectsWarning(nonDelegable, item.digest)],
-    ['approvers', deciders],
+    [item.isQuestion ? 'asked' : 'approvers', deciders],
     ['needs', isOpen(item) ? missingVotesText(item) : undefined],
     ['groups', groups.length === 0 ? undefined : groups.map(escapeControls).join(', ')],
     ['editable', editable.length === 0 || isListedPlan ? undefined : editable.map(escapeControls).join(', ')],
@@ -72,7 +73,7 @@ export function requestText(
         ? undefined
         : `an approver has edited the action; its first digest was ${item.digests[0] ?? ''}`,
     ],
-    ['votes', item.votes.length === 0 ? undefined : item.votes.map(voteText).join('; ')],
+    ['votes', item.votes.length === 0 ? undefined : votesText(item)],
     ['comment', isOpen(item) ? explainComment(item) : undefined],
     ['refused', isOpen(item) ? lastRefusedDecisionText(item) : undefined],
     ['not notified', escapeOptional(item.undelivered)],
@@ -273,10 +274,11 @@ export function timeoutEffectText({
 
 /** Returns `2 more approvals`, or `2 more` if it must be brief. */
 export function missingVotesText(
-  { needs }: { readonly needs: Needs | InboxItem['needs'] },
+  { needs, isQuestion }: { readonly needs: Needs | InboxItem['needs']; readonly isQuestion?: boolean | undefined },
   { isBrief = false } = {},
 ): string {
   const { approvals, groups = [], sets = [], reason } = needs as Partial<Needs>;
+  if (isQuestion) return approvals === 1 ? 'an answer' : `${approvals ?? '?'} answers`;
   const byGroup = groups.map(({ group, approvals: count }) => `${count} of ${escapeControls(group)}`);
   const noun = approvals === 1 ? ' approval' : ' approvals';
   const missing =

@@ -3,7 +3,7 @@ import type { Verdict } from '../../contract/approval/terms.ts';
 import { describeStatusToApprover } from '../notification/request-progress.ts';
 import { describeVote } from '../review/requested-changes.ts';
 
-type Answer = Pick<DecisionAnswer, 'status' | 'default'> & { readonly outcome: string };
+type Answer = Pick<DecisionAnswer, 'status' | 'default' | 'isQuestion'> & { readonly outcome: string };
 
 /** Returns whether this is one of the refusals that an approver gets for deciding twice. */
 export function mayBeSecondVote({ outcome }: Answer): boolean {
@@ -21,7 +21,7 @@ export function explainSecondVote(
 ): string | undefined {
   const first = votes.find((vote) => vote.by === by);
   if (first === undefined || !mayBeSecondVote(answer)) return undefined;
-  const { verb } = describeVote(first);
+  const { verb } = describeVote(first, answer.isQuestion);
   const reminder = verb === 'requested changes' ? `You already ${verb}` : `You already ${verb} this`;
   const second = verdict === 'approve' ? 'approval' : 'rejection';
   const sentence = first.verdict === verdict ? `${reminder}.` : `${reminder}, so your ${second} wasn't accepted.`;

@@ -30,7 +30,8 @@ export function decisionResultMail(subject: string, verdict: Verdict, answer: De
 }
 
 function decisionResultText(verdict: Verdict, answer: DecisionAnswer): string {
-  const decision = verdict === 'approve' ? 'Your approval' : 'Your rejection';
+  const approval = answer.isQuestion ? 'Your answer' : 'Your approval';
+  const decision = verdict === 'approve' ? approval : 'Your rejection';
   const status = describeStatusToApprover(answer);
   if (answer.outcome === 'accepted') return `${decision} was recorded. ${status}`;
   const refusal = `${decision} wasn't accepted: ${explainRefusal(answer.outcome, answer)}`;

@@ -32,7 +32,11 @@ export function requestMailWithoutReplyCode(
   parts: BodyParts = {},
 ): MailText {
   const paragraphs = [...listRequestParagraphs(type, request, parts), ...listReferences(request, parts)];
-  return createMailText('Mandate approval', getMessageName(request), paragraphs);
+  return createMailText(
+    request.isQuestion ? 'Mandate question' : 'Mandate approval',
+    getMessageName(request),
+    paragraphs,
+  );
 }
 
 /** Returns the mail that asks one person for a decision. Their reply must quote `code`. */
@@ -68,6 +72,7 @@ function listReferences(item: InboxItem, { link, hidden }: BodyParts): string[] 
 function explainHowToDecide(item: InboxItem): string {
   const offer = (approve: string): string =>
     `To decide, reply with one of these as your first line:\n\n${approve}\nREJECT: your reason`;
+  if (item.isQuestion) return `${offer('APPROVE: your answer')}\n\n${explainComment(item)}`;
   if (item.needs['reason'] === true) return `${offer('APPROVE: your reason')}\n\n${explainComment(item)}`;
   if (item.sharesComments === true) return `${offer('APPROVE\nAPPROVE: your comment')}\n\n${explainComment(item)}`;
   return offer('APPROVE');

@@ -4,7 +4,7 @@ import { toLabel } from '../../values/label.ts';
 import { asText } from '../../values/own-value.ts';
 import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
-import { isOpen, voteText } from '../approval/request-state.ts';
+import { isOpen, votesText } from '../approval/request-state.ts';
 import { findActionReversibility, UNDO_UNKNOWN } from '../approval/request-undo.ts';
 import { omitRuleFields, readAgentTitle } from '../approval/ruled-request.ts';
 import { quoteLines } from '../review/values-text.ts';
@@ -116,12 +116,15 @@ function describeUndo(item: InboxItem): string | undefined {
 }
 
 function listDecisionLines(item: MessageRequest): Lines {
-  const { approvers, barred, votes, context, digests, shownPlan } = item;
+  const { approvers, barred, context, digests, shownPlan } = item;
   const isEdited = digests.length > 1 && shownPlan === undefined && readCodingAgentCall(item) === undefined;
   return [
     formatDeadlineLine(item),
-    labelLine('Approvers', approvers.filter((id) => !barred.includes(id)).join(', ')),
-    labelLine('So far', votes.map(voteText).join('; ')),
+    labelLine(
+      item.isQuestion ? 'Who can answer' : 'Approvers',
+      approvers.filter((id) => !barred.includes(id)).join(', '),
+    ),
+    labelLine('So far', votesText(item)),
     formatNeededLine(item),
     isEdited ? "The action above includes an approver's edits." : undefined,
     shownPlan && 'To skip a step, decide in the web UI or a terminal. A comment skips nothing.',

@@ -11,12 +11,13 @@ interface Vote {
 }
 
 interface VoteWords {
-  readonly verb: 'approved' | 'rejected' | 'requested changes';
+  readonly verb: 'approved' | 'rejected' | 'requested changes' | 'answered' | 'stopped';
   readonly reason: string | undefined;
 }
 
 /** Returns what an approver did, and their own words. */
-export function describeVote({ verdict, reason }: Vote): VoteWords {
+export function describeVote({ verdict, reason }: Vote, isQuestion = false): VoteWords {
+  if (isQuestion) return { verb: verdict === 'approve' ? 'answered' : 'stopped', reason };
   if (verdict === 'approve') return { verb: 'approved', reason };
   const changes = readRequestedChanges(reason ?? '');
   return changes === undefined ? { verb: 'rejected', reason } : { verb: 'requested changes', reason: changes };

@@ -78,6 +78,7 @@ export type StageEnd = Pick<StageRecord, 'warnings'> &
         readonly artifacts?: readonly StoredArtifact[];
         readonly outputs?: JsonObject;
         readonly note?: string;
+        readonly noteCode?: string;
       }
     | {
         readonly status: 'failed';

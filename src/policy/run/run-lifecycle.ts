@@ -24,6 +24,7 @@ import {
 import { restartStageCommand } from './stage-end.ts';
 import { quoteIdForShell } from '../../values/plain-text.ts';
 import { applyRunActions, type RunActions } from './stage-actions.ts';
+import { hasOnlyIdleAgents, NOTHING_EXECUTED } from './status-text.ts';
 
 type OrderResult = Pick<RunOrderAnswer, 'outcome' | 'message'>;
 
@@ -274,7 +275,7 @@ export class RunLifecycle {
     const { status, warnings } = end;
     const ended = { ...stage, status, endedAt: this.now, ...omitUndefined({ warnings }) };
     if (end.status === 'completed') {
-      const note = omitUndefined({ note: end.note });
+      const note = omitUndefined({ note: end.note, noteCode: end.noteCode });
       this.replaceStage({ ...ended, artifacts: end.artifacts ?? [], outputs: end.outputs ?? {}, ...note });
       this.addFact('stage.ended', { path, name, status, ...note });
     } else {
@@ -299,6 +300,7 @@ export class RunLifecycle {
       status,
       stages: run.stages.map(({ path, name, status: its }) => ({ path, name, status: its })),
       ...(warnings.length > 0 && { warnings: [...warnings] }),
+      ...(status === 'completed' && hasOnlyIdleAgents(run.stages) && { noteCode: NOTHING_EXECUTED }),
     });
   }
 

@@ -23,7 +23,11 @@ export function toAgentStageEnd({ outcome, error }: Omit<StepEnd, 'path'>, runId
 
 function classifyAgentOutcome(outcome: AgentOutcome): StageEnd {
   if (outcome.status === 'COMPLETED') {
-    return { status: 'completed', artifacts: outcome.artifacts, ...omitUndefined({ note: outcome.note }) };
+    return {
+      status: 'completed',
+      artifacts: outcome.artifacts,
+      ...omitUndefined({ note: outcome.note, noteCode: outcome.noteCode }),
+    };
   }
   const why = outcome.error ?? `The agent ended with the status ${outcome.status}.`;
   if (outcome.cancelsRun) return createFailedEnd('cancelled', why);

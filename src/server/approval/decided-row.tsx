@@ -94,6 +94,8 @@ function describeAllowedAmount({ answer, amount, currency }: RequestRow, name: s
 /** The result of a rejection already names its people. */
 function describeApprovers(row: RequestRow, hasStopped: boolean): string {
   if (row.answer === 'allowed') return 'allowed automatically';
+  if (row.answer === 'answered')
+    return `by ${row.decisions.flatMap(({ by, verdict }) => (verdict === 'approve' ? by : [])).join(', ')}`;
   const people = listVoters(row, 'approve').join(', ');
   if (people === '') return row.answer === 'approved_by_timeout' && row.outcome !== 'none' ? 'approved by timeout' : '';
   if (row.answer === 'standing_approval') return `standing approval by ${people}`;
@@ -109,7 +111,7 @@ function describeEdit({ requestedAmount, currency }: RequestRow): string {
 }
 
 function listApprovalReasons({ answer, decisions }: RequestRow): string[] {
-  if (answer !== 'approved' && answer !== 'edited') return [];
+  if (answer !== 'approved' && answer !== 'edited' && answer !== 'answered') return [];
   return decisions.flatMap(({ verdict, counts, reason }) =>
     verdict === 'approve' && counts && reason !== undefined ? [`“${shortenValue(reason)}”`] : [],
   );

@@ -12,7 +12,7 @@ import { describeStatusToApprover } from '../../policy/notification/request-prog
 import { escapeControls, ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { FieldError } from '../frame/field-error.tsx';
 import { normalizeLineBreaks, type Form, type FormEdits } from './form-edits.ts';
-import { verdictText } from './request-summary.ts';
+import { describeVote } from '../../policy/review/requested-changes.ts';
 
 /** Returns the decision in a form, or an error text. */
 export function parseDecisionForm(
@@ -108,5 +108,5 @@ function explainRefusal(verdict: Verdict, answer: DecisionAnswer): string {
   const reason = REFUSED[outcome];
   // "Not approved" would be untrue if a colleague approved first.
   if (reason !== undefined) return `Your decision wasn't accepted: ${reason}${ending}`;
-  return `Not ${verdictText(verdict)}: ${ensureEndPunctuation(escapeControls(message || outcome))}`;
+  return `Not ${describeVote({ verdict }, answer.isQuestion).verb}: ${ensureEndPunctuation(escapeControls(message || outcome))}`;
 }

@@ -51,7 +51,7 @@ export function RequestFacts({ item, state, summary, viewer }: FactsProps): Html
           <dd>{escapeMisleadingCharacters(risk)}</dd>
         </>
       )}
-      <dt>{isOpen(item) ? 'Approvers' : 'Decision'}</dt>
+      <dt>{isOpen(item) ? (item.isQuestion ? 'Asked' : 'Approvers') : 'Decision'}</dt>
       <dd>
         <Votes item={item} person={viewer.person} />
       </dd>
@@ -71,7 +71,7 @@ function Votes({ item, person }: { item: InboxItem; person: string }): Html {
   const { approvers, barred, votes, needs } = item;
   if (!isOpen(item))
     return escapeMisleadingCharacters(
-      votes.map((vote) => `${vote.by} ${describeVote(vote).verb}`).join(', ') || 'Nobody decided.',
+      votes.map((vote) => `${vote.by} ${describeVote(vote, item.isQuestion).verb}`).join(', ') || 'Nobody decided.',
     );
   const voted = new Set(votes.map(({ by }) => by));
   const left = approvers.filter((id) => !barred.includes(id) && !voted.has(id));

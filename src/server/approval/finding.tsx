@@ -24,9 +24,21 @@ function toPercent(share: number): string {
   return share.toLocaleString('en', { style: 'percent', maximumFractionDigits: 2 });
 }
 
+interface FindingProps {
+  readonly finding: FindingPayload;
+  readonly author: string;
+  readonly isQuestion: boolean;
+}
+
 /** A check can report a finding too, so its text isn't read as Markdown. */
-export function FindingSection({ finding, author }: { finding: FindingPayload; author: string }): Html {
+export function FindingSection({ finding, author, isQuestion }: FindingProps): Html {
   const { title, details, recommendation = '' } = finding;
+  if (isQuestion)
+    return (
+      <Quote who={`${author} asks`} look="finding">
+        <Paragraphs text={details || title} />
+      </Quote>
+    );
   return (
     <Quote who={`Reported while ${author} was working`} look="finding">
       <b>{escapeMisleadingCharacters(title)}</b>

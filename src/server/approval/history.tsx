@@ -49,7 +49,7 @@ export function DecisionHistory({ item, state, viewer: { clock }, setting, attem
         </dd>
         {accepted.map(({ decision, atMs }, index) => {
           const { by, edits } = decision;
-          const { verb, reason } = describeVote(decision);
+          const { verb, reason } = describeVote(decision, item.isQuestion);
           return (
             <>
               <dt>{clock.formatDateTime(new Date(atMs).toISOString())}</dt>

@@ -52,6 +52,7 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
   const plan = verdict === 'approve' ? readRequestedPlan(item) : undefined;
   const finding = readFinding(item);
   const verb = hasRequestedChanges(own) ? 'requested changes to' : verdictText(verdict);
+  const continued = item.isQuestion ? 'answered:' : 'chose to continue:';
   const title = finding?.title ?? summarizeRequest(item).sentence;
   const missing = countMissingApprovals(item.needs);
   return (
@@ -60,7 +61,7 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
       action={mayTakeBack(state, person) && <TakeBackForm item={item} viewer={viewer} />}
     >
       <>
-        You {finding === undefined ? verb : `chose to ${verdict === 'approve' ? 'continue' : 'stop'}:`}{' '}
+        You {finding === undefined ? verb : verdict === 'approve' ? continued : 'chose to stop:'}{' '}
         {plan !== undefined && `${countTickedText(plan.steps.length, plan.skip.length)} in `}
         <a href={requestPath(item.requestId)}>
           {escapeMisleadingCharacters(title.replace(/(?<=\p{L})\.$/u, ''))}

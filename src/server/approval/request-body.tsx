@@ -46,7 +46,9 @@ export function RequestBody(props: BodyProps): Html {
           unticked={isMine ? unticked : undefined}
         />
       )}
-      {finding !== undefined && <FindingSection finding={finding} author={author} />}
+      {finding !== undefined && (
+        <FindingSection isQuestion={item.isQuestion === true} finding={finding} author={author} />
+      )}
       {plan === undefined && finding === undefined && <ActionSections {...props} />}
       <RequestFiles
         files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}

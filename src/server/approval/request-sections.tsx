@@ -1,6 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { isQuestionAction } from '../../contract/approval/question.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readJudgedCall } from '../../policy/approval/agent-call-request.ts';
 import { readAgentTitle } from '../../policy/approval/ruled-request.ts';
@@ -102,6 +103,7 @@ function withoutShownFiles(item: ShownItem): Action {
 function omitRunDetails(action: Action, item: ShownItem): Action {
   if (!isRunQuestion(item)) return action;
   const { run: _run, stage: _stage, agent: _agent, round: _round, ...target } = action.target;
+  if (isQuestionAction(action)) delete target['expects'];
   const filled = Object.entries(action.payload).filter(
     ([name, value]) => !['""', '[]', '{}'].includes(JSON.stringify(value)) || item.editable.includes(name),
   );

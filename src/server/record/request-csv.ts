@@ -19,7 +19,7 @@ const COLUMNS: Columns = {
   answer: (row) => row.answer,
   approvedBy: (row) => listVoters(row, 'approve').join(', '),
   rejectedBy: (row) => listVoters(row, 'reject').join(', '),
-  decisions: (row) => row.decisions.map((each) => rowDecisionText(each, String)).join('; '),
+  decisions: (row) => row.decisions.map((each) => rowDecisionText(each, String, row.answer)).join('; '),
   edits: rowEditsText,
   seconds: (row) => row.seconds,
   outcome: (row) => row.outcome,

@@ -1,5 +1,6 @@
 import type { Transaction } from 'kysely';
 import type { LedgerFact } from '../../contract/ledger.ts';
+import { isQuestionAction } from '../../contract/approval/question.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { listUntickedDigests } from '../../policy/plan/unticked.ts';
 import type { Database } from '../database/database.ts';
@@ -97,7 +98,8 @@ export async function saveRejections(
   const run = question?.subject.run ?? draft?.request.run;
   if (question === undefined || question.rejectedIn !== undefined || run === undefined) return;
   const { approval } = question;
-  if (before?.question?.approval.status === approval.status) return;
+  // Whoever stops at a question refuses no action, so a restart may ask it again.
+  if (before?.question?.approval.status === approval.status || isQuestionAction(approval.action)) return;
   const digests = approval.status === 'rejected' ? [...new Set(approval.digests)] : listUntickedDigests(approval);
   await insertRejections(
     tx,

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { listToldData } from '../../../src/activities/agent/turn/told-data.ts';
+import { answerableRequestMailText } from '../../../src/policy/notification/mail-text.ts';
 import { by, invoice } from './payment-run.ts';
 import { startReplanning } from './replan-run.ts';
 
@@ -50,11 +52,42 @@ describe('a question', () => {
   it('is no longer offered after the third, and a fourth fails the stage', async () => {
     const run = await startReplanning();
     const offers = [];
-    for (const title of ['One?', 'Two?', 'Three?']) offers.push((await askAndAnswer(run, title)).mayAsk);
+    for (const title of ['One?', 'Two?', 'Three?']) {
+      const { mayAsk, prompt } = await askAndAnswer(run, title);
+      offers.push([mayAsk, prompt.includes('ask_person')]);
+    }
     await run.send({ type: 'finding', title: 'Four?', category: 'question' });
 
-    expect(offers).toEqual([true, true, undefined]);
+    expect(offers).toEqual([
+      [true, true],
+      [true, true],
+      [undefined, false],
+    ]);
     expect((await run.endTurn()).error).toContain('It has used its 3 questions, and has another: Four?');
+  });
+
+  it('lets an ID in its answer count as seen, but not one in the question', async () => {
+    const run = await startReplanning();
+    await askAndAnswer(run, 'Is it S-4711?', 'gus', 'No, S-4712');
+    const told = JSON.stringify(await listToldData(run.agentId, (await run.readAgent()).spec, run.desk.store));
+
+    expect(told).toContain('S-4712');
+    expect(told).not.toContain('S-4711');
+  });
+
+  it('goes to an overseer, whose answer the next plan shows', async () => {
+    const run = await startReplanning(withOverseer);
+    expect((await ask(run)).approvers).toEqual(['olga']);
+    await run.vote('olga', { reason: 'R-18' });
+    await run.nextTurn();
+
+    expect((await run.list([invoice(18)])).answers).toEqual([{ question: WHICH, by: 'olga', answer: 'R-18' }]);
+  });
+
+  it('tells the reader of an email how to answer', async () => {
+    const question = await ask(await startReplanning());
+
+    expect(answerableRequestMailText('approval_required', question, { code: 'C' })).toContain('APPROVE: your answer');
   });
 
   it("isn't offered without replan", async () => {

@@ -16,6 +16,7 @@ import type { Store } from '../../../store/open.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
 import { redactSecrets } from '../../../values/secrets.ts';
 import { findActionCorrection } from '../../approval/sent-back-actions.ts';
+import { findPlainError } from '../../../policy/agent/outcome-text.ts';
 
 type OutcomeStore = Pick<Store, 'agents' | 'requests'>;
 
@@ -72,8 +73,9 @@ async function readDecision(
 
   const identical = await store.agents.listIdenticalActions(agent.spec.runId, draftId, end.digests ?? []);
   const sentBack = state && !hasRounds(agent) ? await findActionCorrection(state, store) : undefined;
+  const plainError = agent.spec.stage.agent.workflow === undefined ? undefined : findPlainError(end.errorCause);
   const details = omitUndefined({
-    reason: end.error && redactSecrets(end.error),
+    reason: plainError ?? (end.error && redactSecrets(end.error)),
     receipt: end.receipt,
     edited: end.edited,
     note: isAdopted ? ADOPTED : accepted.note,

@@ -8,7 +8,7 @@ import { listStageActions } from './predecessors.ts';
 /** An ID isn't invented if it comes from a check or a receipt, or if a person has written or approved it. */
 export async function listToldData(id: string, spec: AgentRunInput, store: Store): Promise<unknown[]> {
   const agent = await store.agents.get(id);
-  const { plan, feedback, comments = [] } = agent ?? {};
+  const { plan, feedback, comments = [], answers = [] } = agent ?? {};
   const approved = agent === undefined ? [] : await readApprovedPlans(agent, store);
   const instructions = await readClarifiedPlans(spec.runId, store);
   const earlier = await listStageActions(id, spec, store);
@@ -19,5 +19,6 @@ export async function listToldData(id: string, spec: AgentRunInput, store: Store
     instructions.map(({ objective, adjustments, scope }) => [objective, adjustments, scope]),
     earlier.map(({ receipt, reason }) => [receipt, reason]),
     [...comments, ...earlier.flatMap((action) => action.comments ?? [])].map(({ text }) => text),
+    answers.map(({ answer }) => answer),
   ];
 }

@@ -41,8 +41,7 @@ export function readToolOutcome(
   if (reported === undefined) throw new Error(`The tool's result looks like an error: ${text}`);
   // Any other error doesn't say how far the tool got, unless the server refused the call or the operator vouches for it.
   if (outcome === 'failed' || returnedError === 'failed') return { failed: text };
-  // The setting comes first, because the record only keeps the start of a long error.
-  throw new Error(`The tool reported an error, and "returnedError: failed" isn't set for it: ${text}`);
+  throw new Error(`The tool reported an error that doesn't say whether the call took effect: ${text}`);
 }
 
 /** Returns an error that the server has marked, with its details, or a result that matches the server's `errors`. */

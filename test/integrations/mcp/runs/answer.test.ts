@@ -49,7 +49,11 @@ describe("an MCP tool's answer", () => {
     }),
   ])('with an ordinary error: %#', (answer) => {
     it('is unknown, and mentions the setting', () => {
-      expect(read(answer)).toEqual({ unknown: expect.stringMatching(/returnedError: failed.*constraint failed/) });
+      expect(read(answer)).toEqual({
+        unknown: expect.stringMatching(
+          /^The tool reported an error that doesn't say whether the call took effect: .*constraint failed/,
+        ),
+      });
     });
 
     it('fails if the operator says that nothing happened', () => {

@@ -117,7 +117,7 @@ it('a killed server that may remember something leaves its call unknown, and get
   for (const { pid } of listServers()) process.kill(pid, 'SIGKILL');
   await reconcileUnknown(call);
 
-  expect((await call.run.next()).turn.prompt).toContain('stateless: true');
+  expect((await call.run.next()).turn.prompt).toContain('The session with the MCP server');
   expect(listCalls()).toEqual(BOTH.slice(0, 1));
 }, 300_000);
 

@@ -103,7 +103,9 @@ describe.concurrent.each(['crm', 'web'])('the server %s, which remembers its cus
     const replanning = await run.next();
 
     expect(await listCodes(run)).toEqual(['completed', 'completed', 'session_lost']);
-    expect(replanning.turn.prompt).toMatch(/session with the MCP server \w+ has ended.*stateless: true/);
+    expect(replanning.turn.prompt).toMatch(/session with the MCP server \w+ has ended/);
+    expect(replanning.turn.prompt).not.toContain('stateless');
+    expect(JSON.stringify(await run.entries('agent.event'))).toMatch(/plan_stopped.*stateless: true/);
     const listed = await replanning.step(act(`${server}/open`, { name: by, by }), act(`${server}/close`, { by }));
     expect(JSON.stringify(listed.results[0])).toContain('has already run in an earlier plan');
     listed.finish();
