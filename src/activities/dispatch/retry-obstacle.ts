@@ -89,10 +89,10 @@ function identifyCharge({ name, part, amount, max, seconds }: Charge): string {
 
 export async function findStopReason(draft: Draft, { store }: ExecutorDeps): Promise<string | undefined> {
   const stop = await store.claims.findStopOfEffects(draft);
-  return stop && explainStop(stop, draft);
+  return stop && describeRetryStop(stop, draft);
 }
 
-export function explainStop(stop: Stop, draft: Draft): string {
+export function describeRetryStop(stop: Stop, draft: Draft): string {
   switch (stop.kind) {
     case 'revoked':
       return `agent ${draft.agent} was revoked`;

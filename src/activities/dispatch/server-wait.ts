@@ -11,7 +11,7 @@ import { sleepUntil, type ActivityLink } from './activity-link.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import { refuseStopped } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { ACTION_CANCELLED, explainStop, findInterruption, findLateStart } from './retry-obstacle.ts';
+import { ACTION_CANCELLED, describeRetryStop, findInterruption, findLateStart } from './retry-obstacle.ts';
 
 // As for a missing worker.
 const ALERT_AFTER_MS = 180_000;
@@ -89,7 +89,7 @@ async function sleepWhileHeld(firstMs: number, reason: string, wait: Wait): Prom
 /** Returns why the action has to end, or what holds it. */
 async function checkHolds({ claimed: { draft, action }, deps: { store }, link }: Wait): Promise<string | Hold> {
   const stop = await store.claims.findStopOfEffects(draft);
-  if (stop?.kind === 'revoked') return explainStop(stop, draft);
+  if (stop?.kind === 'revoked') return describeRetryStop(stop, draft);
   if (await link.isCancelRequested()) return ACTION_CANCELLED;
   if (stop !== undefined) return { untilMs: Date.now() + CHECK_EVERY_MS, pause: refuseStopped(stop, draft).error };
   // The server may have asked another action to wait in the meantime.
