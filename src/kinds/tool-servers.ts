@@ -47,7 +47,7 @@ export interface ToolSession {
   findObstacle(tool: string): Promise<ToolObstacle | undefined>;
   /** Sends one call, unless it can't start by `beginByMs`. Throws `LostSession`, or `MissingWorker` to be sent later. */
   callTool(kind: McpKind, input: JsonObject, attempt: EffectAttempt): Promise<ExecutionResult>;
-  /** Only returns an obstacle if the session is lost. Never rejects. */
+  /** Only returns an obstacle if the session is lost or the server is down. Never rejects. */
   read(tool: string, input: JsonObject): Promise<CalledRead | ToolObstacle>;
   isLost(): boolean;
   /** Lets the session be closed. */

@@ -3,8 +3,7 @@ import type { ReadAnswer } from '../../contract/agent/reads.ts';
 import { dropRead, holdRead, readTool } from '../shared/activities.ts';
 import { hasNeverStarted } from '../shared/failures.ts';
 
-const NO_EXECUTOR =
-  "Mandate's executor didn't answer, so there is no result. Try again. If that fails too, an operator has to check that an executor is running.";
+const NO_EXECUTOR = "Mandate's executor didn't answer, so there is no result. Try once more.";
 
 export function isRead(event: unknown): boolean {
   return (event as { readonly type?: unknown } | null | undefined)?.type === 'read';

@@ -64,14 +64,16 @@ export class ReadSession {
     return 'cause' in joined ? joined : ((await joined.findObstacle(this.tool)) ?? joined);
   }
 
-  explain({ cause, reason }: ToolObstacle): Promise<string> {
-    return cause === 'lost' ? this.tellOfLoss() : Promise.resolve(reason);
+  /** Returns what the model reads. What an operator has to do goes into the run's error or warning instead. */
+  async explain({ cause, reason }: ToolObstacle): Promise<string> {
+    if (cause === 'lost') return this.tellOfLoss();
+    if (cause === 'busy') return reason;
+    return `This tool of the MCP server ${this.sent.server} is out of order, so there is no result. Calling it again won't help.`;
   }
 
-  async call(session: ToolSession, input: JsonObject): Promise<CalledRead> {
+  async call(session: ToolSession, input: JsonObject): Promise<CalledRead | ToolObstacle> {
     const answer = await session.read(this.tool, input);
-    if ('cause' in answer) return { outcome: 'failed', reason: await this.tellOfLoss() };
-    if (answer.outcome === 'read' || !session.isLost()) return answer;
+    if ('cause' in answer || answer.outcome === 'read' || !session.isLost()) return answer;
     return { ...answer, reason: `${answer.reason} ${await this.tellOfLoss()}` };
   }
 

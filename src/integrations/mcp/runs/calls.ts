@@ -74,7 +74,8 @@ export class SessionCalls implements ToolSession {
     // The server has replaced a session that had nothing to lose.
     if ('cause' in answer && answer.cause === 'busy' && this.session.generation > generation)
       answer = (await this.findObstacle(tool)) ?? (await this.send(tool, input, timeoutSeconds));
-    return 'cause' in answer && answer.cause === 'lost' ? answer : toReadAnswer(server, answer);
+    if ('cause' in answer && (answer.cause === 'lost' || answer.cause === 'down')) return answer;
+    return toReadAnswer(server, answer);
   }
 
   isLost(): boolean {

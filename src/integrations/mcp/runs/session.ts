@@ -169,6 +169,7 @@ export class ServerSession {
     // A 404 may mean the session or a customer, and only a request that works shows that the session is fine.
     const isInDoubt = MAYBE_UNKNOWN_SESSION.includes(status) && 'reason' in (await this.listTools());
     if (this.isLost) return this.explainLoss();
+    if (failure.needsLogin && isForbidden !== true) return { cause: 'down', reason };
     const isRefused = isForbidden === true || (status !== undefined && !isInDoubt && generation === this.generation);
     return { cause: isRefused ? 'refused' : 'busy', reason };
   }

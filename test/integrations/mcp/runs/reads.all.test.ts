@@ -57,7 +57,7 @@ describe.concurrent('a read', () => {
       'drop-data',
     ],
     ["a path to Mandate's rules", 'bank/balance', { path: 'mandate.rules.yaml' }, 'denied', "Mandate's settings"],
-    ['an ask rule', 'bank/balance', { to: 'cfo' }, 'needs_approval', 'under "actions"'],
+    ['an ask rule', 'bank/balance', { to: 'cfo' }, 'needs_approval', 'that account is sensitive'],
     ['a rule with a budget', 'bank/metered', { amount: 1 }, 'has_budget', 'has a budget'],
   ])('is refused for %s, without a call', async (_, name, fields, refusal, reason) => {
     const input = { to: randomUUID(), ...fields };
@@ -81,8 +81,8 @@ describe.concurrent('a read', () => {
   });
 
   it.each([
-    ['a changed pin', 'bank/changed', 'mandate mcp pin'],
-    ["a server that can't start", 'gone/balance', 'gone'],
+    ['a changed pin', 'bank/changed', 'server bank is out of order'],
+    ["a server that can't start", 'gone/balance', 'server gone is out of order'],
   ])('fails for %s, without a call', async (_, name, reason) => {
     const to = randomUUID();
 

@@ -53,7 +53,7 @@ it('lets a call wait in its session if only the call shows that the login has en
   await session.call('open', { name: 'anna' }, 60);
   remote.refuse = () => ({ status: 401 });
 
-  expect(await session.call('close', {}, 60)).toMatchObject({ cause: 'busy' });
+  expect(await session.call('close', {}, 60)).toMatchObject({ cause: 'down' });
   expect(await session.verifyTool('close')).toMatchObject({ cause: 'down' });
   remote.refuse = () => undefined;
   saveToken('the-second-token');
