@@ -183,7 +183,10 @@ async function checkNonDelegableClasses(
   const { digest, id: draftId } = draft;
   const found = await findRequiredAttestations({ store, founderKeys, digest, classes, draftId, nowMs: Date.now() });
   if (found.ok) return { ok: true, attestations: found.statements };
-  return createRefusal('refused_non_delegable', found.why);
+  return {
+    ok: false,
+    refusal: { result: 'refused_non_delegable', error: found.why, errorCause: { code: 'unattested' } },
+  };
 }
 
 async function readFacts(ready: ReadyAction, input: DraftToJudge, deps: ExecutorDeps): Promise<ClaimFacts> {

@@ -77,7 +77,7 @@ export function applyClaimRefusal(changing: DraftLifecycle, result: RefusedClaim
       return deferExecution(changing, createDeferral(result.answer, draft.kind), nowMs);
     case 'attestation_used': {
       const error = `Another action with the same content has already used the attestation for action ${draft.id}. Ask a founder for a new attestation ("mandate attest"), then propose the action again.`;
-      return changing.endWithoutExecution('terminal_unrecoverable', toActionError('other', error), {
+      return changing.endWithoutExecution('terminal_unrecoverable', toActionError('unattested', error), {
         result: 'refused_non_delegable',
       });
     }

@@ -35,6 +35,8 @@ const ActionErrorCode = z.enum([
   'activity_open',
   // An MCP action wasn't sent, because it can't run in the session of the calls before it.
   'session_lost',
+  // A restricted action has no valid attestation, or another action has used it.
+  'unattested',
   // Nothing depends on the text. Every error of a tool or a kind has this code.
   'other',
 ]);

@@ -19,6 +19,7 @@ export function describeConfirmation({ settledBy, url, reason, ...others }: Json
 const PLAIN_ERRORS: Readonly<Partial<Record<ActionErrorCode, string>>> = {
   superseded: 'Another request replaced this one.',
   start_overdue: 'It expired before Mandate could start it.',
+  unattested: 'It is restricted, and has no valid attestation from a founder.',
 };
 
 /** Returns what a model reads instead of an action's stored error, or undefined if that is fit for it. */

@@ -11,6 +11,7 @@ import {
   type AgentAttempt,
   type PastAction,
 } from '../../policy/agent/earlier-actions.ts';
+import { findPlainError } from '../../policy/agent/outcome-text.ts';
 import { planSearch, recordRepeat, selectDuplicates } from '../../policy/agent/possible-duplicates.ts';
 import type { AcceptedAnswer, ProposalAnswer } from '../../policy/agent/proposal.ts';
 import { listSharedComments } from '../../policy/approval/comments.ts';
@@ -202,7 +203,7 @@ async function readActionRows(db: Kysely<Tables>, draftIds: readonly string[]): 
 function toEarlierAction({ request, state }: ActionRow): EarlierAction | undefined {
   const { draft, question } = state ?? {};
   if (draft !== undefined) {
-    const reason = draft.error && redactSecrets(draft.error);
+    const reason = findPlainError(draft.errorCause) ?? (draft.error && redactSecrets(draft.error));
     const details = omitUndefined({ receipt: draft.receipt, reason, comments: listSharedComments(question) });
     return { actionId: draft.request.draftId, action: currentAction(draft), status: draft.status, ...details };
   }
