@@ -10,7 +10,6 @@ import type { LedgerEntryType } from '../../../src/contract/ledger.ts';
 import { replaceConfiguredKinds } from '../../../src/kinds/table.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
-import type { MandateOptions } from '../../support/open-mandate.ts';
 import { aRunRequest, type anAgentStage } from '../../support/pipelines.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
 import { until, within } from '../../support/until.ts';
@@ -65,7 +64,10 @@ export class World {
     files = {},
     env,
     ...options
-  }: MandateOptions & { readonly config?: object; readonly files?: Record<string, string> } = {}): Promise<void> {
+  }: Parameters<typeof startMandate>[0] & {
+    readonly config?: object;
+    readonly files?: Record<string, string>;
+  } = {}): Promise<void> {
     this.folder = await mkdtemp(path.join(os.tmpdir(), 'workflow-agent-'));
     const effects = path.join(this.folder, 'effects');
     await writeFile(effects, '');
