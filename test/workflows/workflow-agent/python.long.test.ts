@@ -1,4 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
+import { readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
@@ -6,24 +8,34 @@ import { installPythonPackages, PYTHON_FRAMEWORKS } from '../../support/python.t
 import { ANA, World, type Setup } from './world.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../../examples/agents/workflow_agent.py', import.meta.url));
+const MANUAL = new URL('../../../docs/reference/workflow-agents.md', import.meta.url);
 
 const REPLAN = { plan: { agent: true, exact: true, replan: true, approval: ANA } } as const;
 
 const world = new World();
-let worker: ChildProcess | undefined;
+const workers: ChildProcess[] = [];
 beforeAll(async () => {
-  await world.open({ config: { workflows: [{ name: 'closeItem', taskQueue: 'ops' }] } });
-  const env = { TEMPORAL_ADDRESS: world.mandate.address, TEMPORAL_NAMESPACE: world.mandate.namespace };
-  // Without TEMPORAL_DEBUG, a busy machine looks like a deadlock.
-  worker = spawn(await installPythonPackages(PYTHON_FRAMEWORKS), ['-B', EXAMPLE], {
-    env: { ...env, TEMPORAL_DEBUG: '1' },
-    stdio: ['ignore', 'inherit', 'inherit'],
-  });
+  const workflows = [
+    { name: 'closeItem', taskQueue: 'ops' },
+    { name: 'Ask', taskQueue: 'questions' },
+  ];
+  await world.open({ config: { workflows } });
+  await startWorker(EXAMPLE);
 });
 afterAll(async () => {
-  worker?.kill('SIGKILL');
+  for (const worker of workers) worker.kill('SIGKILL');
   await world.close();
 });
+
+async function startWorker(file: string): Promise<void> {
+  const env = { TEMPORAL_ADDRESS: world.mandate.address, TEMPORAL_NAMESPACE: world.mandate.namespace };
+  // Without TEMPORAL_DEBUG, a busy machine looks like a deadlock.
+  const worker = spawn(await installPythonPackages(PYTHON_FRAMEWORKS), ['-B', file], {
+    env: { ...env, TEMPORAL_DEBUG: '1', PYTHONPATH: dirname(EXAMPLE) },
+    stdio: ['ignore', 'inherit', 'inherit'],
+  });
+  workers.push(worker);
+}
 
 function start(overrides: Setup['stage'] = {}, items?: string[]) {
   const stage = anAgentStage([], {
@@ -78,4 +90,35 @@ describe.concurrent('the Python example of a workflow agent', () => {
       expect.objectContaining({ name: 'note', content: { content: 'Close the item.' } }),
     );
   });
+});
+
+it("asks a question with the manual's Python code, and gets the answer", async () => {
+  const [, code = ''] = /```python\n(.*?)```/s.exec(await readFile(MANUAL, 'utf8')) ?? [];
+  const file = join(world.folder, 'ask.py');
+  await writeFile(
+    file,
+    `from workflow_agent import Client, ClientConfig, Worker, asyncio, send, workflow
+
+@workflow.defn
+class Ask:
+    @workflow.run
+    async def run(self, turn: dict) -> str:
+        is_unclear = "The oldest" not in turn["prompt"]
+${code.replaceAll(/^/gm, '        ')}
+        return "It's already closed."
+
+async def main():
+    client = await Client.connect(**ClientConfig.load_client_connect_config())
+    await Worker(client, task_queue="questions", workflows=[Ask]).run()
+
+if __name__ == "__main__":
+    asyncio.run(main())
+`,
+  );
+  await startWorker(file);
+  const run = await start({ ...REPLAN, agent: { id: 'closer', workflow: 'Ask', objective: 'Close the item.' } });
+
+  expect(await world.client.request(await run.request())).toMatchObject({ isQuestion: true });
+  await run.decide('approve', { reason: 'The oldest' });
+  expect(await run.result()).toMatchObject({ status: 'completed', summary: "It's already closed." });
 });
