@@ -110,7 +110,7 @@ describe('an approved step', () => {
 
   it('keeps waiting if the last check before its next attempt fails once', async () => {
     const { calls, claims } = world.mandate.store;
-    const { saveAttempt } = calls;
+    const saveAttempt = calls.saveAttempt.bind(calls);
     const saving = vi.spyOn(calls, 'saveAttempt').mockImplementation((attempt) => {
       if (attempt.outcome === 'begun') {
         saving.mockRestore();
