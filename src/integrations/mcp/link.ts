@@ -53,8 +53,8 @@ export class RenewalFailed extends Error {}
 export interface ServerLink {
   /** Set once a remote server has answered the handshake without a session ID. */
   readonly isSessionless?: boolean;
-  /** `schema` is the input schema of the tool that the message calls. */
-  send(packet: Packet, schema?: unknown): void;
+  /** `schema` is the input schema of the tool that the message calls. A request isn't sent after `beginByMs`. */
+  send(packet: Packet, schema?: unknown, beginByMs?: number): void;
   close(): Promise<void>;
 }
 

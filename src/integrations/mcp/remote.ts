@@ -14,8 +14,10 @@ const EVENTS = 'text/event-stream';
 const RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 const GOODBYE_MS = 1_000;
-// This timeout is the session's, and not that of a tool.
-const EXPIRED_SESSION = /\bsession (?:\S+ )?(?:timed out|expired)\b.*/i;
+// Only as the whole message is this the timeout of the session. "Checkout session 7 timed out" is a tool's.
+const EXPIRED_SESSION =
+  /^(?:(?:bad request|not found): )?(?:the |mcp )?session (?:[\w-]+ )?(?:has )?(?:timed out|expired)(?: due to [a-z ]+)?\.?$/i;
+const TOO_LATE: NoAnswer = { why: "wasn't ready in time", isSent: false };
 
 /** The sign-in at a remote server. */
 export interface RemoteAuth {
@@ -65,7 +67,7 @@ export class RemoteLink implements ServerLink {
     return this.launch.isSse !== true && version !== undefined && id === undefined;
   }
 
-  send(packet: Packet, schema?: unknown): void {
+  send(packet: Packet, schema?: unknown, beginByMs?: number): void {
     const { id, method, params } = packet.rpc;
     const cancelled = method === CANCELLED ? this.streams.get(params?.['requestId']) : undefined;
     if (cancelled !== undefined) return cancelled.abort();
@@ -74,7 +76,7 @@ export class RemoteLink implements ServerLink {
     this.closing.signal.addEventListener('abort', abort);
     if (isRequest(packet) && getStatedVersion(packet) !== undefined) this.streams.set(id, stream);
     const sent = this.opened
-      .then(() => this.post(packet, schema, stream.signal))
+      .then(() => this.post(packet, schema, stream.signal, beginByMs))
       .catch(
         (error: unknown) => isRequest(packet) && !stream.signal.aborted && this.events.onFailure(toFailure(error), id),
       )
@@ -97,7 +99,7 @@ export class RemoteLink implements ServerLink {
     );
   }
 
-  private async post(packet: Packet, schema: unknown, signal: AbortSignal): Promise<void> {
+  private async post(packet: Packet, schema: unknown, signal: AbortSignal, beginByMs?: number): Promise<void> {
     if (this.closing.signal.aborted) return;
     const { id, method } = packet.rpc;
     const headers = {
@@ -105,7 +107,7 @@ export class RemoteLink implements ServerLink {
       'content-type': 'application/json',
       ...mirrorHeaders(packet, schema),
     };
-    let response = await this.request({ method: 'POST', headers, body: packet.text, signal });
+    let response = await this.request({ method: 'POST', headers, body: packet.text, signal }, beginByMs);
     if (response.status >= 300) return this.takeRefusal(packet, response);
     const sessionId = response.headers['mcp-session-id'];
     if (method === 'initialize' && typeof sessionId === 'string') this.session['mcp-session-id'] = sessionId;
@@ -147,7 +149,8 @@ export class RemoteLink implements ServerLink {
     // Many servers answer an unknown session with 400.
     const isExpired =
       status === 404 || (status === 400 && /session/i.test(text) && parsePacket(text)?.rpc.id !== packet.rpc.id);
-    const isDoubted = contradictsRefusal(detail.replace(EXPIRED_SESSION, ''), status);
+    const message = String(parsePacket(text)?.rpc.error?.message ?? detail);
+    const isDoubted = contradictsRefusal(detail, status) && !(isExpired && EXPIRED_SESSION.test(message));
     if (hasSession && isExpired) {
       const isSent = isDoubted && packet.rpc.method === 'tools/call';
       throw new Unanswered({ why: isSent ? why : 'has ended the session', isSent, isExpired, status, refusal: why });
@@ -233,7 +236,7 @@ export class RemoteLink implements ServerLink {
     return this.request({ method: 'GET', headers, signal });
   }
 
-  private async request(request: HttpOutgoing, isRenewed = false): Promise<HttpIncoming> {
+  private async request(request: HttpOutgoing, beginByMs = Infinity, isRenewed = false): Promise<HttpIncoming> {
     const refuse = (error: Error): never => {
       const why = `needs a sign-in. ${error.message}`;
       const isTemporary = error instanceof RenewalFailed;
@@ -248,6 +251,8 @@ export class RemoteLink implements ServerLink {
     // A client kills its pipe soon after a session, and a renewal that is cut off can end the login.
     const auth = request.method === 'DELETE' ? undefined : this.auth;
     if (auth !== undefined) this.authorization = await auth.getHeader().catch(refuse);
+    // Renewing a login takes time, in which someone may have paused the action.
+    if (Date.now() >= beginByMs) throw new Unanswered(TOO_LATE);
     const { authorization } = this;
     const own = Object.entries(this.launch.headers).map(([name, value]) => [name.toLowerCase(), value] as const);
     const headers = {
@@ -261,7 +266,7 @@ export class RemoteLink implements ServerLink {
     if (response.status !== 401 || auth === undefined || isRenewed) return response;
     response.body.resume();
     await auth.renew(authorization, response.headers['www-authenticate']).catch(refuse);
-    return this.request(request, true);
+    return this.request(request, beginByMs, true);
   }
 }
 

@@ -56,6 +56,8 @@ export interface Sending {
   readonly signal?: AbortSignal;
   /** Cancels the request after this time without an answer or progress. */
   readonly timeoutSeconds?: number | undefined;
+  /** A request that a remote server's login delays beyond this time isn't sent. */
+  readonly beginByMs?: number | undefined;
   /** The input schema of the called tool. */
   readonly schema?: unknown;
   /** Receives an answer that arrives after the wait. */
@@ -249,7 +251,7 @@ export class Upstream {
 
   private exchange(connection: Connection, packet: Packet, sending: Sending): Promise<Packet | NoAnswer> {
     const { link, waiting } = connection;
-    const { signal, timeoutSeconds, schema, onLate, isHidden } = sending;
+    const { signal, timeoutSeconds, schema, beginByMs, onLate, isHidden } = sending;
     const { id, params } = packet.rpc;
     if (signal?.aborted === true || this.isClosed) return Promise.resolve(LEFT);
     if (!this.all.has(connection) || connection.isRetired) return Promise.resolve({ why: 'has ended', isSent: false });
@@ -276,7 +278,7 @@ export class Upstream {
       const timer = timeoutSeconds === undefined ? undefined : setTimeout(onTimeout, timeoutSeconds * 1_000);
       signal?.addEventListener('abort', onAbort);
       waiting.set(id, { end, timer, isHidden, progressToken: params?._meta?.['progressToken'] });
-      link.send(packet, schema);
+      link.send(packet, schema, beginByMs);
     });
   }
 

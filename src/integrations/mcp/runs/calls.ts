@@ -51,7 +51,7 @@ export class SessionCalls implements ToolSession {
     const late: ToolObstacle = { cause: 'busy', reason: `The MCP server ${server.name} wasn't ready in time.` };
     const found = await waitAtMost(this.findObstacle(tool), beginByMs - Date.now(), late);
     const obstacle = found ?? (Date.now() < beginByMs ? undefined : late);
-    const answer = obstacle ?? (await this.send(tool, input, timeoutSeconds + LATE_ANSWER_SECONDS));
+    const answer = obstacle ?? (await this.send(tool, input, timeoutSeconds + LATE_ANSWER_SECONDS, beginByMs));
     if (!('cause' in answer)) return readToolOutcome(kind, answer);
     switch (answer.cause) {
       case 'unanswered':
@@ -86,8 +86,8 @@ export class SessionCalls implements ToolSession {
     this.use.onLeave?.();
   }
 
-  private send(tool: string, input: JsonObject, timeoutSeconds: number): ReturnType<ServerSession['call']> {
-    return this.session.call(tool, input, timeoutSeconds).finally(this.use.onCall);
+  private send(...call: Parameters<ServerSession['call']>): ReturnType<ServerSession['call']> {
+    return this.session.call(...call).finally(this.use.onCall);
   }
 }
 

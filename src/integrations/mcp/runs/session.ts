@@ -128,7 +128,12 @@ export class ServerSession {
   }
 
   /** Sends one call, after `verifyTool`. The answer has none of the server's credentials. Never rejects. */
-  async call(name: string, input: JsonObject, timeoutSeconds: number): Promise<Packet | ToolObstacle | LostAnswer> {
+  async call(
+    name: string,
+    input: JsonObject,
+    timeoutSeconds: number,
+    beginByMs?: number,
+  ): Promise<Packet | ToolObstacle | LostAnswer> {
     const isAction = !this.server.read.includes(name);
     const placeholder = isAction ? this.upstream.redact.findPlaceholder(JSON.stringify(input)) : undefined;
     if (placeholder !== undefined) {
@@ -142,7 +147,7 @@ export class ServerSession {
     if (this.isLost) return this.explainLoss();
     const { generation } = this;
     if (this.isPrivate) this.sent.set(request, generation);
-    const answer = await this.upstream.request(request, { timeoutSeconds, schema, isBoundToSession: true });
+    const answer = await this.upstream.request(request, { timeoutSeconds, beginByMs, schema, isBoundToSession: true });
 
     const refusal = 'why' in answer ? answer : readHttpRefusal(answer);
     if (refusal === undefined) return answer as Packet;

@@ -158,6 +158,8 @@ describe("a plan's remote session", () => {
     { status: 503, headers: { 'Retry-After': '1' } },
     { status: 500, error: 'Too many requests, try again' },
     { status: 400, text: 'Checkout session: timeout of 30000ms exceeded' },
+    { status: 400, text: 'Checkout session cs_1 timed out after 30000ms waiting for the bank' },
+    { status: 422, text: 'Session timed out' },
     { status: 200, error: 'HTTP 429: rate limit exceeded, try again' },
   ])('never offers a call again after %j', async (refusal) => {
     const { remote, step } = await openRemote();

@@ -62,6 +62,23 @@ it('lets a call wait in its session if only the call shows that the login has en
   expect(remote.calls.map(({ tool, customer }) => `${tool} ${customer}`)).toEqual(['open anna', 'close anna']);
 });
 
+it('sends no call that a renewal has delayed beyond its deadline', async () => {
+  const { remote, file, session, saveToken } = await openSession();
+  saveToken('the-first-token');
+  await session.verifyTool('open');
+  saveJson(file, { url: remote.url, accessToken: 'the-first-token', renewAtMs: 1 });
+  let calling: ReturnType<typeof session.call> | undefined;
+  await lockLogin(file, async () => {
+    const beginByMs = Date.now() + 200;
+    calling = session.call('open', {}, 60, beginByMs);
+    await until('the deadline', () => Date.now() > beginByMs);
+    saveToken('the-second-token');
+  });
+
+  expect(await calling).toMatchObject({ cause: 'busy' });
+  expect(remote.calls).toEqual([]);
+});
+
 it('stops waiting for a renewal while another process keeps the login locked', async () => {
   const { remote, file } = await openSession();
 
