@@ -135,7 +135,7 @@ const SHOWN_LENGTH = 60;
 
 export const HOW_TO_DECIDE = 'Type "approve", "approve because REASON" or "reject because REASON"';
 
-const NAMED = /^\s*([^\s:]+):\s+(?=approve|reject|correct|changes|diff)/u;
+const NAMED = /^\s*([^\s:]+):\s+(?=approve|answer|reject|correct|changes|diff)/u;
 
 /** Returns the stage or request that a line names, as in `deploy: approve`. */
 export function parseAddressee(line: string): string | undefined {

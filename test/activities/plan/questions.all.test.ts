@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { listToldData } from '../../../src/activities/agent/turn/told-data.ts';
+import { readAfterWord } from '../../../src/cli/run/typed-lines.ts';
 import { answerableRequestMailText } from '../../../src/policy/notification/mail-text.ts';
 import { by, invoice } from './payment-run.ts';
 import { startReplanning } from './replan-run.ts';
@@ -84,6 +85,21 @@ describe('a question', () => {
     expect((await run.list([invoice(18)])).answers).toEqual([{ question: WHICH, by: 'olga', answer: 'R-18' }]);
   });
 
+  it('keeps no answer that another overseer has vetoed', async () => {
+    const overseer = { ...by('olga', 'max'), rule: { quorum: 2 } };
+    const run = await startReplanning({ stage: { agent: { ...withOverseer.stage.agent, budget: { overseer } } } });
+    await ask(run);
+    await run.vote('olga', { reason: 'R-18' });
+    await run.vote('max', { verdict: 'reject', reason: 'Not R-18' });
+    await run.openTurn('PLAN');
+
+    expect((await run.readAgent()).answers).toBeUndefined();
+  });
+
+  it('can be answered at the prompt of a run with several requests', () => {
+    expect(readAfterWord('answer', 'work: answer R-18')).toBe('R-18');
+  });
+
   it('tells the reader of an email how to answer', async () => {
     const question = await ask(await startReplanning());
 
@@ -97,6 +113,13 @@ describe('a question', () => {
 });
 
 describe('giving up', () => {
+  it('is what the prompt after a plan asks for if something is missing', async () => {
+    const run = await startReplanning();
+    const { prompt } = await run.carryOut([invoice(17)]);
+
+    expect(prompt).toContain('with give_up when something is missing');
+  });
+
   it.each([true, false])("fails the stage despite the workflow's result (replan: %s)", async (replan) => {
     const run = await startReplanning({ replan });
     await run.carryOut([invoice(1)]);
