@@ -15,6 +15,7 @@ export interface ToolObstacle {
   readonly cause: 'busy' | 'down' | 'refused' | 'lost';
   readonly reason: string;
   readonly retryAfterSeconds?: number | undefined;
+  readonly needsLogin?: true | undefined;
   /** With `busy`: the executor holds as many sessions as it may. */
   readonly isFull?: true;
 }

@@ -5,6 +5,7 @@ import { parseRetryAfterSeconds } from '../../lib/http/retry-after.ts';
 import { findNotSentCode } from '../../lib/http/not-sent.ts';
 import { exchangeHttp, type HttpIncoming, type HttpOutgoing } from './exchange-http.ts';
 import { mirrorHeaders } from './headers.ts';
+import { reportsIdleSession } from './idle-session.ts';
 import { RenewalFailed, Unanswered, type LinkEvents, type NoAnswer, type ServerLink } from './link.ts';
 import { answerWith, CANCELLED, getStatedVersion, isRequest, parsePacket, type Packet } from './message.ts';
 import { contradictsRefusal, isRefusingStatus } from './outcome.ts';
@@ -14,9 +15,6 @@ const EVENTS = 'text/event-stream';
 const RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 const GOODBYE_MS = 1_000;
-// Only as the whole message is this the timeout of the session. "Checkout session 7 timed out" is a tool's.
-const EXPIRED_SESSION =
-  /^(?:(?:bad request|not found): )?(?:the |mcp )?session (?:[\w-]+ )?(?:has )?(?:timed out|expired)(?: due to [a-z ]+)?\.?$/i;
 const TOO_LATE: NoAnswer = { why: "wasn't ready in time", isSent: false };
 
 /** The sign-in at a remote server. */
@@ -149,8 +147,7 @@ export class RemoteLink implements ServerLink {
     // Many servers answer an unknown session with 400.
     const isExpired =
       status === 404 || (status === 400 && /session/i.test(text) && parsePacket(text)?.rpc.id !== packet.rpc.id);
-    const message = String(parsePacket(text)?.rpc.error?.message ?? detail);
-    const isDoubted = contradictsRefusal(detail, status) && !(isExpired && EXPIRED_SESSION.test(message));
+    const isDoubted = contradictsRefusal(detail, status) && !(isExpired && reportsIdleSession(text));
     if (hasSession && isExpired) {
       const isSent = isDoubted && packet.rpc.method === 'tools/call';
       throw new Unanswered({ why: isSent ? why : 'has ended the session', isSent, isExpired, status, refusal: why });

@@ -1,9 +1,10 @@
 // An agent that can't read or propose anything usually ends its turn as if there had been nothing to do.
-import { ensureEndPunctuation, toSafeText } from '../../values/plain-text.ts';
+import { toSafeText } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { RESTART_HINT, restartStageCommand } from '../run/stage-end.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
-import { isAgentClosed, type AgentRecord, type ServiceOutage } from './record.ts';
+import { explainLastingOutages, listLastingOutages } from './lasting-outages.ts';
+import { isAgentClosed, type AgentRecord } from './record.ts';
 
 const MAX_REASON = 500;
 
@@ -33,20 +34,10 @@ export function applyServiceReport(changing: AgentLifecycle, { server, failure }
 /** Fails an agent that has no approved plan, if an outage has lasted. Call it only if none of its actions has run. */
 export function failAfterOutage(changing: AgentLifecycle): void {
   const { agent } = changing;
-  const lasting = listLastingOutages(agent);
-  if (lasting.length === 0 || hasApprovedPlan(agent) || isAgentClosed(agent)) return;
-  const causes = lasting.map((each) => `${describeOutage(each)}: ${ensureEndPunctuation(each.reason)}`);
+  if (listLastingOutages(agent).length === 0 || hasApprovedPlan(agent) || isAgentClosed(agent)) return;
   const restart = `${RESTART_HINT} ${restartStageCommand(agent.spec.runId)}`;
   changing.agent = { ...agent, hasFailedByOutage: true };
-  changing.markAsFailing(`${causes.join(' ')} No action ran. ${restart}`);
-}
-
-export function listLastingOutages({ outages = [] }: AgentRecord): ServiceOutage[] {
-  return outages.filter(({ isOver }) => !isOver);
-}
-
-function describeOutage({ server }: ServiceOutage): string {
-  return server === undefined ? "The rules couldn't be applied" : `The agent couldn't read from ${server}`;
+  changing.markAsFailing(`${explainLastingOutages(agent).join(' ')} No action ran. ${restart}`);
 }
 
 function hasApprovedPlan({ plan, spec }: AgentRecord): boolean {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Context } from '@temporalio/activity';
+import { Context, log } from '@temporalio/activity';
 import { requireAgentRecord } from '../../../agent-runtime/agent-record.ts';
 import type { CalledRead } from '../../../contract/agent/reads.ts';
 import type { JsonObject } from '../../../contract/json.ts';
@@ -64,11 +64,12 @@ export class ReadSession {
     return 'cause' in joined ? joined : ((await joined.findObstacle(this.tool)) ?? joined);
   }
 
-  /** Returns what the model reads. What an operator has to do goes into the run's error or warning instead. */
-  async explain({ cause, reason }: ToolObstacle): Promise<string> {
+  /** Returns what the model reads. What an operator has to do goes into the log, and into a failed run's error. */
+  async explain({ cause, reason, needsLogin }: ToolObstacle): Promise<string> {
     if (cause === 'lost') return this.tellOfLoss();
-    if (cause === 'busy') return reason;
-    return `This tool of the MCP server ${this.sent.server} is out of order, so there is no result. Calling it again won't help.`;
+    if (cause === 'busy' && needsLogin !== true) return reason;
+    log.warn('cannot serve a read', { error: reason });
+    return `This tool of the MCP server ${this.sent.server} is out of order right now, so there is no result.`;
   }
 
   async call(session: ToolSession, input: JsonObject): Promise<CalledRead | ToolObstacle> {

@@ -188,8 +188,8 @@ export class ServerSession {
       tools = await this.askForTools();
     if (!('why' in tools)) return tools;
     const isBusy = tools.isFinal !== true || tools.isTemporary === true;
-    const { retryAfterSeconds } = tools;
-    return { cause: isBusy ? 'busy' : 'down', reason: this.upstream.explain(tools), retryAfterSeconds };
+    const { retryAfterSeconds, needsLogin } = tools;
+    return { cause: isBusy ? 'busy' : 'down', reason: this.upstream.explain(tools), retryAfterSeconds, needsLogin };
   }
 
   /** This also tests the connection, and discards it if it's broken. */

@@ -51,6 +51,15 @@ describe.concurrent('a stage that has done nothing', () => {
     expect(await run.result()).toMatchObject(failedWith(`read from ${server}:`));
   });
 
+  it("names the cause that the model wasn't told, if the agent gives up", async () => {
+    const run = await world.startReading({ stage: REPLAN });
+    const told = await (await run.next()).step(read({}, 'bank/changed'));
+    told.call(tool('finding', { title: 'The bank is out of order', category: 'unfinished' }));
+
+    expect(JSON.stringify(told.results)).not.toContain('mandate mcp pin');
+    expect(await run.result()).toMatchObject(failedWith('mandate mcp pin'));
+  });
+
   it('fails if the server only worked before', async () => {
     const run = await startJob([read({}), EXPIRED]);
 
