@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import path from 'node:path';
-import { insertCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
+import { insertCredentials, listServerCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import { mapTexts, type Launch, type McpServer } from '../../../contract/mcp.ts';
 import { expandHome } from '../../../files/home.ts';
 
@@ -15,7 +15,9 @@ export function describeLaunch(
   credentials: Readonly<Record<string, string>>,
   env: NodeJS.ProcessEnv,
 ): McpServer {
-  const { name, folder, url, oauth, headers = {}, command: [command = '', ...args] = [] } = server;
+  const { name, folder, url, headers = {}, command: [command = '', ...args] = [] } = server;
+  // If a server that gets an API key answers with 401, a login wouldn't help.
+  const oauth = server.oauth ?? (listServerCredentials(server).length > 0 ? false : undefined);
   const written: Launch =
     url === undefined
       ? { command, args, env: server.env ?? {} }

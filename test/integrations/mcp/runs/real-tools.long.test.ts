@@ -94,7 +94,10 @@ it.each(Object.entries(SERVERS))(
     if ('reason' in tools) throw new Error(tools.reason);
 
     const config = configure(tools.map((each) => each.name));
-    expect(await runHosted(['mcp', 'pin'], env, folder)).toMatchObject({ exitCode: 0, stderr: '' });
+    const { exitCode, stderr } = await runHosted(['mcp', 'pin'], env, folder);
+    // Some of these servers get a made-up token, which is written into their entry.
+    const warnings = stderr.split('\n').filter((line) => line !== '' && !/_TOKEN: this looks like a secret/.test(line));
+    expect({ exitCode, warnings }).toEqual({ exitCode: 0, warnings: [] });
     await loadConfiguredKinds(config);
 
     const pins = JSON.parse(readFileSync(path.join(folder, PINS_FILE), 'utf8'));
