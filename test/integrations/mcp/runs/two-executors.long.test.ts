@@ -215,17 +215,17 @@ it(
     await world.mandate.work(['executor']);
     // An executor only asks this before it answers with another one's task queue.
     const { executors } = world.mandate.store;
-    const listAlive = executors.listAlive.bind(executors);
+    const readPresence = executors.readPresence.bind(executors);
     let replacing: Promise<void> | undefined;
-    executors.listAlive = async (now) => {
+    executors.readPresence = async (id, now) => {
       if (asyncLocalStorage.getStore()?.info.activityType === 'carryOut') {
         replacing ??= victim.kill().then(() => world.mandate.work(['worker']));
         await victim.kill();
       }
-      return listAlive(now);
+      return readPresence(id, now);
     };
     const isReplaced = () => replacing !== undefined;
-    while (!isReplaced()) await attend(await addCustomers(2));
+    for (let round = 0; round < 20 && !isReplaced(); round += 1) await attend(await addCustomers(2));
     await replacing;
     await finishSafely();
 
