@@ -26,7 +26,6 @@ describe("a schema whose root is a reference, as Go's generators write it", () =
     expect(toInputSchema(load({ payload: schema }).definition)).toHaveProperty('properties.payload', {
       ...Payment,
       additionalProperties: false,
-      $defs: {},
     });
   });
 

@@ -36,23 +36,31 @@ async function propose(...[values, more]: Parameters<typeof anInvoice>) {
   return { item: await library.request(dispatched.draftId), result: () => dispatched.result() };
 }
 
-it.each(['web', 'terminal', 'email', 'slack', 'phone'] as const)(
-  "shows an action in its rule's words: %s",
-  async (way) => {
-    const { item, result } = await propose({ amount: 1200 });
+it.each(['web', 'terminal', 'email', 'slack'] as const)("shows an action in its rule's words: %s", async (way) => {
+  const { item, result } = await propose({ amount: 1200 });
 
-    const view = await WAYS[way](office, 'lea', item);
+  const view = await WAYS[way](office, 'lea', item);
 
-    expect(view.text).toContain('Pay 1,200.00 EUR to acme');
-    expect(view.text).toMatch(/The amount is 1,200.00 EUR.*500.00 EUR/);
-    expect(view.text).not.toMatch(/rulesVersion|\/sessions\//);
-    const background = way === 'phone' ? [] : ['A tiny payment', 'It is overdue', 'Money leaves', item.runId];
-    for (const text of background) expect(view.text).toContain(text);
-    expect(view.text.includes(IBAN)).toBe(way === 'web' || way === 'terminal');
-    expect(await view.decide()).toBe('accepted');
-    expect(await result()).toMatchObject({ receipt: { cents: 120_000 } });
-  },
-);
+  expect(view.text).toContain('Pay 1,200.00 EUR to acme');
+  expect(view.text).toMatch(/The amount is 1,200.00 EUR.*500.00 EUR/);
+  expect(view.text).not.toMatch(/rulesVersion|\/sessions\//);
+  const background = ['A tiny payment', 'It is overdue', 'Money leaves', item.runId];
+  for (const text of background) expect(view.text).toContain(text);
+  const showsFacts = way === 'web' || way === 'terminal';
+  expect(view.text.includes(IBAN)).toBe(showsFacts);
+  expect(await view.decide()).toBe(showsFacts ? 'accepted' : 'not_shown');
+  if (!showsFacts) await (await WAYS.web(office, 'lea', item)).decide();
+  expect(await result()).toMatchObject({ receipt: { cents: 120_000 } });
+});
+
+it("names an action in its rule's words on a phone, and says where to read its facts", async () => {
+  const { item } = await propose({ amount: 1200 });
+  const { text } = await WAYS.phone(office, 'lea', item);
+
+  expect(text).toContain('Pay 1,200.00 EUR to acme');
+  expect(text).toContain(`mandate inbox ${item.requestId}`);
+  expect(text).not.toContain(IBAN);
+});
 
 it('keeps facts out of what passes through Temporal', async () => {
   const { item } = await propose({ amount: 1200 });
