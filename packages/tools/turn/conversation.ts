@@ -28,8 +28,9 @@ export function fitConversation<Kept extends Message>(
   messages: readonly Kept[],
   { maxCharacters, reads }: ConversationLimit,
 ): Kept[] {
-  if (measure(messages) <= maxCharacters) return [...messages];
-  let excess = measure(messages) - maxCharacters * FILL_AFTERWARDS;
+  const size = measure(messages);
+  if (size <= maxCharacters) return [...messages];
+  let excess = size - maxCharacters * FILL_AFTERWARDS;
   const isRead = ({ toolName = '' }: Part): boolean => reads.includes(toolName);
   const latest = messages.flatMap(listResults).at(-1);
 

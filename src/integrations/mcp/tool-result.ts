@@ -13,14 +13,14 @@ export function readContent(answer: Packet): string {
 /** Returns whether a result's text and its structured content say the same. Many servers only wrap the text in a field. */
 export function isSaidTwice(answer: Packet, structured: JsonObject): boolean {
   const text = readContent(answer);
-  const parts = listPartTexts(answer.rpc.result?.['content']);
-  const parsedParts = parts.map((part) => parseContent(part) ?? part);
+  const parsed = parseContent(text);
+  if (isDeepStrictEqual(parsed, structured)) return true;
   const members = Object.values(structured);
-  if (isDeepStrictEqual(parseContent(text), structured)) return true;
   if (members.length !== 1) return false;
 
   const [wrapped] = members;
-  const readings = [text, parseContent(text), parts, parsedParts];
+  const parts = listPartTexts(answer.rpc.result?.['content']);
+  const readings = [text, parsed, parts, parts.map((part) => parseContent(part) ?? part)];
   return readings.some((each) => isDeepStrictEqual(each, wrapped)) || areSameParts(wrapped, parts);
 }
 

@@ -67,9 +67,8 @@ export class SessionCalls implements ToolSession {
   }
 
   async read(tool: string, input: JsonObject): Promise<CalledRead | ToolObstacle> {
-    const { server } = this.session;
+    const { server, generation } = this.session;
     const timeoutSeconds = server.timeoutSeconds ?? DEFAULT_ACTION_SECONDS;
-    const { generation } = this.session;
     let answer = await this.send(tool, input, timeoutSeconds);
     // The server has replaced a session that had nothing to lose.
     if ('cause' in answer && answer.cause === 'busy' && this.session.generation > generation)

@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import path from 'node:path';
+import { sha256Hex } from '../../../contract/canonical.ts';
 import { insertCredentials, listServerCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import { mapTexts, type Launch, type McpServer } from '../../../contract/mcp.ts';
 import { expandHome } from '../../../files/home.ts';
@@ -31,10 +31,7 @@ export function describeLaunch(
   const PATH = [path.join(folder, 'node_modules', '.bin'), env['PATH']].filter(Boolean).join(path.delimiter);
   return {
     // This names its login, which executors share even if their configurations are in different folders.
-    id: `run-${name}-${createHash('sha256')
-      .update(url ?? '')
-      .digest('hex')
-      .slice(0, 12)}`,
+    id: `run-${name}-${sha256Hex(url ?? '').slice(0, 12)}`,
     name,
     launch: 'url' in launch ? launch : { ...launch, env: { ...listed, ...launch.env } },
     baseEnv: { ...Object.fromEntries(inherited), PATH },

@@ -10,7 +10,7 @@ interface HeldSession {
   readonly key: string;
   readonly owner: SessionOwner;
   readonly session: ServerSession;
-  /** Resolves once the agent's earlier sessions on this server have closed, which may hold a lock. */
+  /** Resolves once the agent's earlier sessions have closed, because their servers may hold a lock. */
   readonly ready: Promise<unknown>;
   /** The IDs of the calls that have joined it. */
   readonly calls: Set<string>;
