@@ -1,6 +1,7 @@
 import { createAgents } from './agent/agents.ts';
 import { createCodingAgentSessions } from './agent/agent-sessions.ts';
 import { createHookCopy } from './agent/hook-copy.ts';
+import { createKeptReads } from './agent/kept-reads.ts';
 import { createLaptops } from './agent/laptops.ts';
 import { createAgentLogs } from './agent/logs.ts';
 import { createDuplicateCalls } from './call/duplicate-calls.ts';
@@ -116,6 +117,7 @@ function createStore(
     agentLogs: createAgentLogs(database),
     agentSessions: createCodingAgentSessions(database),
     hookCopy: createHookCopy(database, where),
+    keptReads: createKeptReads(database),
     laptops: createLaptops(database),
     ledger: createLedger(database),
     findIds: (query: IdQuery) => findIds(database, query),

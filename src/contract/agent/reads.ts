@@ -38,6 +38,8 @@ export interface ReadTool {
   readonly server: string;
   /** Its server's. */
   readonly instructions?: string | undefined;
+  /** Its server's `keepResults`. */
+  readonly keepsResults: boolean;
   readonly description: string;
   /** For a model. */
   readonly schema: JsonObject;

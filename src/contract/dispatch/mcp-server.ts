@@ -74,6 +74,8 @@ const ServerFields = z.strictObject({
   timeoutSeconds: ActionTimeout.optional(),
   /** Says that no call depends on an earlier one's session, so that all runs can share one. */
   stateless: z.boolean().default(false),
+  /** `false` keeps only the arguments of a plan's reads, and a digest of each result. */
+  keepResults: z.boolean().default(true),
 });
 type ServerFields = z.infer<typeof ServerFields>;
 

@@ -12,6 +12,7 @@ import { emptyRunInput, emptyRunState } from '../../policy/erasure/run.ts';
 import type { RetentionPeriod } from '../../policy/retention.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import { saveRequestKeys } from '../approval/request-keys.ts';
+import { eraseReadsOfRequests, eraseReadsOfRuns } from '../agent/kept-reads.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
 import { emptyProposals } from './prune-answers.ts';
@@ -127,6 +128,7 @@ export async function emptyRequests(tx: Transaction<Tables>, ids: readonly strin
     await saveRequestKeys(tx, state, before);
   }
   await eraseCalls(tx, ids);
+  await eraseReadsOfRequests(tx, ids);
   await tx.deleteFrom('ledger_contents').where('requestId', 'in', ids).execute();
   const messages = tx.selectFrom('mails').select('messageId').where('requestId', 'in', ids);
   await tx.deleteFrom('mail_answers').where('messageId', 'in', messages).execute();
@@ -154,6 +156,7 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
       and not exists (select 1 from requests where id = call_facts.request_id)`.execute(tx);
   }
   await emptyProposals(tx, ids);
+  await eraseReadsOfRuns(tx, ids);
   const agents = tx.selectFrom('agents').select('id').where('run', 'in', ids);
   await tx.deleteFrom('agent_logs').where('id', 'in', agents).execute();
   const entries = tx.selectFrom('ledger').select('position').where('run', 'in', ids);

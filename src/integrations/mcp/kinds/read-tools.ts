@@ -27,6 +27,7 @@ function loadReadTool(server: RunServer, name: string): ReadTool {
       tool,
       server: server.name,
       instructions: readPinnedInstructions(server),
+      keepsResults: server.keepResults,
       description,
       schema: toArgumentsSchema(payload),
       validate(input) {

@@ -1,0 +1,71 @@
+import type { KeptRead } from '../../contract/agent/kept-reads.ts';
+import type { ReadAnswer } from '../../contract/agent/reads.ts';
+import { digestOf, sha256Hex } from '../../contract/canonical.ts';
+import { countJsonBytes } from '../../values/json-bytes.ts';
+import { redactSecrets } from '../../values/secrets.ts';
+
+const MAX_RESULT_BYTES = 512 * 1_024;
+const MAX_INPUT_BYTES = 256 * 1_024;
+// More than a plan keeps, so that a turn's first long results don't crowd out its later short ones.
+const MAX_TURN_BYTES = 4 * 1_024 * 1_024;
+
+type Call = Omit<KeptRead, 'outcome' | 'text' | 'notKept' | 'digest'>;
+
+export function toKeptRead(call: Call, answer: ReadAnswer, keepsResults: boolean): KeptRead {
+  const text = answer.outcome === 'read' ? answer.text : answer.reason;
+  const read = { ...call, outcome: answer.outcome, digest: sha256Hex(text) };
+  return keepsResults ? { ...read, text: redactSecrets(text) } : { ...read, notKept: 'server' };
+}
+
+export function hasChanged(before: KeptRead, now: KeptRead): boolean {
+  // The agent has learned nothing from either answer, however the outage is worded.
+  if (before.isUnserved && now.isUnserved) return false;
+  return now.outcome === 'refused' || before.outcome !== now.outcome || before.digest !== now.digest;
+}
+
+/** `usedBytes` is the size of the reads that the turn already has. */
+export function fitIntoTurn(read: KeptRead, usedBytes: number): KeptRead {
+  const fits = (candidate: KeptRead): boolean => usedBytes + countJsonBytes(candidate) <= MAX_TURN_BYTES;
+  if (fits(read)) return read;
+  // Without its arguments, a read can't be repeated, so short ones are always kept.
+  const isRepeatable = countInputBytes(read) <= 1_024 || fits(omitText(read));
+  return isRepeatable ? omitText(read) : omitInput(omitText(read));
+}
+
+/** Returns the reads that a plan keeps. The longest results are dropped first, and their digests still show a change. */
+export function fitIntoPlan(all: readonly KeptRead[]): KeptRead[] {
+  const reads = omitOutdated(all);
+  const withText = selectFitting(reads, ({ text = '' }) => Buffer.byteLength(text), MAX_RESULT_BYTES);
+  const withInput = selectFitting(reads, countInputBytes, MAX_INPUT_BYTES);
+  return reads.map((read) => {
+    const fitted = withText.has(read) ? read : omitText(read);
+    return withInput.has(read) ? fitted : omitInput(fitted);
+  });
+}
+
+/** Keeps the latest answer to each call. In a session, an answer can depend on the calls before it, so all of them stay. */
+function omitOutdated(reads: readonly KeptRead[]): KeptRead[] {
+  const keys = reads.map(({ tool, input, session }) =>
+    input === undefined || session !== undefined ? undefined : digestOf([tool, input]),
+  );
+  const latest = new Map(keys.map((key, index) => [key, index]));
+  return reads.filter((_, index) => keys[index] === undefined || latest.get(keys[index]) === index);
+}
+
+function selectFitting(reads: readonly KeptRead[], measure: (read: KeptRead) => number, limit: number): Set<KeptRead> {
+  const shortestFirst = reads.map((read) => ({ read, size: measure(read) })).toSorted((a, b) => a.size - b.size);
+  let used = 0;
+  return new Set(shortestFirst.filter(({ size }) => (used += size) <= limit).map(({ read }) => read));
+}
+
+function countInputBytes({ input }: KeptRead): number {
+  return input === undefined ? 0 : countJsonBytes(input);
+}
+
+function omitText({ text: _text, ...read }: KeptRead): KeptRead {
+  return { ...read, notKept: read.notKept ?? 'size' };
+}
+
+function omitInput({ input: _input, ...read }: KeptRead): KeptRead {
+  return read;
+}
