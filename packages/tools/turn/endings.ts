@@ -1,4 +1,4 @@
-import { ask, giveUp } from './events.ts';
+import { ask, giveUp, keepPlan } from './events.ts';
 import type { ToolDecision, JsonObject, Recorded, Turn } from './types.ts';
 
 /** A tool that ends the turn, unless Mandate refuses its text. */
@@ -9,11 +9,27 @@ export interface Ending {
   run(input: JsonObject): Promise<ToolDecision>;
 }
 
+export const KEEP_PLAN = 'keep_plan';
+
 const NO_TEXT: ToolDecision = { outcome: 'refused', reason: 'The argument "text" must be a string that isn\'t empty.' };
+
+/** Returns the endings that every loop needs, because nothing else lets a rechecked plan run. */
+export function listRequiredEndings({ rechecksPlan }: Turn): Ending[] {
+  if (!rechecksPlan) return [];
+  return [
+    createEnding(
+      KEEP_PLAN,
+      'Lets the approved plan run as it is, and ends this turn. Only use it if every step is still right after the differences. Call it by itself.',
+      "Why the differences don't matter for the plan's steps.",
+      keepPlan,
+    ),
+  ];
+}
 
 /** Returns the ways in which this turn can end. */
 export function listEndings(turn: Turn): Ending[] {
-  const endings: Ending[] = [];
+  const endings = listRequiredEndings(turn);
+  const aboutPlan = turn.rechecksPlan ? " The approved plan doesn't run." : '';
   if (mayBeLast(turn))
     endings.push(
       createEnding(
@@ -26,7 +42,7 @@ export function listEndings(turn: Turn): Ending[] {
     endings.push(
       createEnding(
         'ask_person',
-        "Asks a person about something that only they can know, and ends this turn. You get the answer in your next turn, without this turn's results or steps. Don't use it to ask for approval.",
+        `Asks a person about something that only they can know, and ends this turn. You get the answer in your next turn, without this turn's results or steps. Don't use it to ask for approval.${aboutPlan}`,
         'The question, with everything that the person needs to answer it.',
         ask,
       ),
@@ -34,7 +50,7 @@ export function listEndings(turn: Turn): Ending[] {
   endings.push(
     createEnding(
       'give_up',
-      "Ends the job as a failure, because you can't do all of it. Steps that you have added in this turn don't run.",
+      `Ends the job as a failure, because you can't do all of it. Steps that you have added in this turn don't run.${aboutPlan}`,
       "What was done, what is missing, and why you can't do it.",
       giveUp,
     ),
@@ -42,8 +58,9 @@ export function listEndings(turn: Turn): Ending[] {
   return endings;
 }
 
-/** Returns whether the job ends unless this turn adds steps. Any other turn's reply goes to the approvers. */
-function mayBeLast({ phase, mayClearPlan, feedback }: Turn): boolean {
+/** Returns whether the job succeeds unless this turn adds steps. Any other turn's reply goes to the approvers. */
+function mayBeLast({ phase, mayClearPlan, feedback, rechecksPlan }: Turn): boolean {
+  if (rechecksPlan) return false;
   return feedback?.plan === undefined && (phase === 'EXECUTE' || mayClearPlan === true);
 }
 
