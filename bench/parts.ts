@@ -51,6 +51,7 @@ export const PARTS: Readonly<Record<string, Measure>> = {
   ],
   sessions: async (environment, { planSteps }) =>
     (await import('./measure-sessions.ts')).measureSessions(environment, planSteps),
+  recheck: async (environment, size) => (await import('./measure-recheck.ts')).measureRecheck(environment, size),
   'run-cost': async (environment, { planSteps }) =>
     (await import('./measure-run-cost.ts')).measureRunCost(environment, planSteps),
   inbox: async (environment, { inbox }) => ({

@@ -1,5 +1,5 @@
 import { ApplicationFailure, condition, setHandler } from '@temporalio/workflow';
-import { propose, read, type Turn } from '../../src/turn.ts';
+import { propose, read, type Action, type Turn } from '../../src/turn.ts';
 import { oncall as runToolLoop } from '../../test/workflows/workflow-agent/fixtures/workflows.ts';
 import { planSignal, type Notices } from './messages.ts';
 
@@ -34,13 +34,26 @@ export async function payAll({ inputs: { count, kind = '' }, phase, runId }: Tur
   return 'One payment for each vendor.';
 }
 
-/** Reads one after another, as a model does. */
 export async function readAll({ inputs: { count } }: Turn): Promise<string> {
-  for (let index = 0; index < Number(count); index += 1) {
-    const result = await read('bank/hold', { to: `vendor-${index}` });
+  await readEach(Number(count), (index) => ({ to: `vendor-${index}` }));
+  return 'Every balance was read.';
+}
+
+/** Plans one payment that rests on many reads. */
+export async function readThenPay({ inputs: { count, bytes = 0 }, phase, runId, rechecksPlan }: Turn): Promise<string> {
+  if (rechecksPlan) throw ApplicationFailure.nonRetryable('The reads have changed.');
+  if (phase === 'EXECUTE') return 'The vendor was paid.';
+  await readEach(Number(count), (index) => ({ to: `${runId}-${index}`, bytes }));
+  await propose({ action: { kind: 'bank/pay', target: {}, payload: { to: runId, amount: 5 } }, seen: runId });
+  return 'One payment is due.';
+}
+
+/** Reads one after another, as a model does. */
+async function readEach(count: number, toInput: (index: number) => Action['payload']): Promise<void> {
+  for (let index = 0; index < count; index += 1) {
+    const result = await read('bank/hold', toInput(index));
     if (result.outcome !== 'read') throw ApplicationFailure.nonRetryable(JSON.stringify(result));
   }
-  return 'Every balance was read.';
 }
 
 /** Each proposal has an ID that the agent has read. */

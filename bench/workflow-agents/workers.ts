@@ -40,7 +40,7 @@ export async function prepareWorkers(
   sections: object = {},
 ): Promise<Workers> {
   const config = path.join(folder, 'workflow-agents.json');
-  const workflows = ['oncall', 'notifyAll', 'notifyNext', 'payAll', 'readAll'].map((name) => ({
+  const workflows = ['oncall', 'notifyAll', 'notifyNext', 'payAll', 'readAll', 'readThenPay'].map((name) => ({
     name,
     taskQueue: TASK_QUEUE,
   }));
