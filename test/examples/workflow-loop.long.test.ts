@@ -5,7 +5,7 @@ import * as activities from '../../examples/workflow/src/activities.ts';
 import { readExactPlan } from '../../src/contract/agent/exact-plan.ts';
 import { PINS_FILE } from '../../src/contract/dispatch/mcp-server.ts';
 import { startModel, type Refusal } from '../agents/support/model.ts';
-import { BANK_COMMAND } from '../integrations/mcp/runs/bank.ts';
+import { BANK_COMMAND, listBankCalls } from '../integrations/mcp/runs/bank.ts';
 import { until } from '../support/until.ts';
 import { ANA, World, type Run } from '../workflows/workflow-agent/world.ts';
 
@@ -56,7 +56,12 @@ beforeAll(async () => {
   vi.stubEnv('MODEL_URL', `${model.url}/v1`);
   const inputSchema = {
     type: 'object',
-    properties: { to: { type: 'string' }, bytes: { type: 'integer' }, amount: { type: 'integer' } },
+    properties: {
+      to: { type: 'string' },
+      fault: { type: 'string' },
+      bytes: { type: 'integer' },
+      amount: { type: 'integer' },
+    },
   };
   const files = {
     'tools.json': JSON.stringify(['balance', 'pay'].map((name) => ({ name, inputSchema }))),
@@ -86,11 +91,11 @@ const pay = (to: string, amount = 5): Call => ['bank__pay', { to, amount }];
 const look = (input: object): Call => ['bank__balance', input];
 const end = (name: string, text: string): Step => [[name, { text }]];
 
-async function start(steps: Step[], { replan = true, contextTokens = 128_000 } = {}) {
+async function start(steps: Step[], { replan = true, recheck = false, contextTokens = 128_000 } = {}) {
   const name = `job-${String(jobs.size).replaceAll(/\d/g, (digit) => 'abcdefghij'[Number(digit)]!)}`;
   const job: Job = { steps, requests: [], contextTokens };
   jobs.set(name, job);
-  const plan = { agent: true as const, exact: true, replan, approval: ANA };
+  const plan = { agent: true as const, exact: true, replan, recheck, approval: ANA };
   const actions = [{ kind: 'bank/pay', approval: 'rules' as const }];
   const run = await world.start({ agent: { objective: `Do ${name}.` }, stage: { plan, actions, reads: ['bank'] } });
   return {
@@ -194,6 +199,48 @@ describe.concurrent("the template's loop", () => {
 
     expect(readExactPlan((await readRequest(run)).action)?.steps).toHaveLength(1);
     expect(JSON.stringify(job.requests.at(-1))).toContain('removed to save space');
+  });
+});
+
+describe.concurrent("the template's loop in a recheck", () => {
+  const keep: Call = ['keep_plan', { text: 'Only a counter has changed.' }];
+
+  /** Approves a plan that rests on a read whose answer is different each time. */
+  async function startRecheck(to: string, steps: Step[]) {
+    const started = await start([[look({ fault: 'state' })], [pay(to)], 'It is due.', ...steps], { recheck: true });
+    const planId = await started.run.request();
+    await started.run.decide('approve');
+    const readNextPlan = async () => readExactPlan((await readRequest(started.run, planId)).action);
+    return { ...started, readNextPlan, listPayments: () => listBankCalls(world.folder, `pay ${to}`) };
+  }
+
+  it("runs a plan that the model keeps, and doesn't offer finish", async () => {
+    const { run, listTools, listPayments } = await startRecheck('kim', [[keep], end('finish', 'Paid.')]);
+
+    expect(await run.result()).toMatchObject({ status: 'completed', summary: 'Paid.' });
+    expect(listPayments()).toEqual(['pay kim 5']);
+    expect(listTools(3)?.slice(3)).toEqual(['clear_plan', 'keep_plan', 'ask_person', 'give_up']);
+  });
+
+  it('passes a plain reply on to the approvers, without a reminder or a question', async () => {
+    const { readNextPlan, listPayments } = await startRecheck('lou', ['Is Lou still due?']);
+
+    expect(await readNextPlan()).toMatchObject({ plan: { text: 'Is Lou still due?' }, steps: [expect.anything()] });
+    expect(listPayments()).toEqual([]);
+  });
+
+  it('fails with the reply that follows a withdrawal', async () => {
+    const { run, listPayments } = await startRecheck('max', [[keep, ['clear_plan', {}]], 'Max was already paid.']);
+
+    expect(await run.result()).toMatchObject({ status: 'failed', error: expect.stringContaining('already paid') });
+    expect(listPayments()).toEqual([]);
+  });
+
+  it('sends a proposal that follows keep_plan in the same reply', async () => {
+    const { readNextPlan, listPayments } = await startRecheck('ned', [[keep, pay('ned', 7)], 'It is more now.']);
+
+    expect((await readNextPlan())?.steps).toMatchObject([{ action: { payload: { amount: 7 } } }]);
+    expect(listPayments()).toEqual([]);
   });
 });
 
