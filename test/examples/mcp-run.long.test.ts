@@ -49,7 +49,7 @@ it('has the pins that its server gives', async () => {
 
 it('passes its type check and its tests', async () => {
   expect(await npm('run', '--silent', 'typecheck')).toMatchObject({ all: '', exitCode: 0 });
-  expect(await npm('test')).toMatchObject({ all: expect.stringContaining('3 passed (3)'), exitCode: 0 });
+  expect(await npm('test')).toMatchObject({ all: expect.stringContaining('5 passed (5)'), exitCode: 0 });
 });
 
 it("compiles the template of 0.8.0, and replays its runs on that template's code and the current library", async () => {

@@ -1,4 +1,6 @@
 // Answers like a model, so that the project runs without an account. Set MODEL to use a real one.
+import { posix } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { ApplicationFailure } from '@temporalio/activity';
 import type { Message, Reply } from './model.ts';
 
@@ -6,6 +8,11 @@ interface Answer {
   readonly outcome: string;
   readonly receipt?: { readonly text: string };
   readonly reason?: string;
+}
+
+interface Move {
+  readonly source: string;
+  readonly destination: string;
 }
 
 type Call = readonly [tool: string, input: object];
@@ -18,29 +25,58 @@ export function scriptedReply(messages: Message[]): Reply {
   const problem = answers.find(({ reason }) => reason !== undefined);
   if (problem !== undefined) return call(['give_up', { text: problem.reason }]);
 
+  // Each turn starts by reading the inbox, and every invoice in it.
   const [listing, ...afterListing] = answers;
   if (listing === undefined) return call(['files__list_directory', { path: 'inbox' }]);
-  const files = [...(listing.receipt?.text ?? '').matchAll(/^\[FILE\] (.+)$/gm)].map(([, name]) => name);
-  if (files.length === 0) return call(['finish', { text: 'The inbox is empty, so all invoices are filed.' }]);
-  // The prompt says what has become of each earlier plan.
-  const hasStopped = prompt.includes('stopped at step');
-  if (prompt.includes('Plan 2') || (prompt.includes('was approved') && !hasStopped))
-    return call(['give_up', { text: `These invoices are still in the inbox: ${files.join(', ')}.` }]);
-
+  const files = [...(listing.receipt?.text ?? '').matchAll(/^\[FILE\] (.+)$/gm)].map(([, name = '']) => name);
   const unread = files[afterListing.length];
   if (unread !== undefined) return call(['files__read_text_file', { path: `inbox/${unread}` }]);
 
+  // The prompt says what has become of each earlier plan and its steps.
+  const removed = listSteps(prompt, /^\d+\. Removed by .*?(\{.*\})$/gm).map(({ source }) => source);
+  const failures = prompt.split('stopped at step').length - 1;
+  const moves = files
+    .map((file, index) => toMove(file, afterListing[index]?.receipt?.text))
+    .filter(({ source }) => !removed.includes(source));
   // The first plan forgets that a new supplier has no folder yet.
-  const steps = files.flatMap((file, index): Call[] => {
-    const folder = /Supplier: (\w+)/.exec(afterListing[index]?.receipt?.text ?? '')?.[1]?.toLowerCase() ?? 'unknown';
-    const move: Call = ['files__move_file', { source: `inbox/${file}`, destination: `${folder}/${file}` }];
-    return hasStopped ? [['files__create_directory', { path: folder }], move] : [move];
+  const steps = moves.flatMap((move): Call[] => {
+    const step: Call = ['files__move_file', move];
+    return failures > 0 ? [['files__create_directory', { path: posix.dirname(move.destination) }], step] : [step];
   });
-  const next = steps[afterListing.length - files.length];
+  const callsMade = afterListing.length - files.length;
+
+  if (prompt.includes('keep_plan')) return recheck(prompt, moves, steps, callsMade);
+  if (files.length === 0) return call(['finish', { text: 'The inbox is empty, so all invoices are filed.' }]);
+  if (moves.length === 0 || failures > 1)
+    return call(['give_up', { text: `These invoices are still in the inbox: ${files.join(', ')}.` }]);
+  const next = steps[callsMade];
   if (next !== undefined) return call(next);
   return say(
-    hasStopped ? 'A folder was missing, so I create it first.' : "Each invoice goes to its supplier's folder.",
+    failures > 0 ? 'A folder was missing, so I create it first.' : "Each invoice goes to its supplier's folder.",
   );
+}
+
+/** Keeps the approved plan if each of its moves is still right. Otherwise withdraws it, and adds the new steps. */
+function recheck(prompt: string, moves: Move[], steps: Call[], callsMade: number): Reply {
+  const approved = listSteps(prompt, /^\d+\. (\{.*\})$/gm).filter(({ source }) => source !== undefined);
+  const outdated = approved.filter((step) => !moves.some((move) => isDeepStrictEqual(move, step)));
+  if (outdated.length === 0)
+    return call(['keep_plan', { text: 'Each invoice in the plan is still in the inbox, and has the same supplier.' }]);
+
+  const next = callsMade === 0 ? (['clear_plan', {}] as const) : steps[callsMade - 1];
+  if (next !== undefined) return call(next);
+  const names = outdated.map(({ source }) => source).join(', ');
+  return say(`I withdrew the plan, because these invoices are gone or have another supplier now: ${names}.`);
+}
+
+function toMove(file: string, text = ''): Move {
+  const folder = /Supplier: (\w+)/.exec(text)?.[1]?.toLowerCase() ?? 'unknown';
+  return { source: `inbox/${file}`, destination: `${folder}/${file}` };
+}
+
+/** Returns the arguments of the steps that the prompt quotes in lines of this form. */
+function listSteps(prompt: string, line: RegExp): Partial<Move>[] {
+  return [...prompt.matchAll(line)].map(([, step = '']) => JSON.parse(step).arguments);
 }
 
 function listResults(messages: Message[]): string[] {

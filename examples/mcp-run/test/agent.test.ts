@@ -68,6 +68,35 @@ it('moves nothing if the plan is rejected', () =>
     expect(await listInvoices()).toEqual(['inbox/A-1042.txt', 'inbox/G-2207.txt']);
   }));
 
+it("keeps the plan after a change that doesn't concern its steps", () =>
+  withWorker(async () => {
+    await mkdir(locate('globex'));
+    const run = await mandate.start({ pipeline: 'pipeline.yaml', requester: 'lea', runId: 'kept' });
+    const plan = await run.waitForRequest({ kind: 'plan' });
+
+    await writeFile(locate('inbox/G-2207.txt'), 'Supplier: Globex\nTotal: 95.00 EUR\n');
+    await plan.approve('lea');
+
+    expect(await run.result()).toMatchObject({ status: 'completed', approvals: [{ status: 'approved' }] });
+    expect(await listInvoices()).toEqual(['acme/A-1042.txt', 'globex/G-2207.txt']);
+  }));
+
+it('withdraws the plan and makes another if a supplier has changed', () =>
+  withWorker(async () => {
+    const run = await mandate.start({ pipeline: 'pipeline.yaml', requester: 'lea', runId: 'withdrawn' });
+    const plan = await run.waitForRequest({ kind: 'plan' });
+
+    await writeFile(locate('inbox/G-2207.txt'), 'Supplier: Acme\n');
+    await plan.approve('lea');
+
+    const secondPlan = await run.waitForRequest({ kind: 'plan' });
+    expect(await listInvoices()).toEqual(['inbox/A-1042.txt', 'inbox/G-2207.txt']);
+    await secondPlan.approve('lea');
+
+    expect(await run.result()).toMatchObject({ status: 'completed' });
+    expect(await listInvoices()).toEqual(['acme/A-1042.txt', 'acme/G-2207.txt']);
+  }));
+
 /** Runs the agent's worker until `work` is done. */
 async function withWorker<T>(work: () => Promise<T>): Promise<T> {
   const worker = await Worker.create({ connection, taskQueue: 'agent', workflowBundle, activities });
