@@ -60,6 +60,12 @@ export function createRestrictionQueue(database: Database) {
       );
     },
 
+    /** Returns when any of these subjects was last changed. */
+    async findLatestChange(subjects: readonly RestrictionSubject[]): Promise<string | undefined> {
+      const times = await database.read((db) => readChangeTimes(db, subjects.map(toSubjectKey)));
+      return [...times.values()].sort().at(-1);
+    },
+
     /** Returns when these subjects were last changed, by their keys. */
     mapChangeTimes: (keys: readonly string[]): Promise<Map<string, string>> =>
       database.read((db) => readChangeTimes(db, keys)),

@@ -27,7 +27,16 @@ export interface SweepOptions {
   readonly workflows: WorkflowClient;
   readonly store: Pick<
     Store,
-    'agents' | 'gaps' | 'ledger' | 'recovery' | 'requests' | 'runs' | 'globalStops' | 'toolCalls' | 'trust'
+    | 'agents'
+    | 'gaps'
+    | 'keptReads'
+    | 'ledger'
+    | 'recovery'
+    | 'requests'
+    | 'runs'
+    | 'globalStops'
+    | 'toolCalls'
+    | 'trust'
   >;
   /** The limits for which restored effects count. Default: none. */
   readonly limits?: LimitTerms;

@@ -7,18 +7,19 @@ import type { PlanHistory, RefusedProposal } from '../../policy/plan/history-pro
 import type { Store } from '../../store/open.ts';
 import { asText } from '../../values/own-value.ts';
 import { readApprovedPlans } from './approved-plans.ts';
+import { findShownChanges } from './plan-reads.ts';
 
 /** Reads what the agent's prompt says about its approved plans. `actions` are those of its stage. */
 export async function readPlanHistory(
   agent: AgentRecord,
   actions: readonly EarlierAction[],
-  store: Pick<Store, 'ledger' | 'requests'>,
+  store: Pick<Store, 'keptReads' | 'ledger' | 'requests'>,
 ): Promise<PlanHistory> {
   const plans = await readApprovedPlans(agent, store);
   if (plans.length === 0) return { plans, actions, refusals: [] };
   const { runId: run, stage } = agent.spec;
   const refusals = await store.ledger.listEntries({ run, type: 'proposal.refused', fields: { stage: stage.name } });
-  return { plans, actions, refusals: refusals.map(toRefusal) };
+  return { plans, actions, refusals: refusals.map(toRefusal), changes: await findShownChanges(agent, store) };
 }
 
 function toRefusal({ body }: LedgerEntry): RefusedProposal {

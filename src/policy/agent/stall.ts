@@ -10,6 +10,7 @@ const ALERT_CAUSES: Partial<Record<Stall['code'], string>> = {
   no_worker: 'no worker has picked up its work',
   task_failing: 'it keeps failing on its worker',
   activity_failing: "one of its activities has failed, and hasn't succeeded since",
+  recheck_waiting: "the agent's reads haven't been repeated yet",
 };
 
 /** Records that the workflow is stuck, or that it no longer is. */
@@ -38,6 +39,10 @@ export function trackOutage(changing: AgentLifecycle, nowMs: number): void {
     return;
   }
   changing.agent = changeTurn(changing.agent, { outage: { ...turn.outage, isAlerted: true } });
-  const message = `The workflow ${spec.stage.agent.workflow} has been held up for ${ALERT_AFTER_MINUTES} minutes, because ${ALERT_CAUSES[turn.stall]}. Check your worker, and open the run for details.`;
+  const [subject, suspects] =
+    turn.stall === 'recheck_waiting'
+      ? ['An approved plan', 'your executor and its MCP servers']
+      : [`The workflow ${spec.stage.agent.workflow}`, 'your worker'];
+  const message = `${subject} has been held up for ${ALERT_AFTER_MINUTES} minutes, because ${ALERT_CAUSES[turn.stall]}. Check ${suspects}, and open the run for details.`;
   changing.addFact('agent.event', { phase, event: 'still_stalled', code: turn.stall, message });
 }

@@ -71,12 +71,15 @@ export function unusedApprovalMail({ name, requestId, link }: AlertSubject): Ale
 }
 
 export function stoppedPlanMail({ message, details, run }: Notification, { name, link }: AlertSubject): AlertText {
-  const title = `Stopped: ${name}`;
+  const isWithdrawn = details['cause'] === 'withdrawn';
+  const title = `${isWithdrawn ? 'Withdrawn' : 'Stopped'}: ${name}`;
   const paragraphs = [
     title,
     message,
-    'Any later steps need a new approval before they can run.',
-    ...(link === undefined ? [`To see which steps ran, run: mandate show ${quoteIdForShell(run)}`] : []),
+    `${isWithdrawn ? 'Its' : 'Any later'} steps need a new approval before they can run.`,
+    ...(link === undefined && !isWithdrawn
+      ? [`To see which steps ran, run: mandate show ${quoteIdForShell(run)}`]
+      : []),
   ];
   // Phones get the summary, and their server must not learn an approver's reason.
   const withoutReason = `The plan stopped at step ${Number(details['step'])}, which an approver rejected.`;

@@ -18,8 +18,6 @@ export function toKeptRead(call: Call, answer: ReadAnswer, keepsResults: boolean
 }
 
 export function hasChanged(before: KeptRead, now: KeptRead): boolean {
-  // The agent has learned nothing from either answer, however the outage is worded.
-  if (before.isUnserved && now.isUnserved) return false;
   return now.outcome === 'refused' || before.outcome !== now.outcome || before.digest !== now.digest;
 }
 
@@ -43,13 +41,31 @@ export function fitIntoPlan(all: readonly KeptRead[]): KeptRead[] {
   });
 }
 
-/** Keeps the latest answer to each call. In a session, an answer can depend on the calls before it, so all of them stay. */
+/** Returns the reads of each session in their order, and each read of a stateless server by itself. */
+export function groupBySession(reads: readonly KeptRead[]): KeptRead[][] {
+  const groups = new Map<string | KeptRead, KeptRead[]>();
+  for (const read of reads) {
+    const key = read.session === undefined ? read : `${read.session} ${read.tool.split('/')[0]}`;
+    const group = groups.get(key) ?? [];
+    groups.set(key, group);
+    group.push(read);
+  }
+  return [...groups.values()];
+}
+
+/**
+ * Keeps the latest answer to each call. An answer can depend on the earlier calls of its session, such as one that
+ * selects an account, so a session is only dropped as a whole.
+ */
 function omitOutdated(reads: readonly KeptRead[]): KeptRead[] {
-  const keys = reads.map(({ tool, input, session }) =>
-    input === undefined || session !== undefined ? undefined : digestOf([tool, input]),
-  );
-  const latest = new Map(keys.map((key, index) => [key, index]));
-  return reads.filter((_, index) => keys[index] === undefined || latest.get(keys[index]) === index);
+  const laterCalls = new Set<string>();
+  const outdated = new Set<KeptRead>();
+  for (const group of groupBySession(reads).toReversed()) {
+    const calls = group.map(({ tool, input }) => input && digestOf([tool, input]));
+    if (calls.every((call) => call !== undefined && laterCalls.has(call))) for (const read of group) outdated.add(read);
+    for (const call of calls) if (call !== undefined) laterCalls.add(call);
+  }
+  return reads.filter((read) => !outdated.has(read));
 }
 
 function selectFitting(reads: readonly KeptRead[], measure: (read: KeptRead) => number, limit: number): Set<KeptRead> {

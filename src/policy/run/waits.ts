@@ -12,6 +12,7 @@ const AWAITED: Readonly<Record<RunWait['cause'], string>> = {
   unknown_outcome: 'an operator to check whether it happened',
   restored: 'an operator to check whether it ran before a backup was restored',
   agent_worker: "the agent's worker to be available",
+  recheck: "the agent's reads to be repeated",
   rules: 'the rules or its facts to be available',
   worker: 'the service that runs it to be available',
   key: 'the outcome of another action with the same key',

@@ -32,6 +32,7 @@ function findShortPath({ plan }: AgentStage, path: Path): Path | undefined {
     case 'agent':
       return member === 'workflow' || member === 'objective' ? [member] : undefined;
     case 'plan':
+      if (member === 'recheck') return [member];
       // Nothing else can keep this plan from being exact.
       if (member === 'exact') return ['approval', 'onTimeout'];
       return plan?.approval && findApprovalPathInShortForm(plan.approval, rest);

@@ -1,4 +1,4 @@
-import type { Kysely, Transaction } from 'kysely';
+import { sql, type Kysely, type Transaction } from 'kysely';
 import type { FactChange, SeenFacts } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
@@ -159,6 +159,15 @@ export function createCallLog(database: Database) {
           .execute(),
       );
       return new Map(rows.map(({ digest, content }) => [digest, (JSON.parse(content) as ActionFacts).context]));
+    },
+
+    /** Gives a plan's facts to another plan with the same steps. */
+    async copyFacts(fromId: string, toId: string): Promise<void> {
+      await database.write((tx) =>
+        sql`insert into call_facts (request_id, digest, time, content)
+          select ${toId}, digest, time, content from call_facts where request_id = ${fromId} and seen_by is null
+          on conflict do nothing`.execute(tx),
+      );
     },
 
     /** For a request that will never be opened, whose facts retention wouldn't find. */

@@ -12,7 +12,7 @@ import type { Tables } from '../database/tables.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import { readRunNames, sqlLabelContains, sqlObjectiveOfTask } from './run-names.ts';
 import { readPlanningAgents, readPlanStops, type PlanningAgent } from './run-plans.ts';
-import { LACKS_WORKER, readRunWaits } from './run-waits.ts';
+import { IS_STALLED, readRunWaits } from './run-waits.ts';
 import { findBlockingRequests, WITH_FINDING } from './stops.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
@@ -31,8 +31,8 @@ const MAX_WARNINGS = 200;
 function createFilters({ kind }: Database): Readonly<Record<RunFilter, RawBuilder<boolean>>> {
   const isDelayed = sql`exists (select 1 from requests where requests.run = runs.id and requests.ended = 0
     and requests.status = 'approved' and ${readStateField(kind, ['draft', 'deferred', 'result'])} is not null)`;
-  const lacksWorker = sql`exists (select 1 from agents where agents.run = runs.id and ${LACKS_WORKER})`;
-  const isHeldUp = sql`(${WAITS} or ${IS_PAUSED} or ${isDelayed} or ${lacksWorker})`;
+  const isStalled = sql`exists (select 1 from agents where agents.run = runs.id and ${IS_STALLED})`;
+  const isHeldUp = sql`(${WAITS} or ${IS_PAUSED} or ${isDelayed} or ${isStalled})`;
   return {
     running: sql`${AT_WORK} and not ${isHeldUp}`,
     waiting: sql`${AT_WORK} and ${isHeldUp}`,

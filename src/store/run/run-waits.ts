@@ -1,15 +1,22 @@
-import { sql, type Kysely } from 'kysely';
+import { sql, type Kysely, type RawBuilder } from 'kysely';
 import type { RunWait } from '../../contract/run/run.ts';
+import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findWait } from '../../policy/run/waits.ts';
+import { ownValue } from '../../values/own-value.ts';
 import type { Tables } from '../database/tables.ts';
 
 // A run's state has to fit into one of Temporal's payloads.
 const MAX_WAITS = 200;
 
-/** Selects the open agents whose turn no worker has picked up. */
-export const LACKS_WORKER = sql<boolean>`agents.status not in ('COMPLETED', 'FAILED', 'REVOKED')
-  and agents.state like '%"stall":"no_worker"%'`;
+/** The stalls that hold up a run, with their causes. */
+const STALLS = { no_worker: 'agent_worker', recheck_waiting: 'recheck', recheck_paused: 'frozen' } as const;
+
+const hasStall = (code: string): RawBuilder<boolean> => sql`agents.state like ${sql.lit(`%"stall":"${code}"%`)}`;
+
+/** Selects the open agents that have such a stall. */
+export const IS_STALLED = sql<boolean>`agents.status not in ('COMPLETED', 'FAILED', 'REVOKED')
+  and (${sql.join(Object.keys(STALLS).map(hasStall), sql` or `)})`;
 
 /** Returns what each of these runs waits for, oldest first, with one wait for each stage and cause. */
 export async function readRunWaits(db: Kysely<Tables>, runs: readonly string[]): Promise<Map<string, RunWait[]>> {
@@ -26,13 +33,13 @@ export async function readRunWaits(db: Kysely<Tables>, runs: readonly string[]):
     .execute();
   const stalled = await db
     .selectFrom('agents')
-    .select(['run', 'stage'])
+    .select(['run', 'stage', 'state'])
     .where('run', 'in', runs)
-    .where(LACKS_WORKER)
+    .where(IS_STALLED)
     .execute();
   const waits = [
     ...rows.map(({ run, state }) => ({ run, wait: findWait(JSON.parse(state) as RequestState) })),
-    ...stalled.map(({ run, stage }) => ({ run, wait: { cause: 'agent_worker', stage } as const })),
+    ...stalled.map(({ run, stage, state }) => ({ run, wait: findStallWait(stage, JSON.parse(state) as AgentRecord) })),
   ];
   for (const { run, wait } of waits) {
     if (run === null || wait === undefined) continue;
@@ -41,4 +48,9 @@ export async function readRunWaits(db: Kysely<Tables>, runs: readonly string[]):
     if (isNew && known.length < MAX_WAITS) byRun.set(run, [...known, wait]);
   }
   return byRun;
+}
+
+function findStallWait(stage: string, { workflowTurn }: AgentRecord): RunWait | undefined {
+  const cause = ownValue(STALLS, workflowTurn?.stall ?? '');
+  return cause && { cause, stage };
 }

@@ -3,9 +3,10 @@ import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import { selectTicked } from '../../../contract/agent/exact-plan.ts';
 import type { Store } from '../../../store/open.ts';
 import { readApprovedPlans } from '../../plan/approved-plans.ts';
+import { findShownChanges } from '../../plan/plan-reads.ts';
 import { listStageActions } from './predecessors.ts';
 
-/** An ID isn't invented if it comes from a check or a receipt, or if a person has written or approved it. */
+/** An ID isn't invented if it comes from a check, a receipt or a recheck, or if a person has written or approved it. */
 export async function listToldData(id: string, spec: AgentRunInput, store: Store): Promise<unknown[]> {
   const agent = await store.agents.get(id);
   const { plan, feedback, comments = [], answers = [] } = agent ?? {};
@@ -20,5 +21,6 @@ export async function listToldData(id: string, spec: AgentRunInput, store: Store
     earlier.map(({ receipt, reason }) => [receipt, reason]),
     [...comments, ...earlier.flatMap((action) => action.comments ?? [])].map(({ text }) => text),
     answers.map(({ answer }) => answer),
+    agent && (await findShownChanges(agent, store))?.map(({ text }) => text),
   ];
 }

@@ -1,0 +1,144 @@
+// Decides what has to happen before an approved plan's first step (policy/plan/recheck.ts). All of its state is in the
+// agent's record, so if a worker dies, the next attempt continues from there. No wait occupies a worker: the activity
+// fails, and is retried.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ApplicationFailure, Context } from '@temporalio/activity';
+import { requireAgentRecord } from '../../agent-runtime/agent-record.ts';
+import { Redirections } from '../../agent-runtime/clarified-plans.ts';
+import { TASK_QUEUES, turnWorkflowId } from '../../contract/ids.ts';
+import { newId } from '../../lib/new-id.ts';
+import { describeWorkflow } from '../../lib/read-workflows.ts';
+import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
+import type { AgentRecord } from '../../policy/agent/record.ts';
+import { AHEAD_OF_DATABASE, failWorkflowTurn } from '../../policy/agent/workflow-turn.ts';
+import { findCurrentStep, isStepProposed, type CurrentStep } from '../../policy/plan/progress.ts';
+import {
+  changeRecheck,
+  hasRecheck,
+  isReadingDue,
+  isTooOld,
+  setRecheck,
+  startReading,
+} from '../../policy/plan/recheck.ts';
+import {
+  failAfterSlowTurns,
+  findRecheckStall,
+  hasTooManySlowTurns,
+  hasWaitedTooLong,
+  noteStall,
+  PAUSED,
+  stopAfterWait,
+} from '../../policy/plan/recheck-wait.ts';
+import type { Recheck } from '../../policy/plan/state.ts';
+import type { Store } from '../../store/open.ts';
+import { hasActionStarted } from '../agent/turn/drafts.ts';
+import { isReadHeld } from '../agent/workflow/reads.ts';
+
+// Most rechecks end within this time, and so spare the plan a retry. The activity that opens a turn has 10 seconds.
+const WATCH_MS = 5_000;
+const FIRST_LOOK_MS = 20;
+
+type Change = (changing: AgentLifecycle) => void;
+
+/** After a change, the caller asks again with the new record. */
+export type BeforeStep = 'nothing' | 'turn' | Change;
+
+/** `current` is a step that hasn't been proposed. Fails, and is retried, while the plan has to wait. */
+export async function awaitRecheck(
+  id: string,
+  agent: AgentRecord,
+  current: CurrentStep,
+  store: Store,
+): Promise<BeforeStep> {
+  if (!hasRecheck(agent) || agent.planProgress?.lastDone !== 0) return 'nothing';
+  const before = await findNext(id, agent, current, store);
+  if (typeof before === 'string') return before;
+  // An attempt that has timed out may still be running.
+  return (changing) => (isAtSamePoint(changing.agent, agent, current) ? before(changing) : undefined);
+}
+
+async function findNext(id: string, agent: AgentRecord, current: CurrentStep, store: Store): Promise<BeforeStep> {
+  const { recheck } = agent.planProgress ?? {};
+  const nowMs = Date.now();
+  // After a restore, the step may have run. It can't have started without its recheck.
+  if (await hasActionStarted(current.actionId, store)) {
+    if (recheck?.status === 'passed') return 'nothing';
+    return (changing) => setRecheck(changing, { id: newId(), status: 'passed', sinceMs: nowMs });
+  }
+  if (await hasLostTurn(id, agent)) return (changing) => failWorkflowTurn(changing, AHEAD_OF_DATABASE);
+
+  // People pause because something is changing.
+  if (await isReadHeld(agent, current.step.action.kind, store)) {
+    if (recheck !== undefined && recheck.status !== 'outdated')
+      return (changing) => changeRecheck(changing, { status: 'outdated' });
+    return noteStall(agent, PAUSED, nowMs) ?? retryLater(PAUSED.message);
+  }
+  if (recheck?.status === 'reading') return awaitReads(id, agent, current, recheck, store);
+  // A whole pause may fit into the agent's turn.
+  const lastPauseAt = await findLastPause(agent, store);
+  const isCurrent = recheck?.status !== 'outdated' && recheck?.lastPauseAt === lastPauseAt;
+  if (recheck === undefined || !isCurrent || isTooOld(recheck, nowMs))
+    return (changing) => startReading(changing, { id: newId(), sinceMs: nowMs, lastPauseAt });
+  // The next attempt stops the plan.
+  if (await new Redirections(agent, store, undefined).hasNewPlans()) retryLater('The agent has new instructions.');
+  if (recheck.status === 'passed') return 'nothing';
+  return hasTooManySlowTurns(recheck) ? failAfterSlowTurns : 'turn';
+}
+
+function isAtSamePoint(now: AgentRecord, before: AgentRecord, current: CurrentStep): boolean {
+  return (
+    findCurrentStep(now)?.actionId === current.actionId &&
+    !isStepProposed(current, now) &&
+    now.workflowTurn?.number === before.workflowTurn?.number &&
+    now.planProgress?.recheck?.id === before.planProgress?.recheck?.id &&
+    now.planProgress?.recheck?.status === before.planProgress?.recheck?.status
+  );
+}
+
+/** The agent may have withdrawn the plan in a turn that a restore has erased. */
+async function hasLostTurn(id: string, { workflowTurn }: AgentRecord): Promise<boolean> {
+  const next = turnWorkflowId(id, (workflowTurn?.number ?? 0) + 1);
+  return (await describeWorkflow(Context.current().client.workflow, next)) !== undefined;
+}
+
+function findLastPause({ spec }: AgentRecord, store: Store): Promise<string | undefined> {
+  return store.recovery.findLatestChange([
+    { kind: 'stop' },
+    { kind: 'pause', target: { scope: 'executors' } },
+    { kind: 'pause', target: { scope: 'run', run: spec.runId } },
+    { kind: 'pause', target: { scope: 'agent', agent: spec.stage.agent.id } },
+  ]);
+}
+
+async function awaitReads(
+  id: string,
+  agent: AgentRecord,
+  current: CurrentStep,
+  recheck: Recheck,
+  store: Store,
+): Promise<Change> {
+  if (hasWaitedTooLong(recheck, Date.now())) return (changing) => stopAfterWait(changing, current, recheck);
+  const stall = findRecheckStall(recheck, Date.now());
+  const noting = noteStall(agent, stall, Date.now());
+  if (noting !== undefined) return noting;
+
+  await Context.current().client.activity.start('repeatReads', {
+    id: `recheck/${recheck.id}`,
+    args: [{ agentId: id, recheckId: recheck.id }],
+    taskQueue: TASK_QUEUES.executor,
+    idConflictPolicy: 'USE_EXISTING',
+    scheduleToCloseTimeout: '25 hours',
+    heartbeatTimeout: '20 seconds',
+    retry: { initialInterval: '1 second', maximumInterval: '1 minute' },
+  });
+  const untilMs = Math.min(recheck.sinceMs, Date.now()) + WATCH_MS;
+  for (let lookMs = FIRST_LOOK_MS; Date.now() < untilMs; lookMs *= 1.3) {
+    await sleep(lookMs);
+    if (!isReadingDue(await requireAgentRecord(id, store), recheck.id)) return () => undefined;
+  }
+  return retryLater(stall?.message ?? "An executor is repeating the agent's reads.");
+}
+
+function retryLater(cause: string): never {
+  throw ApplicationFailure.create({ message: `${cause} Mandate checks again shortly.`, category: 'BENIGN' });
+}

@@ -1,0 +1,40 @@
+import type { TurnEnd } from '../../contract/agent/workflow-turn.ts';
+import type { AgentRecord } from '../../policy/agent/record.ts';
+import { readTurnResult, type TurnResult } from '../../policy/agent/turn-result.ts';
+import { changeTurn, isTurnOpen } from '../../policy/agent/workflow-turn.ts';
+import { isPlanKept, withdrawApprovedPlan } from '../../policy/plan/recheck.ts';
+import { listReturnedSteps } from '../../policy/plan/recheck-turn.ts';
+import { mayReplan } from '../../policy/plan/replan.ts';
+import type { RequestDeps } from '../approval/request-deps.ts';
+import { finishList } from './finish-list.ts';
+
+const NO_DECISION =
+  "returned nothing, so its approved plan didn't run. When turn.rechecksPlan is set, call keepPlan or clearPlan.";
+
+/** Returns the result of a turn about changed reads that has ended without an error or a new list. Safe to repeat. */
+export async function takeRecheckResult(
+  id: string,
+  before: AgentRecord,
+  end: TurnEnd,
+  deps: RequestDeps,
+): Promise<TurnResult> {
+  const { store } = deps;
+  const reply = readTurnResult('EXECUTE', end);
+  if (isPlanKept(before)) return { isKept: true };
+  const { output = '' } = reply;
+  // A model that was cut off or filtered returns nothing.
+  const isSilent = typeof output === 'string' && output.trim() === '';
+  if (isSilent && before.planProgress?.stop === undefined) return { problem: NO_DECISION };
+
+  const number = before.workflowTurn?.number ?? 0;
+  const agent = await store.agents.update(id, (changing) => {
+    if (isTurnOpen(changing.agent, number)) withdrawApprovedPlan(changing, true);
+  });
+  const { planProgress, requestId } = agent;
+  if (planProgress?.recheck?.isReturned !== true || !mayReplan(agent) || !isTurnOpen(agent, number)) return reply;
+
+  // The same steps go back to the approvers, with the facts that they showed.
+  await store.callLog.copyFacts(planProgress.requestId, requestId);
+  const list = await finishList(id, changeTurn(agent, { recorded: listReturnedSteps(agent) }), deps);
+  return { ...readTurnResult('EXECUTE', end, true), stepList: { ...list, isReturned: true } };
+}
