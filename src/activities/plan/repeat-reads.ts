@@ -9,6 +9,7 @@ import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { fitIntoPlan, hasChanged } from '../../policy/plan/kept-reads.ts';
 import { findCurrentStep, stopPlan } from '../../policy/plan/progress.ts';
 import { changeRecheck, isReadingDue, passUnchanged, recordDifferences } from '../../policy/plan/recheck.ts';
+import type { Differences } from '../../policy/plan/state.ts';
 import { describeChanges } from '../../policy/read-diff/describe-changes.ts';
 import type { ToolReadDeps } from '../agent/workflow/reads.ts';
 import { runWithHeartbeats } from '../heartbeats.ts';
@@ -67,10 +68,14 @@ async function repeatReads(
   const reads = fitIntoPlan(pairs.map(([, now]) => now));
   const changes = await describeChanges(changed, setImmediate);
   await keptReads.saveSet({ requestId: current.planId, name: set }, agent.spec.runId, { reads, changes });
-  const found = { set, reads: pairs.length, changed: changed.length, tools: listTools(changed.map(([, now]) => now)) };
+  const found = { set, reads: pairs.length, ...summarize(changed.map(([, now]) => now)) };
   return save((changing) => recordDifferences(changing, found, Date.now()));
 }
 
-function listTools(reads: readonly KeptRead[]): string[] {
-  return [...new Set(reads.map(({ tool }) => tool))];
+function summarize(changed: readonly KeptRead[]): Omit<Differences, 'set' | 'reads'> {
+  return {
+    changed: changed.length,
+    tools: [...new Set(changed.map(({ tool }) => tool))],
+    hasUnrepeated: changed.some(({ outcome }) => outcome === 'refused'),
+  };
 }

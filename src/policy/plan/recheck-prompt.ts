@@ -39,8 +39,7 @@ export function remindOfChanges({ changes }: PlanHistory): string | undefined {
 
 function describeEarlierPlans(history: PlanHistory): string[] {
   const plans = history.plans.slice(0, -1);
-  if (plans.length === 0) return [];
-  return ['Earlier in this job:', ...describeApprovedPlans({ ...history, plans, refusals: [] })];
+  return describeApprovedPlans({ ...history, plans, refusals: [] }, true);
 }
 
 function quoteChanges(opening: string, changes: readonly ReadChange[]): string {
