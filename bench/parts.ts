@@ -52,6 +52,7 @@ export const PARTS: Readonly<Record<string, Measure>> = {
   sessions: async (environment, { planSteps }) =>
     (await import('./measure-sessions.ts')).measureSessions(environment, planSteps),
   recheck: async (environment, size) => (await import('./measure-recheck.ts')).measureRecheck(environment, size),
+  'read-diff': async () => (await import('./measure-read-diff.ts')).measureReadDiff(),
   'run-cost': async (environment, { planSteps }) =>
     (await import('./measure-run-cost.ts')).measureRunCost(environment, planSteps),
   inbox: async (environment, { inbox }) => ({

@@ -103,7 +103,8 @@ class DataParser {
 
   private readStringValue(depth: number): ReadValue {
     const text = this.readString() ?? '';
-    if (START.test(text)) {
+    // A title such as "[WIP]" isn't data.
+    if (START.test(text) && /["']/.test(text)) {
       const inner = new DataParser(text, this.secretNames);
       const content = inner.readValue(depth + 1);
       const isWhole = !inner.hasStopped || this.hasStopped;

@@ -6,6 +6,8 @@ const MAX_SUMMARY_CHARACTERS = 2_000;
 const MAX_EXAMPLE = 250;
 // A field with so few new values is like a status, and one of them may be rare.
 const MAX_STATUSES = 8;
+// One example describes a column of timestamps.
+const FREQUENT = 50;
 // Trying a group takes time even if it doesn't fit.
 const MAX_MISSES = 5;
 // For "NOT SHOWN: 25000 other changes."
@@ -31,16 +33,19 @@ function fitNotes(text: string, room: number): string {
 
 function writeDifferences(differences: readonly Difference[], room: number): string[] {
   const selection = new Selection();
-  if (selection.add(differences, room)) return selection.write();
+  const groups = groupRarestFirst(differences);
+  // A few differences read best in their own order. Among many, a rare one must come first.
+  const ordered = differences.length > FREQUENT ? groups.flat() : differences;
+  if (selection.add(ordered, room)) return selection.write();
 
   const forDetails = room - Math.min(Math.max(room / 4, LAST_LINE), MAX_SUMMARY_CHARACTERS);
   const missed: Group[] = [];
-  for (const group of groupRarestFirst(differences)) {
+  for (const group of groups) {
     if (missed.length >= MAX_MISSES || !selection.add(group, forDetails)) missed.push(group);
   }
-  const omitted = missed.flatMap((group) => {
-    // One example describes a column of timestamps, but each added or removed item is news.
-    if (group[0]?.newValue !== undefined) return [group];
+  const omitted = missed.flatMap((group, index) => {
+    const isFrequentChange = group.length > FREQUENT && group[0]?.newValue !== undefined;
+    if (isFrequentChange || index >= MAX_MISSES) return [group];
     const firstOmitted = group.findIndex((difference) => !selection.add([difference], forDetails));
     return firstOmitted === -1 ? [] : [group.slice(firstOmitted)];
   });
@@ -90,7 +95,7 @@ function writeSummary(group: Group, room: number): string | undefined {
   const count =
     group.length === 1 ? `NOT SHOWN: one of the ${first.sort}.` : `NOT SHOWN: ${group.length} ${first.sort}.`;
   const example = first.describe();
-  const withExample = `${count} For example, ${example}`;
+  const withExample = `${count} Example: ${example}`;
   if (example.length <= MAX_EXAMPLE && withExample.length < room) return withExample;
   return count.length < room ? count : undefined;
 }
