@@ -54,9 +54,8 @@ export function compareReadLines(oldText: string, text: string, place: TextPlace
   const prefix = place.field === '' ? 'Line' : `${place.field}, line`;
   const within = place.field === '' ? '' : ` in ${place.field}`;
   const findHeading = createHeadings(place, now);
-  const add = (heading: LazyText | undefined, sort: string, describe: LazyText): void => {
-    found.push({ heading, sort: sort + within, describe });
-  };
+  const removedLines = `removed lines${within}`;
+  const addedLines = `added lines${within}`;
 
   before.forEach((old, from) => {
     const to = pairing.partners[from] ?? UNPAIRED;
@@ -64,7 +63,7 @@ export function compareReadLines(oldText: string, text: string, place: TextPlace
     if (line === undefined) {
       const describe = (): string =>
         `${prefix} ${from + 1} removed${nameParent(old, before)}: ${quoteReadText(old.text)}`;
-      add(place.heading, 'removed lines', describe);
+      found.push({ heading: place.heading, sort: removedLines, describe });
     } else if (line.text !== old.text && !place.compareData(old.text, line.text)) {
       found.push({
         heading: findHeading(line),
@@ -75,15 +74,17 @@ export function compareReadLines(oldText: string, text: string, place: TextPlace
     }
   });
   now.forEach((line, to) => {
-    if (pairing.isAdded(to))
-      add(findHeading(line), 'added lines', () => `${prefix} ${to + 1} added: ${quoteReadText(line.text)}`);
+    if (!pairing.isAdded(to)) return;
+    const describe = (): string => `${prefix} ${to + 1} added: ${quoteReadText(line.text)}`;
+    found.push({ heading: findHeading(line), sort: addedLines, describe });
   });
 
   const from = pairing.findMoved();
   if (from === undefined) return;
   const to = pairing.partners[from] ?? UNPAIRED;
   const example = (): string => `line ${from + 1} is now line ${to + 1}: ${quoteReadText(now[to]?.text ?? '')}`;
-  add(place.heading, 'changes of order', () => `The order of the lines${within} changed. For example, ${example()}`);
+  const describe = (): string => `The order of the lines${within} changed. For example, ${example()}`;
+  found.push({ heading: place.heading, sort: `changes of order${within}`, describe });
 }
 
 function pairLines(before: readonly Line[], now: readonly Line[]): Pairing {
@@ -102,17 +103,24 @@ function pairLines(before: readonly Line[], now: readonly Line[]): Pairing {
 function splitLines(text: string, scopes: Map<string, string>): Line[] {
   const lines: Line[] = [];
   const open: { index: number; indent: number }[] = [];
+  // A result can be one short line, 25,000 times.
+  const unindented = new Map<string, Line>();
+  const shareLine = (line: string): Line => {
+    const shared = unindented.get(line) ?? new Line(line, undefined, '');
+    unindented.set(line, shared);
+    return shared;
+  };
   for (const line of text.split('\n')) {
     const indent = line.search(/\S/);
     if (indent === -1) {
-      lines.push(new Line(line, undefined, ''));
+      lines.push(shareLine(line));
       continue;
     }
     while ((open.at(-1)?.indent ?? -1) >= indent) open.pop();
     const parent = open.at(-1)?.index;
     const parentKey = parent === undefined ? undefined : lines[parent]?.key;
     open.push({ index: lines.length, indent });
-    lines.push(new Line(line, parent, parentKey === undefined ? '' : numberScope(parentKey, scopes)));
+    lines.push(parentKey === undefined ? shareLine(line) : new Line(line, parent, numberScope(parentKey, scopes)));
   }
   return lines;
 }

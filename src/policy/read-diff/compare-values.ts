@@ -82,18 +82,20 @@ function compareLists(before: ListValue, now: ListValue, place: Place, found: Di
   const pairing = pairListItems(before.items, now.items);
   const { heading, field, name } = place;
   const within = name === '' ? '' : ` in ${name}`;
+  const removedItems = `removed items${within}`;
+  const addedItems = `added items${within}`;
   const label = (verb: string): string => (field === '' ? `Item ${verb}` : `${field}, item ${verb}`);
 
   before.items.forEach((old, from) => {
     const item = now.items[pairing.partners[from] ?? UNPAIRED];
     if (item !== undefined) return compareItem(old, item, place, found);
     const describe = (): string => `${label('removed')}: ${quoteReadValue(old)}`;
-    found.push({ heading, sort: `removed items${within}`, describe });
+    found.push({ heading, sort: removedItems, describe });
   });
   now.items.forEach((item, to) => {
     if (!pairing.isAdded(to)) return;
     const describe = (): string => `${label('added')}: ${quoteReadValue(item)}`;
-    found.push({ heading, sort: `added items${within}`, describe });
+    found.push({ heading, sort: addedItems, describe });
   });
 
   const from = pairing.findMoved();

@@ -51,9 +51,9 @@ export class Pairing {
     for (let to = this.now.length - 1; to >= 0; to -= 1) {
       const key = this.now[to]?.key;
       if (key === undefined || !this.isAdded(to)) continue;
-      const indexes = free.get(key) ?? [];
-      indexes.push(to);
-      free.set(key, indexes);
+      const indexes = free.get(key);
+      if (indexes === undefined) free.set(key, [to]);
+      else indexes.push(to);
     }
     this.before.forEach(({ key }, from) => {
       if (this.partners[from] === UNPAIRED) this.pair(from, free.get(key)?.pop() ?? UNPAIRED);
@@ -69,6 +69,7 @@ export class Pairing {
     this.before.forEach(({ marks }, from) => {
       if (this.partners[from] !== UNPAIRED) return;
       const unique = marks.filter((mark) => oldOwners.get(mark) === from);
+      if (unique.length === 0) return;
       const shares = new Map<number, number>();
       for (const mark of unique) {
         const to = owners.get(mark) ?? REPEATED;
@@ -116,7 +117,11 @@ export class Pairing {
 function findOwners(items: readonly Pairable[], listTexts: (item: Pairable) => readonly string[]): Map<string, number> {
   const owners = new Map<string, number>();
   items.forEach((item, index) => {
-    for (const text of listTexts(item)) owners.set(text, (owners.get(text) ?? index) === index ? index : REPEATED);
+    for (const text of listTexts(item)) {
+      const owner = owners.get(text);
+      if (owner === undefined) owners.set(text, index);
+      else if (owner !== index && owner !== REPEATED) owners.set(text, REPEATED);
+    }
   });
   return owners;
 }

@@ -35,7 +35,7 @@ function writeDifferences(differences: readonly Difference[], room: number): str
   const selection = new Selection();
   const groups = groupRarestFirst(differences);
   // A few differences read best in their own order. Among many, a rare one must come first.
-  const ordered = differences.length > FREQUENT ? groups.flat() : differences;
+  const ordered = differences.length > FREQUENT ? listInOrder(groups) : differences;
   if (selection.add(ordered, room)) return selection.write();
 
   const forDetails = room - Math.min(Math.max(room / 4, LAST_LINE), MAX_SUMMARY_CHARACTERS);
@@ -52,9 +52,13 @@ function writeDifferences(differences: readonly Difference[], room: number): str
   return [...selection.write(), ...summarize(omitted, room - selection.length)];
 }
 
+function* listInOrder(groups: readonly Group[]): Iterable<Difference> {
+  for (const group of groups) yield* group;
+}
+
 function groupRarestFirst(differences: readonly Difference[]): Group[] {
   const groups = groupDifferences(differences, ({ sort }) => sort).flatMap((group) => {
-    if (group.length <= MAX_STATUSES) return [group];
+    if (group.length <= MAX_STATUSES || group[0]?.newValue === undefined) return [group];
     const byValue = groupDifferences(group, ({ newValue }) => newValue);
     return byValue.length <= MAX_STATUSES ? byValue : [group];
   });
@@ -106,7 +110,7 @@ class Selection {
   private readonly sections = new Map<LazyText | undefined, string[]>([[undefined, []]]);
 
   /** Adds all of the differences, or none if the text would become longer than `limit`. */
-  add(differences: Group, limit: number): boolean {
+  add(differences: Iterable<Difference>, limit: number): boolean {
     const added = new Map<LazyText | undefined, string[]>();
     let length = this.length;
     for (const { heading, describe } of differences) {
