@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { KeptRead, ReadChange } from '../../../src/contract/agent/kept-reads.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
