@@ -2,13 +2,15 @@ import type { KeptRead, ReadChange } from '../../contract/agent/kept-reads.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { abridgeReadInput } from './abridge-input.ts';
 import { compareReads } from './compare-reads.ts';
-import { writeComparison } from './write-comparison.ts';
+import { createComparisonWriter } from './write-comparison.ts';
 
 // Nothing in this folder knows a field's name or meaning. Only the agent judges what matters.
 
 // About 8,000 tokens for all reads.
 const MAX_CHARACTERS = 32_000;
 const MIN_ROOM = 300;
+// Each version of a text may be this much of the previous one's length.
+const SHRINKING = 0.8;
 // 1,000 of these fit.
 const NOT_SHOWN = 'NOT SHOWN. Read it again.';
 const NOT_CHECKED = 'NOT CHECKED.';
@@ -16,11 +18,11 @@ const NOT_CHECKED = 'NOT CHECKED.';
 type ReadPair = readonly [before: KeptRead, now: KeptRead];
 
 interface Entry {
-  readonly pair: ReadPair;
-  input: JsonObject | undefined;
+  readonly tool: string;
+  readonly input: JsonObject | undefined;
+  /** Longest first. */
+  readonly versions: readonly string[];
   text: string;
-  /** How many characters its text may have. */
-  room: number;
 }
 
 /**
@@ -28,44 +30,51 @@ interface Entry {
  * out is marked NOT SHOWN. `pause` is awaited between the steps, so that other work can run.
  */
 export async function describeChanges(pairs: readonly ReadPair[], pause: () => Promise<void>): Promise<ReadChange[]> {
-  const write = async ([before, now]: ReadPair, room: number): Promise<string> => {
-    const comparison = await compareReads(before, now, pause);
-    const text = writeComparison(comparison, room);
-    await pause();
-    return text;
-  };
-
-  // In the order of the reads, each gets its input and a minimum of room, for as long as there is any.
+  // In the order of the reads, each gets its input and its shortest text, for as long as there is room.
   let left = MAX_CHARACTERS - pairs.length * NOT_SHOWN.length;
   const entries: Entry[] = [];
-  for (const pair of pairs) {
-    const [before, now] = pair;
+  for (const [before, now] of pairs) {
     const fullInput = now.input ?? before.input;
     const input = fullInput && abridgeReadInput(fullInput);
     const inputLength = input === undefined ? 0 : JSON.stringify(input).length;
-    if (inputLength + MIN_ROOM - NOT_SHOWN.length > left) {
-      entries.push({
-        pair,
-        input: undefined,
-        text: now.outcome === 'refused' ? NOT_CHECKED : NOT_SHOWN,
-        room: Infinity,
-      });
-      await pause();
-      continue;
+    if (inputLength + MIN_ROOM - NOT_SHOWN.length <= left) {
+      const versions = await writeVersions(before, now, pause);
+      const text = versions.at(-1) ?? NOT_SHOWN;
+      entries.push({ tool: now.tool, input, versions, text });
+      left -= inputLength + text.length - NOT_SHOWN.length;
+    } else {
+      const text = now.outcome === 'refused' ? NOT_CHECKED : NOT_SHOWN;
+      entries.push({ tool: now.tool, input: undefined, versions: [], text });
     }
-    const text = await write(pair, MAX_CHARACTERS);
-    const room = Math.min(text.length, MIN_ROOM);
-    entries.push({ pair, input, text, room });
-    left -= inputLength + room - NOT_SHOWN.length;
+    await pause();
   }
+  shareRoom(entries, left);
+  return entries.map(({ tool, input, text }) => ({ tool, ...(input && { input }), text }));
+}
 
-  // The shortest go first, and leave what they don't need to the longer ones.
-  const long = entries.filter(({ text, room }) => text.length > room).sort((a, b) => a.text.length - b.text.length);
-  for (const [index, entry] of long.entries()) {
-    const room = entry.room + Math.floor(left / (long.length - index));
-    // Comparing it again is cheaper than keeping every parsed result in memory.
-    if (entry.text.length > room) entry.text = await write(entry.pair, room);
-    left -= entry.text.length - entry.room;
+/** A read's share is only known at the end, and keeping every parsed result until then would take too much memory. */
+async function writeVersions(before: KeptRead, now: KeptRead, pause: () => Promise<void>): Promise<string[]> {
+  const write = createComparisonWriter(await compareReads(before, now, pause));
+  let text = write(MAX_CHARACTERS);
+  const versions = [text];
+  while (text.length > MIN_ROOM) {
+    await pause();
+    text = write(Math.max(MIN_ROOM, Math.floor(text.length * SHRINKING)));
+    versions.push(text);
   }
-  return entries.map(({ pair: [, { tool }], input, text }) => ({ tool, ...(input && { input }), text }));
+  return versions;
+}
+
+/** Replaces texts by longer versions. The shortest go first, and leave what they don't need to the others. */
+function shareRoom(entries: readonly Entry[], spare: number): void {
+  const measureWhole = ({ versions }: Entry): number => versions[0]?.length ?? 0;
+  const shortened = entries.filter(({ versions }) => versions.length > 1);
+  shortened.sort((a, b) => measureWhole(a) - measureWhole(b));
+  let left = spare;
+  for (const [index, entry] of shortened.entries()) {
+    const room = entry.text.length + Math.floor(left / (shortened.length - index));
+    const text = entry.versions.find(({ length }) => length <= room) ?? entry.text;
+    left -= text.length - entry.text.length;
+    entry.text = text;
+  }
 }

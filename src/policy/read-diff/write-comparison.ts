@@ -17,13 +17,19 @@ const INDENT = '  ';
 
 type Group = readonly Difference[];
 
-/** Writes at most `room` characters, which must be 200 or more. The most frequent differences are left out first. */
-export function writeComparison({ notes, differences }: ReadComparison, room: number): string {
-  const forLines = room - ADVICE.length - 1;
-  const noteText = fitNotes(notes.join('\n'), differences.length === 0 ? forLines : Math.floor(forLines / 2));
-  const lines = writeDifferences(differences, forLines - noteText.length - 1);
-  const text = [noteText, ...lines].filter((line) => line !== '').join('\n');
-  return text.includes('NOT SHOWN') && !text.endsWith(READ_AGAIN) ? `${text}\n${ADVICE}` : text;
+/**
+ * Returns a function that writes at most `room` characters, which must be 200 or more. The most frequent differences
+ * are left out first.
+ */
+export function createComparisonWriter({ notes, differences }: ReadComparison): (room: number) => string {
+  const groups = groupRarestFirst(differences);
+  return (room) => {
+    const forLines = room - ADVICE.length - 1;
+    const noteText = fitNotes(notes.join('\n'), differences.length === 0 ? forLines : Math.floor(forLines / 2));
+    const lines = writeDifferences(differences, groups, forLines - noteText.length - 1);
+    const text = [noteText, ...lines].filter((line) => line !== '').join('\n');
+    return text.includes('NOT SHOWN') && !text.endsWith(READ_AGAIN) ? `${text}\n${ADVICE}` : text;
+  };
 }
 
 function fitNotes(text: string, room: number): string {
@@ -31,9 +37,8 @@ function fitNotes(text: string, room: number): string {
   return text.length <= room ? text : truncateWithEllipsis(text, room - end.length) + end;
 }
 
-function writeDifferences(differences: readonly Difference[], room: number): string[] {
+function writeDifferences(differences: Group, groups: readonly Group[], room: number): string[] {
   const selection = new Selection();
-  const groups = groupRarestFirst(differences);
   // A few differences read best in their own order. Among many, a rare one must come first.
   const ordered = differences.length > FREQUENT ? listInOrder(groups) : differences;
   if (selection.add(ordered, room)) return selection.write();

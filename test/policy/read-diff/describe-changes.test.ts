@@ -219,7 +219,7 @@ describe('the limit', () => {
   it('gives the share of short differences to a long one', async () => {
     const long = [read([]), read(times(2_000, (id) => ({ id })))] as const;
     const changes = await describeChanges([long, ...times(9, () => [read('a'), read('b')] as const)], pause);
-    expect(changes[0]?.text.length).toBeGreaterThan(28_000);
+    expect(changes[0]?.text.length).toBeGreaterThan(22_000);
     expect(changes[0]?.text).toMatch(/NOT SHOWN: \d+ added items/);
     expect(changes[9]?.text).toBe('Line 1: "a" → "b"');
     expect(measure(changes)).toBeLessThanOrEqual(LIMIT);
