@@ -6,9 +6,10 @@ import { omitUndefined } from '../values/omit-undefined.ts';
 import { quoteInvalidValue } from '../values/plain-text.ts';
 import { withReader } from './access/reader.ts';
 import { readRequestText } from './approval/inbox.ts';
+import { printReads } from './approval/plan-reads.ts';
 import { actionResultText, actionText } from './dispatch/action-text.ts';
 import { fetchDisplay, fetchDisplayedCall } from './displayed-calls.ts';
-import { findId } from './ids.ts';
+import { findId, resolveId } from './ids.ts';
 import { printAnswer } from './output.ts';
 import { runText } from './run/run-text.ts';
 import { sessionText } from './run/sessions.ts';
@@ -18,15 +19,24 @@ interface Shown {
   readonly text: string;
 }
 
+interface ShowOptions {
+  readonly json?: boolean;
+  readonly reads?: boolean;
+  readonly as?: string;
+}
+
 export function addShowCommand(program: Command): void {
   program
     .command('show')
     .description('show a run, request, session or action')
     .argument('<id>', 'ID or ID prefix, from: mandate runs, mandate inbox, or the web UI')
     .argument('[session]', 'prefix of a session ID, if the first argument is an agent name (default: none)')
+    .option('--reads', "print what the agent read for a plan, in full, given the ID of the plan's request")
+    .option('--as <person>', 'with --reads: your name, if you have no token (default: your login name)')
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExamples:\n  mandate show 50627452\n  mandate show 3Vw9\n  mandate show claude c2830296')
-    .action(async (id: string, session: string | undefined, { json = false }: { json?: boolean }) => {
+    .action(async (id: string, session: string | undefined, { json = false, reads, as }: ShowOptions) => {
+      if (reads === true) return printReads(await resolveId(id, 'request'), as, json);
       const given = session === undefined ? id : `${id} ${session}`;
       // Programs can give a run an id that looks like that of a session.
       const found = await findId(given, ['session', 'run', 'request'], 'read');

@@ -166,6 +166,7 @@ describe('the API for the owner of a token', () => {
     const wanted = aMandate();
     expect(await call('grant', {}, { mandate: wanted, approval: people })).toMatchObject({ status: 'pending' });
     const asking = await call('request', { requestId: wanted.id });
+    expect(await call('requestReads', { requestId: wanted.id })).toBeNull();
     await castVote(createRemoteMandate(ana), wanted.id, { verdict: 'approve', digest: asking.digest });
     const [granted] = await until('the mandate', async () => {
       const mandates = await call('mandates', {}, {});

@@ -1,6 +1,6 @@
 import { newId } from '../../lib/new-id.ts';
 import { createRefusedOrderFact } from '../../activities/run/refused-order.ts';
-import { verifyOperator, type OrderRefusal } from '../../activities/run/verify-order.ts';
+import { verifyOperator, type OrderRefusal, type OrderVerification } from '../../activities/run/verify-order.ts';
 import { createApiAccessProof } from '../../client/prove-order.ts';
 import { isTrustedNamespace, readConfig, type Config } from '../../config/config.ts';
 import { BadConfiguration } from '../../config/configuration-errors.ts';
@@ -19,12 +19,22 @@ export async function requireOperator(
   config = readConfig(process.env),
   permissionFor?: (id: string) => RolePermission,
 ): Promise<string> {
+  const verified = await verifyLocalPerson(as, store, config, permissionFor);
+  return verified.ok ? verified.by : refuseCommand(commandToRecordIfRefused, verified, store);
+}
+
+/** Finds out who runs a command on the database, and whether they have a permission. By default, that's to operate. */
+export async function verifyLocalPerson(
+  as: string | undefined,
+  store: Store,
+  config: Config,
+  permissionFor?: (id: string) => RolePermission,
+): Promise<OrderVerification> {
   const token = getTokenRejectingAsConflict(as, config);
   const word = token === undefined ? { by: currentUser(as) } : { proof: createApiAccessProof(token) };
   const times = { createdAtMs: 0, arrivedAtMs: Date.now() };
   const deps = { store, ...(await readEffectiveAccessSettings(store, config)) };
-  const verified = await verifyOperator(word, { to: 'api' }, times, deps, permissionFor);
-  return verified.ok ? verified.by : refuseCommand(commandToRecordIfRefused, verified, store);
+  return verifyOperator(word, { to: 'api' }, times, deps, permissionFor);
 }
 
 /** Records that a command was refused, and throws the reason. */

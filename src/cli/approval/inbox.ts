@@ -23,6 +23,7 @@ import { findStartingServerPid } from '../../integrations/hook/start-in-backgrou
 import { currentUser } from '../access/current-user.ts';
 import { formatInbox } from './inbox-table.ts';
 import { findConfiguredToken } from './owned-token.ts';
+import { fetchBriefReads } from './plan-reads.ts';
 import { displayWithFacts } from './request-facts.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
@@ -112,7 +113,10 @@ export async function readRequestText(reader: Reader, item: InboxItem): Promise<
   const view = { ...(await viewRequest(item, config)), ...(await displayWithFacts(reader, item, config, sessionId)) };
   const { display } = view;
   const parts = [
-    requestViewText(view, { colors, maxRows, more, width: readWidth() }),
+    requestViewText(
+      { ...view, reads: await fetchBriefReads(item, config) },
+      { colors, maxRows, more, width: readWidth() },
+    ),
     Boolean(display?.plan?.steps.length) && isOpen(item) && fitText('', explainSkipping(item)),
     process.stdout.isTTY && (await describeAgentWait(reader, item)),
     session && requestSessionText(display?.sessionCalls ?? session.calls, requestId),

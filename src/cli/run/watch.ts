@@ -9,6 +9,7 @@ import { toEscapedJson, escapeControls, quoteForShell, quoteInvalidValue } from 
 import { isTemporalUnavailable } from '../../lib/grpc-status.ts';
 import type { Decider } from '../approval/decider.ts';
 import { unacceptedDecisionText } from '../approval/decision-text.ts';
+import { fetchBriefReads } from '../approval/plan-reads.ts';
 import { displayWithFacts } from '../approval/request-facts.ts';
 import { viewRequest, type RequestDetails } from '../approval/request-view.ts';
 import { reviewHeadline } from '../approval/review-text.ts';
@@ -190,10 +191,11 @@ export class Watcher {
 
   /** Shows a request if this user can decide it. */
   private async offerRequest(mandate: Mandate, requestId: string): Promise<RequestDetails | undefined> {
-    const { screen, isBrief, cli, config, linkTo } = this.options;
+    const { screen, isBrief, cli, config, linkTo, decider } = this.options;
     const item = await ignoreMissingRequest(mandate.request(requestId));
     if (item === undefined || !this.shouldOfferDecision(item)) return undefined;
-    const view = { ...(await viewRequest(item, config)), ...(await displayWithFacts(mandate, item, config)) };
+    const reads = await fetchBriefReads(item, config, decider?.hasToken ? undefined : decider?.name);
+    const view = { ...(await viewRequest(item, config)), ...(await displayWithFacts(mandate, item, config)), reads };
     const link = view.hasDiff ? await linkTo(requestId) : undefined;
     this.shown.set(requestId, view);
     screen.printLine(promptText(view, { isBrief, link, cli, place: findRequestOrigin(this.run, requestId) }));

@@ -1,7 +1,7 @@
 import type { AppliedPlan, AppliedStep } from '../../contract/run/applied-plan.ts';
 import type { EffectRecord, RunState, RunWarning, StageResult } from '../../contract/run/run.ts';
 import { nameToolInWords } from '../../values/label.ts';
-import { namePlan, omitPlanSteps } from '../../policy/run/step-text.ts';
+import { isWithdrawn, namePlan, omitPlanSteps } from '../../policy/run/step-text.ts';
 
 // These fit on a phone's first screen, below the run's outcome.
 const MAX_NAMED = 4;
@@ -79,6 +79,7 @@ export function summarizePlanStop(
 ): string | undefined {
   const plan = plans.findLast(({ stage }) => stage === name);
   if (plan?.stop === undefined || plan.stop.cause === 'ended' || !error?.includes(plan.stop.reason)) return undefined;
+  if (isWithdrawn(plan)) return undefined;
   return `${namePlan(plan)} stopped at step ${plan.stop.step}.`;
 }
 
@@ -115,7 +116,8 @@ function isAboutStep({ actionId, step: dropped }: RunWarning, step: AppliedStep,
 function hasGoneWrong(item: MissedItem<Effect>): boolean {
   if ('effect' in item) return true;
   const { plan, step } = item;
-  return plan.stop?.step === step.number || (step.status !== 'skipped' && step.status !== 'not_started');
+  const isStop = plan.stop?.step === step.number && !isWithdrawn(plan);
+  return isStop || (step.status !== 'skipped' && step.status !== 'not_started');
 }
 
 function mayHaveRun(item: MissedItem<Effect>): boolean {

@@ -11,6 +11,7 @@ import { EarlierCallsSection } from './earlier-calls.tsx';
 import { RequestFiles } from './files.tsx';
 import { FindingSection, readFinding } from './finding.tsx';
 import { readFormEdits } from './form-edits.ts';
+import { ReadsSection, RecheckSection } from './plan-reads.tsx';
 import { PlanSections } from './plan.tsx';
 import type { RequestProps } from './request-props.ts';
 import { AdjustedValues, AgentExplanation, EditedValues, RequestedAction } from './request-sections.tsx';
@@ -27,7 +28,7 @@ interface BodyProps extends RequestProps {
 
 /** Shows what is to be decided, and the job that it belongs to. */
 export function RequestBody(props: BodyProps): Html {
-  const { item, state, plan, unticked, job, run, files, patches = [], setting, sentBack, title, isMine } = props;
+  const { item, state, plan, reads, unticked, job, run, files, patches = [], setting, sentBack, title, isMine } = props;
   const author = nameAgent(findAuthor(state) ?? findAgentNamedInRequest(item) ?? item.requester);
   const finding = readFinding(item);
   const objective = item.review?.task === undefined && (
@@ -38,14 +39,16 @@ export function RequestBody(props: BodyProps): Html {
       {item.review !== undefined && <EvidenceSections review={item.review} title={title} />}
       <PatchSections patches={patches} requestId={item.requestId} />
       {sentBack !== undefined && <SentBackSection {...{ sentBack, state, setting }} />}
+      {reads !== undefined && <RecheckSection shown={reads} />}
       {isPlan(item) && plan === undefined && objective}
       {plan !== undefined && (
         <PlanSections
-          {...{ item, plan, title, author }}
+          {...{ item, plan, reads, title, author }}
           lastPlan={props.lastPlan}
           unticked={isMine ? unticked : undefined}
         />
       )}
+      {plan === undefined && reads !== undefined && <ReadsSection shown={reads} />}
       {finding !== undefined && (
         <FindingSection isQuestion={item.isQuestion === true} finding={finding} author={author} />
       )}

@@ -1,5 +1,6 @@
 import type { RunContext } from '../../activities/approval/run-context.ts';
 import type { Patch } from '../../activities/review/read-patches.ts';
+import type { ShownReads } from '../../contract/agent/shown-reads.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
@@ -26,6 +27,7 @@ export interface RequestProps {
   readonly item: ShownItem;
   readonly state: RequestState;
   readonly plan: ShownPlan | undefined;
+  readonly reads: ShownReads | undefined;
   /** The plan's steps that start unticked in the viewer's form. */
   readonly unticked: readonly number[];
   readonly progress: AppliedPlan | undefined;

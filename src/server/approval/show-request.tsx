@@ -14,6 +14,7 @@ import type { ShownCallRequest } from '../../contract/call/shown-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { previewEditedAction } from '../../policy/approval/decide.ts';
 import { showPlan, type ShownPlan } from '../../rules/display/show-plan.ts';
+import { showReads } from '../../rules/display/show-reads.ts';
 import { listStoredWarnings, showCallRequest } from '../../rules/display/show-request.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
@@ -38,7 +39,7 @@ import { RequestPage } from './request.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
 import { findApprovalRequest, findPlaceInInbox, extractInboxRows, type FoundRequest } from './requests.tsx';
 import type { PageEnv, ServerOptions } from '../routes.ts';
-import { findAgentNamedInRequest, doesMandateExecuteAction, summarizeRequest } from './request-summary.ts';
+import { findAgentNamedInRequest, doesMandateExecuteAction, isPlan, summarizeRequest } from './request-summary.ts';
 import type { EarlierWork } from '../record/track-record.tsx';
 import { toEditSetting, type EditSetting } from './value-editors.ts';
 import { findLastPlan, findProgress } from './plan-history.ts';
@@ -181,7 +182,7 @@ export async function showRequest(
   const shown = { ...item, ...omitUndefined({ review, facts, mayRequestChanges }) };
   const rules = await readRequestRules(shown, state, store);
   const { warnings, why } = await explainRequest(shown, state, viewer.clock.zone, options);
-  // An open page asks again after each change in the ledger, and keeps its diffs.
+  // An open page asks again after each change in the ledger, and keeps its diffs and reads.
   const isUpdate = context.req.header('X-Live-Update') !== undefined;
   return context.html(
     <RequestPage
@@ -190,6 +191,9 @@ export async function showRequest(
       viewer={viewer}
       item={shown}
       plan={await showPlanToViewer(context, item, options)}
+      reads={
+        isPlan(item) ? await showReads(item.requestId, viewer.person, options, { onlyRechecks: isUpdate }) : undefined
+      }
       progress={await findProgress(item, store)}
       lastPlan={await findLastPlan(item, store)}
       unticked={restoreUnticked(item, entered ?? {}, context.req.query('skip'))}

@@ -36,10 +36,12 @@ interface TableProps {
   readonly columns: readonly string[];
   readonly label: (name: string) => string;
   readonly show: (text: string) => Html;
+  /** For a table that is inside a fold. The browser's search doesn't find rows that are hidden here. */
+  readonly isUnfolded?: boolean;
 }
 
 /** Stacks the records where their columns don't fit. A table that scrolled sideways would show 24900 as 249. */
-export function ValueTable({ rows, columns, show, label }: TableProps): Html {
+export function ValueTable({ rows, columns, show, label, isUnfolded = false }: TableProps): Html {
   const widths = columns.map((name) =>
     rows.reduce((width, row) => Math.max(width, measureCell(ownValue(row, name))), measureCell(label(name))),
   );
@@ -54,7 +56,7 @@ export function ValueTable({ rows, columns, show, label }: TableProps): Html {
       </td>
     );
   return (
-    <FoldedRows count={rows.length}>
+    <FoldedRows count={isUnfolded ? 0 : rows.length}>
       <div class={mayFit ? 'table may-fit' : 'table'}>
         <table>
           <thead>
@@ -68,7 +70,7 @@ export function ValueTable({ rows, columns, show, label }: TableProps): Html {
           </thead>
           <tbody>
             {rows.map((row, index) => (
-              <tr class={index < FIRST_ROWS ? undefined : 'fold-rest'}>
+              <tr class={isUnfolded || index < FIRST_ROWS ? undefined : 'fold-rest'}>
                 {columns.map((name) => showCell(name, ownValue(row, name)))}
               </tr>
             ))}
