@@ -26,9 +26,11 @@ export type ShownChange = z.infer<typeof ShownChange>;
 const ShownRecheck = z.object({
   /** `started` has no answers yet. With `changed`, the agent has neither kept nor withdrawn the plan. */
   outcome: z.enum(['started', 'same', 'changed', 'kept', 'withdrawn']),
-  /** How many reads were repeated, and how many of them had changed. */
+  /** How many reads were repeated, and how many had changed or couldn't be repeated. */
   reads: z.int(),
   changed: z.int(),
+  /** What Mandate found, for people. */
+  summary: z.string(),
   /** With `kept`: the agent's words. */
   reply: z.string().exactOptional(),
   /** The differences that the agent was shown. */

@@ -14,6 +14,12 @@ const NOT_KEPT = {
   server: "The answer wasn't kept, because Mandate is set not to keep this server's results.",
 };
 
+const RECHECK_ENDINGS: Partial<Record<ShownRecheck['outcome'], string>> = {
+  changed: 'The plan only runs if the agent keeps it.',
+  kept: 'The agent kept the plan.',
+  withdrawn: 'The plan was withdrawn, and none of its steps ran.',
+};
+
 /** Says what the reads are worth, or why they aren't shown. */
 export function introduceReads({ access, count, areRepeated }: ShownReads): string {
   if (count === 0)
@@ -64,21 +70,8 @@ export function explainGaps({ input, notKept }: ShownRead): string[] {
   ];
 }
 
-export function describeRecheck({ outcome, reads, changed }: ShownRecheck): string {
-  const repeated = `Mandate repeated ${countText(reads, 'read')}`;
-  const found = changed === 0 ? '' : `${repeated}, and ${countText(changed, 'answer')} had changed. `;
-  switch (outcome) {
-    case 'started':
-      return `Mandate started to repeat ${countText(reads, 'read')}.`;
-    case 'same':
-      return `${repeated}, and nothing had changed.`;
-    case 'changed':
-      return `${found}The agent was asked whether the plan still applies.`;
-    case 'kept':
-      return `${found}The agent kept the plan.`;
-    case 'withdrawn':
-      return `${found}The plan was withdrawn, and none of its steps ran.`;
-  }
+export function describeRecheck({ outcome, summary }: ShownRecheck): string {
+  return [escapeControls(summary), RECHECK_ENDINGS[outcome]].filter(Boolean).join(' ');
 }
 
 /** Escapes control characters and marks that reorder text, but keeps line breaks and tabs. */

@@ -3,12 +3,13 @@ import type { ShownRecheck } from '../../contract/agent/shown-reads.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 
 const RecheckEvent = z.discriminatedUnion('event', [
-  z.object({ event: z.literal('recheck_started'), reads: z.int() }),
+  z.object({ event: z.literal('recheck_started'), reads: z.int(), message: z.string() }),
   z.object({
     event: z.literal('plan_rechecked'),
     outcome: z.enum(['same', 'changed', 'kept']),
     reads: z.int().exactOptional(),
     changed: z.int().exactOptional(),
+    message: z.string(),
     readSet: z.string().exactOptional(),
     reply: z.string().exactOptional(),
   }),
@@ -21,7 +22,7 @@ export interface RecordedRecheck extends Omit<ShownRecheck, 'changes'> {
   readonly readSet?: string;
 }
 
-const STARTED: RecordedRecheck = { outcome: 'started', reads: 0, changed: 0 };
+const STARTED: RecordedRecheck = { outcome: 'started', reads: 0, changed: 0, summary: '' };
 
 /** Returns how each of a plan's rechecks stands, oldest first. */
 export function listRechecks(entries: readonly Pick<LedgerEntry, 'body'>[], planId: string): RecordedRecheck[] {
@@ -34,13 +35,14 @@ export function listRechecks(entries: readonly Pick<LedgerEntry, 'body'>[], plan
     if (entry === undefined) continue;
     const started = takeLastIf('started');
     if (entry.event === 'recheck_started') {
-      rechecks.push({ ...STARTED, reads: entry.reads });
+      rechecks.push({ ...STARTED, reads: entry.reads, summary: entry.message });
     } else if (entry.event === 'plan_stopped') {
       rechecks.push({ ...STARTED, ...(started ?? takeLastIf('changed')), outcome: 'withdrawn' });
     } else {
-      const { event: _event, ...result } = entry;
-      const continued = result.outcome === 'kept' ? takeLastIf('changed') : started;
-      rechecks.push({ ...STARTED, ...continued, ...result });
+      const { event: _event, message, ...result } = entry;
+      // The message of `kept` only quotes the reply.
+      const found = result.outcome === 'kept' ? takeLastIf('changed') : { summary: message };
+      rechecks.push({ ...STARTED, ...found, ...result });
     }
   }
   return rechecks;

@@ -42,7 +42,7 @@ export function PlainText({ text }: { text: string }): Html {
 function layOut(value: Json, budget: Budget, depth: number): Html {
   if (Array.isArray(value) && value.length > 0 && value.every(isRecord))
     return layOutRows(value as JsonObject[], budget);
-  const members = isRecord(value) && depth < MAX_DEPTH ? Object.entries(value as JsonObject) : [];
+  const members = isRecord(value) && depth < MAX_DEPTH ? Object.entries(value) : [];
   const cost = countElements(members.map(([name]) => name));
   if (members.length === 0 || cost > budget.elements)
     return depth === 0 ? <PlainText text={toText(value)} /> : showText(toText(value));

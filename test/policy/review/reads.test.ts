@@ -56,7 +56,7 @@ describe("a plan's rechecks", () => {
   const stopped = (cause: string) => ({ event: 'plan_stopped', cause });
   const list = (bodies: JsonObject[]) =>
     listRechecks(
-      bodies.map((body) => ({ body: { planId: 'plan', ...body } })),
+      bodies.map((body) => ({ body: { planId: 'plan', message: 'A message.', ...body } })),
       'plan',
     );
 

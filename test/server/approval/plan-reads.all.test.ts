@@ -101,7 +101,7 @@ async function walkRoutes(person: string): Promise<Map<string, string>> {
     const needsPeriod = /^\/api\/(report|requests|rules)/.test(route) && !route.includes(':');
     for (const query of ['', needsPeriod ? '?since=2020-01-01T00:00:00Z' : `?q=Zebra&run=run-${planId}`]) {
       const answer = await page.app.request(path + query, { headers });
-      expect(answer.status, route).not.toBe(429);
+      expect(answer.status).not.toBe(429);
       // These streams never end, and only repeat the ledger.
       const isStream = answer.headers.get('content-type')?.includes('event-stream');
       const text = isStream ? ((await answer.body?.cancel()) ?? '') : await answer.text();
@@ -141,7 +141,7 @@ describe("who sees a plan's reads", () => {
     const runId = `run-${planId}`;
     const commands = [['show', planId], ['inbox', planId], ['show', planId, '--reads'], ['show', runId], ['inbox']];
     for (const args of [...commands, ...commands.map((each) => [...each, '--json']), ['ledger', 'export']])
-      expect((await run('col', connection, ...args)).text, args.join(' ')).not.toContain(PRIVATE);
+      expect((await run('col', connection, ...args)).text).not.toContain(PRIVATE);
 
     expect((await run('col', connection, 'show', planId)).text).toContain("1 read, which only the plan's approvers");
     expect((await run('col', connection, 'show', planId, '--reads')).exitCode).not.toBe(0);
