@@ -1,0 +1,97 @@
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { eventText } from '../../../src/cli/run/event-text.ts';
+import { applyEvent, UNSTARTED_RUN } from '../../../src/cli/run/live-run.ts';
+import { reportText } from '../../../src/cli/run/report-text.ts';
+import { runText } from '../../../src/cli/run/run-text.ts';
+import { read, ReadWorld, RULES } from '../../integrations/mcp/runs/read-world.ts';
+import { PageWorld } from '../../support/page-world.ts';
+import { readUnfoldedText } from '../../support/unfolded-text.ts';
+import { tool } from '../../workflows/workflow-agent/model.ts';
+import { ANA, type Run } from '../../workflows/workflow-agent/world.ts';
+
+const PLAN = { agent: true, exact: true, replan: true, recheck: true, approval: ANA } as const;
+const DIFFERENCE = 'the account has been frozen';
+
+const world = new ReadWorld();
+let page: PageWorld;
+beforeAll(async () => {
+  await world.openBank();
+  page = new PageWorld(world.mandate.store, { operators: [{ id: 'olga' }] });
+  await page.people('ana', 'col');
+});
+afterAll(() => world.close());
+
+const pay = (to: string) => tool('propose', { action: { kind: 'bank/pay', target: {}, payload: { to, amount: 1 } } });
+const readHtml = async (address: string, person = 'ana') => (await page.get(address, await page.signIn(person))).text();
+const readPage = async (address: string) => readUnfoldedText(await readHtml(address));
+
+/** A read that a rule now denies counts as changed. */
+async function approvePlan(to: string, { hasChanged = true } = {}) {
+  const run = await world.startReading({ stage: { plan: PLAN } });
+  (await (await run.next()).step(read({ to }), pay(to))).finish();
+  const planId = await run.request();
+  const rule = `  - { tool: bank/balance, when: has(input.to) && input.to == '${to}', because: ${DIFFERENCE} }\n`;
+  if (hasChanged) await writeFile(path.join(world.folder, 'mandate.rules.yaml'), RULES.replace('ask:', `${rule}ask:`));
+  await run.decide('approve');
+  return { run, planId, pages: [`/requests/${planId}`, `/runs/${run.id}`] };
+}
+
+async function follow({ id }: Run): Promise<string> {
+  let live = UNSTARTED_RUN;
+  const lines = [];
+  for await (const event of world.client.follow(id)) lines.push(eventText(event, (live = applyEvent(live, event))));
+  return lines.join('\n');
+}
+
+describe('how a recheck ended', () => {
+  it('is that nothing had changed, next to what the agent read', async () => {
+    const { run, pages } = await approvePlan('acme', { hasChanged: false });
+    (await run.next()).finish();
+    await run.result();
+
+    for (const address of pages) {
+      expect(await readPage(address)).toMatch(/Nothing in .* had changed/);
+      expect(await readHtml(address)).toContain('balance acme 0 done');
+      expect(await readHtml(address, 'col')).not.toContain('balance acme 0 done');
+    }
+    expect(await follow(run)).toMatch(/Repeating.*Nothing in/s);
+  });
+
+  it('is that the agent kept the plan, in its own words', async () => {
+    const { run, planId, pages } = await approvePlan('bolt');
+    (await (await run.next()).step(tool('keepPlan', 'The payment is still due.'))).finish();
+    (await run.next()).finish();
+    await run.result();
+
+    for (const address of pages)
+      expect(await readPage(address)).toMatch(/The agent kept the plan.*The agent says.*The payment is still due/s);
+    expect(await readHtml(`/requests/${planId}`)).toContain(DIFFERENCE);
+    expect(await readHtml(`/requests/${planId}`, 'col')).not.toContain(DIFFERENCE);
+  });
+
+  it('is that the plan was withdrawn, and never that it stopped at a step', async () => {
+    const { run, planId, pages } = await approvePlan('cord');
+    (await run.next()).finish('I am not sure.');
+    const nextId = await run.request(planId);
+    expect(await readHtml(`/requests/${nextId}`)).toMatch(new RegExp(`${DIFFERENCE}.*<h2>Steps`, 's'));
+    expect(await readHtml(`/requests/${nextId}`)).not.toContain('Unchanged');
+    expect(await readHtml(`/requests/${nextId}`, 'col')).not.toContain(DIFFERENCE);
+    console.log(await readPage(`/requests/${nextId}`)); // LOG
+    await world.client.operate(run.id, { order: 'cancel', by: 'olga', reason: 'over' });
+    const report = await world.client.result(run.id);
+
+    const texts = [
+      ...(await Promise.all([...pages, `/runs/${run.id}/report`, `/ledger?run=${run.id}`].map(readPage))),
+      runText(await world.client.show(run.id)),
+      reportText(report),
+      await follow(run),
+    ];
+    console.log(texts.join('\n=====\n')); // LOG
+    for (const text of texts) {
+      expect(text).toContain('withdrawn before it started');
+      expect(text).not.toMatch(/stopped at step/i);
+    }
+  });
+});
