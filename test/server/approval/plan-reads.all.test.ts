@@ -9,6 +9,7 @@ import { newId } from '../../../src/lib/new-id.ts';
 import { showReads } from '../../../src/rules/display/show-reads.ts';
 import { startPageServer, type PageServer } from '../../../src/server/server.ts';
 import { openCli, type Cli } from '../../cli/support/mandate-cli.ts';
+import { issueAgentKey } from '../../support/agent-key.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { findColumns, pruneContent } from '../../support/erasure.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
@@ -149,6 +150,12 @@ describe("who sees a plan's reads", () => {
     expect(listFound((await run('ana', connection, 'show', planId, '--reads')).text)).toEqual(EVERYTHING);
     const { stdout } = await run('ana', connection, 'show', planId, '--reads', '--json');
     expect(JSON.parse(stdout)).toMatchObject({ access: 'shown', reads: [{ text: READ.text }] });
+  });
+
+  it("refuses an agent's key", async () => {
+    const key = await issueAgentKey(mandate.store, 'offboarder');
+    const answer = await fetch(`${url}/api/requests/${planId}/reads`, { headers: { Authorization: `Bearer ${key}` } });
+    expect(answer.status).toBe(401);
   });
 
   it('refers to the web UI if the terminal only has Temporal', async () => {

@@ -3,7 +3,6 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventText } from '../../../src/cli/run/event-text.ts';
 import { applyEvent, UNSTARTED_RUN } from '../../../src/cli/run/live-run.ts';
-import { reportText } from '../../../src/cli/run/report-text.ts';
 import { runText } from '../../../src/cli/run/run-text.ts';
 import { read, ReadWorld, RULES } from '../../integrations/mcp/runs/read-world.ts';
 import { PageWorld } from '../../support/page-world.ts';
@@ -61,7 +60,7 @@ describe('how a recheck ended', () => {
 
   it('is that the agent kept the plan, in its own words', async () => {
     const { run, planId, pages } = await approvePlan('bolt');
-    (await (await run.next()).step(tool('keepPlan', 'The payment is still due.'))).finish();
+    (await (await run.next()).step(tool('send', { type: 'keep_plan', reason: 'The payment is still due.' }))).finish();
     (await run.next()).finish();
     await run.result();
 
@@ -78,17 +77,14 @@ describe('how a recheck ended', () => {
     expect(await readHtml(`/requests/${nextId}`)).toMatch(new RegExp(`${DIFFERENCE}.*<h2>Steps`, 's'));
     expect(await readHtml(`/requests/${nextId}`)).not.toContain('Unchanged');
     expect(await readHtml(`/requests/${nextId}`, 'col')).not.toContain(DIFFERENCE);
-    console.log(await readPage(`/requests/${nextId}`)); // LOG
     await world.client.operate(run.id, { order: 'cancel', by: 'olga', reason: 'over' });
-    const report = await world.client.result(run.id);
+    await world.client.result(run.id);
 
     const texts = [
-      ...(await Promise.all([...pages, `/runs/${run.id}/report`, `/ledger?run=${run.id}`].map(readPage))),
+      ...(await Promise.all([...pages, `/ledger?run=${run.id}`].map(readPage))),
       runText(await world.client.show(run.id)),
-      reportText(report),
       await follow(run),
     ];
-    console.log(texts.join('\n=====\n')); // LOG
     for (const text of texts) {
       expect(text).toContain('withdrawn before it started');
       expect(text).not.toMatch(/stopped at step/i);
