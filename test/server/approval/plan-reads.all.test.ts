@@ -231,7 +231,10 @@ describe('what people are told', () => {
     const id = await ask(SET);
     await recordPlanEvents(mandate.store, id, { event: 'plan_stopped', cause: 'withdrawn', step: 1 });
 
-    expect(await readPage('col', `/ledger?run=run-${planId}`)).not.toContain('sent the event');
+    const html = await readPage('col', `/ledger?run=run-${planId}&technical=1`);
+    expect(html).toMatch(
+      /kept its plan.*found differences.*no longer held up.*is waiting for its reads.*started to repeat/s,
+    );
     expect(await readPage('col', `/ledger?run=run-${id}`)).toContain('was withdrawn before it started');
   });
 

@@ -81,7 +81,8 @@ describe('how a recheck ended', () => {
     await world.client.result(run.id);
 
     const texts = [
-      ...(await Promise.all([...pages, `/ledger?run=${run.id}`].map(readPage))),
+      ...(await Promise.all(pages.map(readPage))),
+      await readHtml(`/ledger?run=${run.id}`),
       runText(await world.client.show(run.id)),
       await follow(run),
     ];
