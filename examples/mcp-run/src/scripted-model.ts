@@ -33,11 +33,11 @@ export function scriptedReply(messages: Message[]): Reply {
   if (unread !== undefined) return call(['files__read_text_file', { path: `inbox/${unread}` }]);
 
   // The prompt says what has become of each earlier plan and its steps.
-  const removed = listSteps(prompt, /^\d+\. Removed by .*?(\{.*\})$/gm).map(({ source }) => source);
+  const removed = listLines(prompt, /^\d+\. Removed by .*/gm);
   const failures = prompt.split('stopped at step').length - 1;
   const moves = files
     .map((file, index) => toMove(file, afterListing[index]?.receipt?.text))
-    .filter(({ source }) => !removed.includes(source));
+    .filter(({ source }) => !removed.some((line) => line.includes(JSON.stringify(source))));
   // The first plan forgets that a new supplier has no folder yet.
   const steps = moves.flatMap((move): Call[] => {
     const step: Call = ['files__move_file', move];
@@ -58,8 +58,10 @@ export function scriptedReply(messages: Message[]): Reply {
 
 /** Keeps the approved plan if each of its moves is still right. Otherwise withdraws it, and adds the new steps. */
 function recheck(prompt: string, moves: Move[], steps: Call[], callsMade: number): Reply {
-  const approved = listSteps(prompt, /^\d+\. (\{.*\})$/gm).filter(({ source }) => source !== undefined);
-  const outdated = approved.filter((step) => !moves.some((move) => isDeepStrictEqual(move, step)));
+  const approved = listLines(prompt, /(?<=^\d+\. )\{"tool":"files__move_file".*/gm);
+  const outdated = approved
+    .map((line): Move => JSON.parse(line).arguments)
+    .filter((step) => !moves.some((move) => isDeepStrictEqual(move, step)));
   if (outdated.length === 0)
     return call(['keep_plan', { text: 'Each invoice in the plan is still in the inbox, and has the same supplier.' }]);
 
@@ -74,9 +76,8 @@ function toMove(file: string, text = ''): Move {
   return { source: `inbox/${file}`, destination: `${folder}/${file}` };
 }
 
-/** Returns the arguments of the steps that the prompt quotes in lines of this form. */
-function listSteps(prompt: string, line: RegExp): Partial<Move>[] {
-  return [...prompt.matchAll(line)].map(([, step = '']) => JSON.parse(step).arguments);
+function listLines(prompt: string, pattern: RegExp): string[] {
+  return prompt.match(pattern) ?? [];
 }
 
 function listResults(messages: Message[]): string[] {
