@@ -70,12 +70,24 @@ export function listRuledActions({ ruled, reads = [] }: ConfiguredKinds): string
   return ruled.filter((name) => !reads.includes(name));
 }
 
+/** An MCP tool that runs may use. */
+export interface RunTool extends ServerTool {
+  /** The tools under its server's `read`. */
+  readonly reads: readonly string[];
+}
+
 /** Returns undefined unless the name is that of an MCP tool which runs may use. */
-export function findConfiguredTool(fullName: string, kinds: ConfiguredKinds): ServerTool | undefined {
+export function findConfiguredTool(fullName: string, kinds: ConfiguredKinds): RunTool | undefined {
   const [server = '', name] = fullName.split('/');
   if (name === undefined || !kinds.ruled.includes(fullName)) return undefined;
   const place = ownValue(kinds.servers ?? {}, server) ?? { folder: '/' };
-  return { ...place, server, name, isReading: kinds.reads?.includes(fullName) === true };
+  const reads = listServerReads(server, kinds);
+  return { ...place, server, name, isReading: reads.includes(name), reads };
+}
+
+/** Returns the tools under a server's `read`, without its name. */
+export function listServerReads(server: string, { reads = [] }: ConfiguredKinds): string[] {
+  return reads.flatMap((name) => (name.startsWith(`${server}/`) ? name.slice(server.length + 1) : []));
 }
 
 /** What the rules read of an input that somebody has written in a test, a command or a form. */
@@ -84,7 +96,7 @@ export interface TrialInput {
   /** Set if a real action might be judged differently. */
   readonly caveat?: string;
   /** Set for an MCP tool of the runs, to which the built-in rules apply too. */
-  readonly runTool?: ServerTool;
+  readonly runTool?: RunTool;
 }
 
 export type TrialReader = (tool: string, input: JsonObject) => TrialInput;

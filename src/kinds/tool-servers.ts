@@ -1,6 +1,7 @@
 import type { CalledRead } from '../contract/agent/reads.ts';
 import type { McpKind } from '../contract/dispatch/mcp-server.ts';
-import type { JsonObject } from '../contract/json.ts';
+import type { Json, JsonObject } from '../contract/json.ts';
+import type { SubjectLocks } from '../rules/fetch/subjects.ts';
 import type { EffectAttempt } from './attempt.ts';
 import type { ExecutionResult } from './define-kind.ts';
 
@@ -55,9 +56,34 @@ export interface ToolSession {
   leave(): void;
 }
 
+/** A call to a tool under `read`, for the rules. */
+export interface RunFetch {
+  readonly server: string;
+  readonly tool: string;
+  readonly input: JsonObject;
+  /** Only fetches with the same owner share a session, unless the server is stateless. */
+  readonly owner: string;
+  readonly endMs: number;
+}
+
+export interface FailedFetch {
+  /**
+   * - `busy`: the server is slow or unreachable, so waiting may help.
+   * - `down`: the tool fails whatever its arguments are.
+   * - `error`: the arguments may be the cause.
+   */
+  readonly cause: 'busy' | 'down' | 'error';
+  /** Quotes neither the fetch nor its answer, which may both contain facts. */
+  readonly reason: string;
+}
+
+export type FetchedFact = { readonly value: Json } | FailedFetch;
+
 /** An executor's sessions with the configured MCP servers. */
 export interface ToolServers {
   readonly executorId: string;
+  /** An action holds the subjects of its fetches from its last verdict until its outcome. */
+  readonly subjects: SubjectLocks;
   /** Returns why a tool can't be called as it was pinned. A server that is only busy is no obstacle. */
   checkTool(kind: McpKind): Promise<string | undefined>;
   /** A remote server only shows this in its handshake, so it's false until then. */
@@ -68,4 +94,8 @@ export interface ToolServers {
   joinShared(server: string, hasOwnSession: boolean): Promise<ToolSession | ToolObstacle | undefined>;
   /** Takes a place among the executor's sessions, but doesn't connect yet. */
   joinOwn(call: OwnedCall): ToolSession | ToolObstacle;
+  /** Returns the tools under a server's `read`. */
+  listReads(server: string): readonly string[];
+  /** Never uses the session of a plan or a turn. */
+  fetchFact(fetch: RunFetch): Promise<FetchedFact>;
 }

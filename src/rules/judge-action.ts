@@ -3,6 +3,7 @@ import type { ActionError } from '../contract/dispatch/error-cause.ts';
 import { isFullyReversible } from '../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { ACTIONS_OWNER } from '../contract/rules.ts';
+import { listFetchable } from '../judge/facts/source.ts';
 import { toCodedReason } from '../judge/grounds.ts';
 import type { LoadedRules } from '../judge/loaded-rules.ts';
 import {
@@ -47,8 +48,10 @@ export async function judgeAction(
   { judgeServerTool }: Pick<ActionRules, 'judgeServerTool'>,
 ): Promise<ActionJudgement> {
   const { rules, version: rulesVersion } = loaded;
-  const call = { tool, input, context };
-  const { title, ...untitled } = judgeServerTool?.(tool, input, loaded) ?? judgeTool(call, loaded);
+  const [server = '', name] = tool.split('/');
+  const fetchable = name === undefined ? undefined : listFetchable(rules.factSources, server);
+  const call = { tool, input, context, fetchable };
+  const { title, ...untitled } = judgeServerTool?.(tool, input, loaded, context) ?? judgeTool(call, loaded);
   // A kind's summary says more than its name and an amount.
   const judged = title !== undefined && hasRuleTitle(call, rules) ? { ...untitled, title } : untitled;
   const { rule, line, lines, budget = [] } = judged;

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import type { ServerTool } from '../contract/mcp.ts';
+import type { RunTool } from '../contract/rules.ts';
 import type { Context } from '../judge/context.ts';
 import { createExampleContext } from '../integrations/coding-judge/corpus.ts';
 import { explainCall, explainTool, type LineNote } from '../integrations/coding-judge/explain.ts';
@@ -26,7 +26,7 @@ export interface JudgedTest {
 }
 
 /** Judges the call of a test as its hook, its relay or `govern` would in the example project, or as a run would. */
-export function judgeTestCall(test: RuleTest, rules: RuleSet, runTool?: ServerTool): JudgedTest {
+export function judgeTestCall(test: RuleTest, rules: RuleSet, runTool?: RunTool): JudgedTest {
   const { kind, text, input, context, branch } = test;
   const example = createExampleContext(branch === undefined ? {} : { context: { branch } });
   if (kind === 'run') return tryClientCall({ tool: 'Bash', input: { command: text } }, example, rules);
@@ -35,8 +35,10 @@ export function judgeTestCall(test: RuleTest, rules: RuleSet, runTool?: ServerTo
     return tryClientCall({ tool: kind === 'read' ? 'Read' : 'Write', input: { file_path: path } }, example, rules);
   }
   if (isClientTool(text)) return tryClientCall({ tool: text, input }, example, rules);
-  if (runTool !== undefined)
-    return { ...tryServerCall(test, example, rules), judgement: predictRunTool(runTool, input, { rules }) };
+  if (runTool !== undefined) {
+    const judgement = predictRunTool(runTool, input, { rules }, undefined, context);
+    return { ...tryServerCall(test, example, rules), judgement };
+  }
   return text.includes('/') ? tryServerCall(test, example, rules) : tryTool({ tool: text, input, context }, rules);
 }
 

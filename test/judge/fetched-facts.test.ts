@@ -6,7 +6,7 @@ import { adviseOnUnmarked } from '../../src/judge/facts/unmarked.ts';
 import { decideCall } from '../../src/integrations/coding-judge/hook/decide.ts';
 import { judgeServerCall } from '../../src/integrations/coding-judge/server-call.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
-import { identifySubject, SubjectLocks } from '../../src/server/mcp/subjects.ts';
+import { identifySubject, SubjectLocks } from '../../src/rules/fetch/subjects.ts';
 import type { ShownRules } from '../../src/server/rules/rule-sets.ts';
 import { tryCall } from '../../src/server/rules/try-call.ts';
 

@@ -8,7 +8,7 @@ import { giveBackClaim, governCall, recordRun } from '../../src/server/mcp/gover
 import { OpenCalls } from '../../src/server/mcp/open-calls.ts';
 import { OutcomeRecorder } from '../../src/server/mcp/recorder.ts';
 import type { McpSession, McpShared } from '../../src/server/mcp/session.ts';
-import { SubjectLocks } from '../../src/server/mcp/subjects.ts';
+import { SubjectLocks } from '../../src/rules/fetch/subjects.ts';
 import type { CallWorld } from './call-world.ts';
 
 type AskOptions = Partial<Record<'id' | 'exactInput' | 'key' | 'attempt', string>>;

@@ -9,6 +9,7 @@ import { BEGIN_WITHIN_MS, sleepUntil, type ActivityLink } from './activity-link.
 import { createAttemptEntry, type AttemptEntry } from './attempt-log.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
+import { releaseSubjects } from './look-up-facts.ts';
 import { giveUpIfOverdue, logIfOverdue } from './overdue-attempt.ts';
 import {
   describeFailedCheck,
@@ -118,9 +119,17 @@ function prepareNextCall(
   deps: ExecutorDeps,
   link: ActivityLink,
 ): Promise<NextAttempt | string> {
-  return waitForServer(failure, retryDelayMs(claimed.action.retry, number), { claimed, deps, link }, () => {
+  // The wait may be long, and the next attempt fetches its facts again.
+  releaseSubjects(deps);
+  return waitForServer(failure, retryDelayMs(claimed.action.retry, number), { claimed, deps, link }, async () => {
     const waited = { number, failure: { failed: failure.failed }, startedMs: Date.now(), endedMs: Date.now() };
-    return prepareRetry(waited, 0, claimed, deps, link);
+    let next: NextAttempt | string | undefined;
+    try {
+      next = await prepareRetry(waited, 0, claimed, deps, link);
+      return next;
+    } finally {
+      if (typeof next !== 'object') releaseSubjects(deps);
+    }
   });
 }
 

@@ -10,7 +10,6 @@ import { awaitCheck, awaitConfirmation, awaitWorker, deferExecution } from '../.
 import type { ClaimResult } from '../../store/dispatch/claims.ts';
 import type { Stop } from '../../store/run/stops.ts';
 import { explainRevocation, refuseReplaced, type DraftRefusal } from './claim-checks.ts';
-import { refuseUnapproved } from './rules-at-claim.ts';
 import { applyTakenKey } from './step-key.ts';
 
 type RefusedClaim = Extract<ClaimResult, { claimed: false }>;
@@ -86,6 +85,16 @@ export function applyClaimRefusal(changing: DraftLifecycle, result: RefusedClaim
         result.reason ?? `standing approval ${changing.draft.mandate ?? ''} was used up or withdrawn, or has expired`,
       );
   }
+}
+
+/** A request asks only once, so an action that has had one ends instead. */
+export function refuseUnapproved({ question }: RequestState, cause: string): DraftRefusal {
+  if (question === undefined) return { result: 'not_covered', error: cause };
+  return {
+    result: 'verify_failed',
+    error: `${cause}. Propose the action again.`,
+    errorCause: { code: 'approval_missing' },
+  };
 }
 
 export function refuseStopped(stop: Stop, draft: Draft): DraftRefusal {

@@ -18,6 +18,7 @@
 // If Temporal doesn't answer or the time is up, this call knows that nothing has started, and records a failure. The
 // claim is never given back: another try needs a new action.
 
+import { randomUUID } from 'node:crypto';
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import { createFailure } from '../../failures.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
@@ -27,6 +28,7 @@ import { getAttemptDueMs, runAttempts, type LastAttempt } from './attempts.ts';
 import { claimDraft, type ClaimedDraft } from './claim-draft.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
+import { releaseSubjects } from './look-up-facts.ts';
 import { saveActionSessionLoss } from './session-at-claim.ts';
 import { recordOutcome } from './settle-outcome.ts';
 
@@ -38,13 +40,19 @@ export async function executeDraft(
   id: string,
   knownVersion: number,
   call: ActivityCall,
-  deps: ExecutorDeps,
+  givenDeps: ExecutorDeps,
   link: ActivityLink,
 ): Promise<RequestProgress> {
-  const claimed = await claimDraft(id, knownVersion, call, deps, link.report);
-  if ('next' in claimed) return claimed;
-  const last = await executeInTime(claimed, deps, link).finally(() => claimed.session?.leave());
-  return recordOutcomeWithRetries(claimed, last, call, deps);
+  // With the action's ID, a second call for it could release the subjects of the one that is running.
+  const deps = { ...givenDeps, subjectHolder: randomUUID() };
+  try {
+    const claimed = await claimDraft(id, knownVersion, call, deps, link.report);
+    if ('next' in claimed) return claimed;
+    const last = await executeInTime(claimed, deps, link).finally(() => claimed.session?.leave());
+    return await recordOutcomeWithRetries(claimed, last, call, deps);
+  } finally {
+    releaseSubjects(deps);
+  }
 }
 
 async function executeInTime(claimed: ClaimedDraft, deps: ExecutorDeps, link: ActivityLink): Promise<LastAttempt> {

@@ -24,6 +24,8 @@ export interface ExecutorDeps extends ApprovalRulesDeps {
   readonly tierRules: TierRules;
   /** Asks Temporal whether a governed run has ended. Rejects if Temporal is unreachable. */
   readonly hasRunEnded: (runId: string) => Promise<boolean>;
+  /** Set while one action is carried out. Its fetches take their subjects under this name. */
+  readonly subjectHolder?: string;
   /** Asks Temporal whether a worker polls the task queue of an activity kind. */
   readonly hasWorker?: (taskQueue: string) => Promise<boolean>;
 }

@@ -7,13 +7,15 @@ import type { Stop } from '../../store/run/stops.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import { describePause } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { checkBeforeRetry, checkProposingRun } from './claim-checks.ts';
+import { checkBeforeRetry, checkProposingRun, type DraftRefusal } from './claim-checks.ts';
 import { judgeByRules } from './rules-at-claim.ts';
 
 // Each reason in this file continues the sentence "Gave up after 2 attempts, because".
 export const SUSPENDED = 'the executor was suspended or delayed for too long';
 export const ACTION_CANCELLED = 'the action was cancelled';
 const UNCONFIRMED = 'the executor could not confirm its claim with Temporal';
+
+const WAITING_RESULTS: readonly DraftRefusal['result'][] = ['postponed', 'missing_worker', 'paused'];
 
 export function findInterruption({ shuttingDown, cancelled }: ActivityLink): string | undefined {
   if (shuttingDown.aborted) return 'the executor was shutting down';
@@ -75,7 +77,7 @@ async function askDatabase(
   const stop = await findStopReason(draft, deps);
   if (stop !== undefined) return stop;
   // An MCP call keeps waiting until it can be judged.
-  if (session && ruled && 'result' in ruled && ruled.result === 'postponed') throw new Error(ruled.error);
+  if (session && ruled && 'result' in ruled && WAITING_RESULTS.includes(ruled.result)) throw new Error(ruled.error);
   if (ruled !== undefined && 'result' in ruled) return `the rules didn't permit another (${ruled.error})`;
   const charged = (request.state.draft.charges ?? []).map(identifyCharge);
   if (ruled?.charges.some((charge) => !charged.includes(identifyCharge(charge))))

@@ -72,9 +72,12 @@ async function repeatRead(
   const refuse = (reason: string): KeptRead => toKeptRead(call, { outcome: 'refused', reason }, true);
   if (input === undefined) return refuse(TOO_LONG);
 
-  const judged = await judgeRead({ type: 'read', tool, input }, agent.spec.stage, deps);
-  if ('refusal' in judged)
-    return judged.refusal === 'unusable_rules' ? toObstacle(judged.reason) : refuse(judged.reason);
+  const judged = await judgeRead({ type: 'read', tool, input }, agent, deps);
+  if ('refusal' in judged) {
+    const { refusal, fetchFailure, reason } = judged;
+    if (fetchFailure === 'held') return PAUSED;
+    return refusal === 'unusable_rules' || fetchFailure === 'busy' ? toObstacle(reason) : refuse(reason);
+  }
   // A server may take long to start, so the stops are read after that.
   const ready = await session.prepare(tool);
   if (await isReadHeld(agent, tool, store)) return PAUSED;

@@ -10,6 +10,7 @@ import type { TrialInput } from '../../contract/rules.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { describeUses, toBudgetFields } from '../../judge/budget.ts';
+import { listFetchable } from '../../judge/facts/source.ts';
 import { listApproverSets } from '../../judge/terms.ts';
 import { explainTool, formatLineNotes } from '../../integrations/coding-judge/explain.ts';
 import { explainGoneFile, type HookRules } from '../../integrations/coding-judge/hook/faults.ts';
@@ -18,7 +19,7 @@ import { atTime } from '../../integrations/coding-judge/rule-set.ts';
 import { DEFAULT_RULES } from '../../judge/default-rules.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
 import { predictRunTool } from '../../integrations/coding-judge/run-call.ts';
-import { judgeServerCall } from '../../integrations/coding-judge/server-call.ts';
+import { judgeServerCall, selectFacts } from '../../integrations/coding-judge/server-call.ts';
 import { judgeTool, listFacts, weighTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { isClientTool } from '../../judge/tool-names.ts';
 import { findWrappedTool } from '../../integrations/mcp/wrapped-tool.ts';
@@ -87,21 +88,24 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   const isAction = !hasKey && kinds.ruled.includes(tool);
   const trial: TrialInput = isAction ? (await prepareTrialReader(config, inForce))(tool, input) : { input };
   const { runTool } = trial;
-  const call = { tool, input: trial.input, context: runTool ? undefined : facts };
   const ofActions = isAction ? inForce.actions : undefined;
   const source = tried ?? ofActions ?? (isLocal ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
   const wrapped = isLocal && !isAction ? findWrapped() : undefined;
   const kept = wrapped !== undefined && tried === undefined ? findKeptRules(config.dataFolder) : undefined;
   const loaded = atTime(kept?.loaded ?? source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, now);
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
+  const fetchable = runTool && listFetchable(loaded.rules.factSources, runTool.server);
+  const call = { tool, input: trial.input, ...(fetchable ? selectFacts(facts, fetchable) : { context: facts }) };
   const judge = (): ToolJudgement => {
-    if (runTool) return predictRunTool(runTool, input, loaded);
-    return wrapped ? judgeServerCall(wrapped, { given: input, ...call }, loaded) : judgeTool(call, loaded);
+    if (runTool) return predictRunTool(runTool, input, loaded, undefined, facts);
+    return wrapped
+      ? judgeServerCall(wrapped, { given: input, input: call.input, context: facts }, loaded)
+      : judgeTool(call, loaded);
   };
   const judgement = judge();
   const { verdict, rule, fault, title, isIrreversible, budget, terms } = judgement;
   const matching = explainTool(call, loaded.rules);
-  const unset = context === undefined && !runTool ? listFacts(loaded.rules, tool) : [];
+  const unset = context === undefined ? listFacts(loaded.rules, tool) : [];
   const others = inForce.agents.filter((each) => agent === undefined && each.source?.loaded.version !== loaded.version);
   const names = abbreviateNameList(others.map((each) => each.agent));
   const asked = verdict === 'deny' || (verdict === 'allow' && budget === undefined) ? {} : terms;
@@ -143,8 +147,8 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
     ].join('\n\n');
   });
   const warnings = wrapped ? [] : warnAboutKinds(basename(source?.file ?? RULES_FILE), loaded, [tool], kinds);
-  if (runTool && context !== undefined)
-    warnings.push("--context was ignored, because runs don't fetch facts for MCP tools");
+  for (const name of Object.keys(facts).filter((each) => fetchable?.includes(each) === false))
+    warnings.push(`context.${name} was ignored, because "facts" doesn't fetch it for ${tool}`);
   if (trial.caveat !== undefined) warnings.push(trial.caveat);
   for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;

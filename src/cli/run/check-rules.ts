@@ -10,9 +10,12 @@ import { loadActionsFile, readRulesIfPossible } from '../rules/agent-rules.ts';
 
 /** Missing rules are only a warning, because they may be applied on a server that this shell doesn't know. */
 export async function listRulesWarnings(pipeline: Pipeline, config: Config): Promise<string[]> {
-  const actions = listAllStages(pipeline, 1).flatMap(({ stage }) => (stage.kind === 'agent' ? stage.actions : []));
-  const used = [...new Set(actions.map(({ kind }) => kind))];
   const kinds = describeLoadedKinds(config) ?? NO_KINDS;
+  const stages = listAllStages(pipeline, 1).flatMap(({ stage }) => (stage.kind === 'agent' ? stage : []));
+  const actions = stages.flatMap((stage) => stage.actions.map(({ kind }) => kind));
+  const servers = stages.flatMap(({ reads = [] }) => reads);
+  const reads = (kinds.reads ?? []).filter((name) => servers.some((server) => name.startsWith(`${server}/`)));
+  const used = [...new Set([...actions, ...reads])];
   const ruled = used.filter((kind) => kinds.ruled.includes(kind));
   const sources = ruled.length === 0 ? [] : (await readRulesIfPossible(config)).sources;
   const { file, faults, loaded } = findAppliedSource(sources, ALL_AGENTS) ?? loadActionsFile(config);

@@ -27,6 +27,7 @@ export type ReadRefusal =
   | 'denied'
   | 'needs_approval'
   | 'has_budget'
+  | 'facts_unavailable'
   | 'unavailable'
   | 'no_executor'
   | 'cancelled';

@@ -1,6 +1,5 @@
 import { dirname, resolve } from 'node:path';
 import { unescape } from 'node:querystring';
-import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 import { listToolGlobs, matchesTool } from '../../contract/tool-name.ts';
 import { expandHome } from '../../files/home.ts';
@@ -13,6 +12,7 @@ import { isRecord } from '../../values/own-value.ts';
 import { resolveLinks } from './local-context.ts';
 import { judgeCall } from './rule-set.ts';
 import { isSecretFile } from './secrets.ts';
+import type { JudgedValues } from './server-call.ts';
 
 const FILE_FIELD = /path|(?<!pro)file|dir(?!ection)|folder|^(?:source|src)$/i;
 const FILE_URL = /^file:\/\//i;
@@ -22,12 +22,12 @@ const ORDINARY_NAME = /(?:^|\/)(?:credentials?|secrets?|cookies)\/?$/i;
 /** Applies the built-in rule `leak-secrets` to a run's read. Returns undefined if that doesn't restrict it. */
 export function judgeCredentialRead(
   tool: ServerTool,
-  input: JsonObject,
+  values: JudgedValues,
   rules: RuleSet,
   getContext: () => Context,
 ): ToolJudgement | undefined {
-  const file = listPaths(input).find((path) => listLocations(path, tool).some(holdsCredentials));
-  if (file === undefined || isAllowedOnPurpose(`${tool.server}/${tool.name}`, input, rules)) return undefined;
+  const file = listPaths(values.input).find((path) => listLocations(path, tool).some(holdsCredentials));
+  if (file === undefined || isAllowedOnPurpose(`${tool.server}/${tool.name}`, values, rules)) return undefined;
 
   const name = `mcp__${tool.server}__${tool.name}`;
   const finding: RuleMatch = {
@@ -36,7 +36,7 @@ export function judgeCredentialRead(
     advice: { because: "its credentials would reach the model and stay in the run's history" },
   };
   const commands = [{ words: [name], findings: [finding] }];
-  const { verdict, rule, because, line } = judgeCall({ tool: name, input }, getContext(), rules, commands);
+  const { verdict, rule, because, line } = judgeCall({ tool: name, ...values }, getContext(), rules, commands);
   return verdict === 'allow' ? undefined : { verdict, rule, because, terms: {}, ...omitUndefined({ line }) };
 }
 
@@ -61,8 +61,8 @@ function holdsCredentials(path: string): boolean {
 }
 
 /** Whoever wrote a plain `files/*` wasn't thinking of credentials. */
-function isAllowedOnPurpose(tool: string, input: JsonObject, rules: RuleSet): boolean {
-  return weighTool({ tool, input }, rules).deciding.some(({ line: { verdict, text, when } }) => {
+function isAllowedOnPurpose(tool: string, values: JudgedValues, rules: RuleSet): boolean {
+  return weighTool({ tool, ...values }, rules).deciding.some(({ line: { verdict, text, when } }) => {
     const isNamed = listToolGlobs(text).some((glob) => !glob.includes('*') && matchesTool(glob, tool));
     return verdict === 'allow' && (isNamed || when !== undefined);
   });

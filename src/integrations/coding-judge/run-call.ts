@@ -1,11 +1,14 @@
 import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
+import type { RunTool } from '../../contract/rules.ts';
 import type { Context } from '../../judge/context.ts';
+import { explainUnreadableFact, findUnreadableFact, planFacts } from '../../judge/facts/plan.ts';
+import { listFetchable } from '../../judge/facts/source.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { judgeCredentialRead } from './credential-read.ts';
 import { createLocalContext } from './local-context.ts';
-import { judgeServerCall } from './server-call.ts';
+import { judgeServerCall, selectFacts } from './server-call.ts';
 
 type GetContext = () => Context;
 
@@ -15,26 +18,36 @@ export function judgeRunTool(
   input: JsonObject,
   loaded: LoadedRules,
   getContext: GetContext = () => createLocalContext(tool.folder, true),
+  context?: JsonObject,
 ): ToolJudgement {
-  const judged = judgeServerCall(tool, { given: input, input }, loaded, getContext);
+  const judged = judgeServerCall(tool, { given: input, input, context }, loaded, getContext);
+  const values = { input, ...selectFacts(context, listFetchable(loaded.rules.factSources, tool.server)) };
   if (tool.isReading && judged.verdict === 'allow') {
-    const restriction = judgeCredentialRead(tool, input, loaded.rules, getContext);
+    const restriction = judgeCredentialRead(tool, values, loaded.rules, getContext);
     if (restriction !== undefined) return restriction;
   }
   if (judged.rule === 'reading-tool')
     return { ...judged, because: 'the configuration lists this tool under "read", and no rule matches' };
   // For a run, an action that no rule matches is like that of any other kind.
-  return judged.rule === 'changing-tool' ? judgeTool({ tool: `${tool.server}/${tool.name}`, input }, loaded) : judged;
+  return judged.rule === 'changing-tool'
+    ? judgeTool({ tool: `${tool.server}/${tool.name}`, ...values }, loaded)
+    : judged;
 }
 
 /** For trials and tests. A run refuses a read that would need an approval or a budget, so that's a denial here. */
 export function predictRunTool(
-  tool: ServerTool,
+  tool: RunTool,
   input: JsonObject,
   loaded: LoadedRules,
   getContext?: GetContext,
+  context: JsonObject = {},
 ): ToolJudgement {
-  const judged = judgeRunTool(tool, input, loaded, getContext);
+  const plan = planFacts(loaded, tool.server, tool.name);
+  const unreadable = plan && findUnreadableFact(plan, tool.reads);
+  if (unreadable !== undefined)
+    return { verdict: 'deny', rule: 'context', because: explainUnreadableFact(unreadable, tool.server), terms: {} };
+
+  const judged = judgeRunTool(tool, input, loaded, getContext, plan && context);
   const { verdict, rule, line, budget = [] } = judged;
   if (!tool.isReading || verdict === 'deny' || (verdict === 'allow' && budget.length === 0)) return judged;
   const cause =

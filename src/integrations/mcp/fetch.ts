@@ -26,14 +26,21 @@ export async function fetchFact(
   const isSame = (tool: Tool): boolean => isDeepStrictEqual(pickDefinition(tool), pickDefinition(found));
   if (accepted?.some(isSame) === false) return { failure: 'not accepted' };
 
-  const request = changePacket(createOwnRequest('tools/call'), (rpc) => ({
-    ...rpc,
-    params: { ...copyEnvelope(call.rpc.params?._meta), name, arguments: restoreIntegers(input, found) },
-  }));
+  const request = createFetchRequest(name, input, found.inputSchema, copyEnvelope(call.rpc.params?._meta));
   const answer = await upstream.request(request, { timeoutSeconds, schema: found.inputSchema, isHidden: true });
-  if ('why' in answer) return toFetchFailure(answer, upstream);
+  return 'why' in answer ? toFetchFailure(answer, upstream) : readFetchAnswer(answer, readError(answer.rpc));
+}
+
+export function createFetchRequest(name: string, input: JsonObject, schema: unknown, envelope?: object): Packet {
+  return changePacket(createOwnRequest('tools/call'), (rpc) => ({
+    ...rpc,
+    params: { ...envelope, name, arguments: restoreIntegers(input, schema) },
+  }));
+}
+
+/** `error` is set if the answer counts as one. */
+export function readFetchAnswer(answer: Packet, error: string | undefined): FetchOutcome {
   if (needsInput(answer)) return { failure: 'input' };
-  const error = readError(answer.rpc);
   if (error !== undefined || !isRecord(answer.rpc.result)) return { failure: 'error', detail: error?.slice(0, 500) };
   const megabytes = Buffer.byteLength(answer.text) / 1_024 / 1_024;
   if (megabytes > MAX_RESULT_MB) return toTooLarge(`${Math.ceil(megabytes * 10) / 10} MB`);
@@ -53,9 +60,10 @@ function toTooLarge(size: string): FetchFailure {
 }
 
 /** Rules read an integer above 2⁵³ as a text, but a tool that takes a number needs one. */
-function restoreIntegers(input: JsonObject, { inputSchema }: Tool): object {
+function restoreIntegers(input: JsonObject, inputSchema: unknown): object {
+  const properties = isRecord(inputSchema) ? inputSchema['properties'] : undefined;
   const restore = (name: string, value: Json): unknown => {
-    const schema: unknown = inputSchema?.properties?.[name];
+    const schema = isRecord(properties) ? properties[name] : undefined;
     const isNumber = isRecord(schema) && (schema['type'] === 'integer' || schema['type'] === 'number');
     return isNumber && typeof value === 'string' && /^-?[1-9]\d{15,}$/.test(value) ? parseMarked(value) : value;
   };

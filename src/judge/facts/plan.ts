@@ -5,7 +5,7 @@ import type { LoadedRules } from '../loaded-rules.ts';
 import { listFactsInFields } from '../show.ts';
 import { listToolLines } from '../tool-rules.ts';
 import type { Need } from './keep.ts';
-import { listFetchable, type FactSources } from './source.ts';
+import { listFetchable, type FactSources, type NamedSource } from './source.ts';
 
 /** The facts that one rules file needs for the calls of one tool. */
 export interface FactPlan {
@@ -29,6 +29,22 @@ export function planFacts({ rules, faults }: LoadedRules, server: string, tool: 
   const names = new Set(needs.map(({ path }) => path[0] ?? ''));
   for (const name of names) for (const [other = ''] of factSources[name]?.reads ?? []) names.add(other);
   return { sources: Object.fromEntries(Object.entries(factSources).filter(([name]) => names.has(name))), needs };
+}
+
+/** Like {@link planFacts}, for the name of a kind or a read. Only an MCP tool's has a server. */
+export function planRunFacts(loaded: LoadedRules, name: string): FactPlan | undefined {
+  const [server = '', tool] = name.split('/');
+  return tool === undefined ? undefined : planFacts(loaded, server, tool);
+}
+
+/** Returns a fact that a run can't fetch, because its tool isn't among the server's `reads`. */
+export function findUnreadableFact({ sources }: FactPlan, reads: readonly string[]): NamedSource | undefined {
+  const [name = '', source] = Object.entries(sources).find(([, { tool }]) => !reads.includes(tool)) ?? [];
+  return source && { ...source, name };
+}
+
+export function explainUnreadableFact({ name, tool }: NamedSource, server: string): string {
+  return `the fact "${name}" needs ${server}/${tool}, but runs only fetch from tools that the configuration lists under "read"`;
 }
 
 function listNeeds(line: RuleLine): Need[] {

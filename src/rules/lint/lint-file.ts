@@ -23,7 +23,7 @@ export function lintActionRules(loaded: LoadedRules, kinds: ConfiguredKinds): Fi
       ...checkActivityNames(rule, kinds),
       ...checkKindSpelling(rule, kinds),
       ...checkKindFields(rule, fields, new Map()),
-      ...checkRunFacts(rule, kinds),
+      ...checkRunFacts(rule, loaded.rules, kinds),
     ].map((message) => ({
       line: rule.line,
       message,

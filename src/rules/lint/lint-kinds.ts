@@ -1,6 +1,9 @@
 import { BuiltInKind, isMcpKind } from '../../contract/dispatch/kinds.ts';
-import type { ConfiguredKinds } from '../../contract/rules.ts';
+import { listServerReads, type ConfiguredKinds } from '../../contract/rules.ts';
 import { listToolGlobs } from '../../contract/tool-name.ts';
+import { explainUnreadableFact, findUnreadableFact, planRunFacts } from '../../judge/facts/plan.ts';
+import { listFetchable } from '../../judge/facts/source.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { findMeant } from '../../judge/meant-name.ts';
 import { namesTool, type RuleLine } from '../../judge/rule-line.ts';
 import { appliesTo } from './lint-fields.ts';
@@ -62,13 +65,24 @@ export function listKindsOfActivity(line: RuleLine, text: string, kinds: Configu
   );
 }
 
-/** Returns a warning if a rule reads facts about an MCP tool of the runs. */
-export function checkRunFacts(line: RuleLine, { ruled }: ConfiguredKinds): string[] {
-  const fact = line.facts?.[0];
-  const tool = fact && ruled.find((name) => isMcpKind(name) && appliesTo(line, name));
-  if (fact === undefined || tool === undefined) return [];
-  const effect = line.verdict === 'allow' ? 'may never allow it' : 'can stop every call to it';
-  return [
-    `runs don't fetch facts for MCP tools, so ${['context', ...fact].join('.')} is always missing for ${tool}, and this rule ${effect}; only use "input" for that tool`,
-  ];
+/** Returns a warning if a rule needs a fact about an MCP tool that runs can't fetch. */
+export function checkRunFacts(line: RuleLine, rules: RuleSet, kinds: ConfiguredKinds): string[] {
+  for (const tool of kinds.ruled.filter((name) => isMcpKind(name) && appliesTo(line, name))) {
+    const [server = ''] = tool.split('/');
+    const plan = planRunFacts({ rules: { ...rules, lines: [line] } }, tool);
+    const unreadable = plan && findUnreadableFact(plan, listServerReads(server, kinds));
+    if (unreadable !== undefined)
+      return [
+        `${explainUnreadableFact(unreadable, server)}, so ${tool} can't run; add ${unreadable.tool} to that list`,
+      ];
+
+    const fetchable = listFetchable(rules.factSources, server);
+    const missing = line.facts?.find(([name]) => (name === undefined ? !plan : !fetchable.includes(name)));
+    if (missing === undefined) continue;
+    const effect = line.verdict === 'allow' ? 'may never allow it' : 'can stop every call to it';
+    return [
+      `${['context', ...missing].join('.')} is always missing for ${tool}, so this rule ${effect}; fetch it from ${server} under "facts", or only use "input" for that tool`,
+    ];
+  }
+  return [];
 }

@@ -1,37 +1,22 @@
 import { readKnownServer } from '../../config/mcp/files.ts';
-import { MAX_CONTEXT_BYTES } from '../../contract/call/call.ts';
-import { digestOf } from '../../contract/canonical.ts';
 import type { AttemptOutcome } from '../../contract/dispatch/limits.ts';
-import { JsonObject, type Json } from '../../contract/json.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { FactFault, leaveToPerson, type FactProblem } from '../../judge/facts/fault.ts';
-import { gatherFacts, type Fetch } from '../../judge/facts/gather.ts';
+import { FactFault, leaveToPerson } from '../../judge/facts/fault.ts';
 import type { FactPlan } from '../../judge/facts/plan.ts';
 import type { NamedSource } from '../../judge/facts/source.ts';
 import { isToolDenied } from '../../judge/tool-rules.ts';
 import type { FetchOutcome, Greeting, ReadLease } from '../../integrations/mcp/gate.ts';
 import { isReadingTool } from '../../integrations/mcp/judgement.ts';
 import { OUTDATED } from '../../integrations/mcp/results.ts';
+import { fetchPlannedFacts } from '../../rules/fetch/planned-facts.ts';
 import { explainFetchFailure, RETRY_FETCH } from './fetch-problems.ts';
 import { isPaused, NotRead, passBreaker, recordReading } from './reading.ts';
 import type { Exchange } from './session.ts';
-import { identifySubject } from './subjects.ts';
 import { checkUnmarkedFetch } from './unmarked-fetch.ts';
 
-// The limits for one call.
-const MAX_FETCHES = 20;
+// The limit for one call.
 const MAX_SECONDS = 10;
-
-const TOO_MANY: FactProblem = {
-  cause: `the call needs more than ${MAX_FETCHES} fetches`,
-  advice:
-    'If the call lists several items, split it into smaller calls. Otherwise tell the user that a person must first change the rules to fetch less.',
-};
-
-const INVALID_JSON: FactProblem = {
-  cause: "the server's response is nested too deeply, or contains invalid text",
-  advice: leaveToPerson('correct the data on the server, or change the rules to use other fields'),
-};
 
 /** The tool whose call needs facts. */
 export interface CalledTool {
@@ -40,18 +25,8 @@ export interface CalledTool {
   readonly isReading: boolean;
 }
 
-/** Thrown if another changing call holds the subject of a fetch. */
-export class SubjectHeld extends Error {
-  readonly subject: string;
-
-  constructor(subject: string) {
-    super('another call holds the subject');
-    this.subject = subject;
-  }
-}
-
 /** Returns the facts of each plan. A changing call then holds their subjects. Throws {@link FactFault}. */
-export async function fetchFacts(
+export function fetchFacts(
   plans: readonly (FactPlan | undefined)[],
   input: JsonObject,
   called: CalledTool,
@@ -59,29 +34,11 @@ export async function fetchFacts(
 ): Promise<(JsonObject | undefined)[]> {
   const { session, attempt } = exchange;
   const endMs = performance.now() + MAX_SECONDS * 1_000;
-  // A project's file and applied rules often need the same order.
-  const started = new Map<string, Promise<Json>>();
-  let hasEnded = false;
-
-  const fetch: Fetch = async (source, given) => {
-    // After one fetch has failed, its siblings must not take subjects that no one would release.
-    if (hasEnded) throw new Error('the call needs no more facts');
-    if (!JsonObject.safeParse(given).success) throw new FactFault(source, INVALID_JSON);
-    const key = digestOf([source.tool, given]);
-    const known = started.get(key);
-    if (known !== undefined) return known;
-    if (started.size >= MAX_FETCHES) throw new FactFault(source, TOO_MANY);
-    const subject = identifySubject(`${called.target.name}/${source.tool}`, given);
-    if (!called.isReading && !session.shared.subjects.take(subject, attempt)) throw new SubjectHeld(subject);
-    const value = fetchOne({ source, input: given, endMs }, called, exchange);
-    started.set(key, value);
-    return value;
-  };
-  try {
-    return await Promise.all(plans.map(async (plan) => plan && checkKept(await gatherFacts(plan, input, fetch), plan)));
-  } finally {
-    hasEnded = true;
-  }
+  return fetchPlannedFacts(plans, input, {
+    server: called.target.name,
+    fetchOne: (source, given) => fetchOne({ source, input: given, endMs }, called, exchange),
+    takeSubject: called.isReading ? undefined : (subject) => session.shared.subjects.take(subject, attempt),
+  });
 }
 
 interface OneFetch {
@@ -142,21 +99,5 @@ function limitTime(outcome: Promise<FetchOutcome>, ms: number): Promise<FetchOut
     const giveUp = (detail: string): void => resolve({ failure: 'no answer', detail });
     const timer = setTimeout(giveUp, ms, `the fetches of a call may take ${MAX_SECONDS} s`);
     void outcome.then(resolve, (error: unknown) => giveUp(errorMessage(error))).finally(() => clearTimeout(timer));
-  });
-}
-
-/** Fetched facts are stored like those of `govern`, and so have the same limits. */
-function checkKept(facts: JsonObject, { sources }: FactPlan): JsonObject {
-  const sizes = Object.entries(sources).map(([name, source]) => {
-    const fact = { [name]: facts[name] ?? null };
-    if (!JsonObject.safeParse(fact).success) throw new FactFault({ ...source, name }, INVALID_JSON);
-    return { source: { ...source, name }, bytes: Buffer.byteLength(JSON.stringify(fact)) };
-  });
-  const total = sizes.reduce((sum, { bytes }) => sum + bytes, 0);
-  if (total <= MAX_CONTEXT_BYTES) return facts;
-  const { source } = sizes.reduce((largest, each) => (each.bytes > largest.bytes ? each : largest));
-  throw new FactFault(source, {
-    cause: `the rules use ${Math.ceil(total / 1_024)} KB of facts for this call, and the limit is ${MAX_CONTEXT_BYTES / 1_024} KB`,
-    advice: leaveToPerson(`change the rules to use smaller fields of context.${source.name}, or to fetch less`),
   });
 }

@@ -9,7 +9,7 @@ import type { AllowedCallCounter } from '../agent-calls/allowed-calls.ts';
 import type { PageEvent } from '../log.ts';
 import type { OpenCalls } from './open-calls.ts';
 import type { OutcomeRecorder } from './recorder.ts';
-import type { SubjectLocks } from './subjects.ts';
+import type { SubjectLocks } from '../../rules/fetch/subjects.ts';
 
 export interface McpOptions {
   readonly store: Store;

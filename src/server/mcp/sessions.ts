@@ -9,7 +9,7 @@ import { OpenCalls } from './open-calls.ts';
 import { servePipe } from './pipes.ts';
 import { OutcomeRecorder } from './recorder.ts';
 import type { McpOptions, McpShared } from './session.ts';
-import { SubjectLocks } from './subjects.ts';
+import { SubjectLocks } from '../../rules/fetch/subjects.ts';
 
 /** The MCP sessions of this process. */
 export interface McpSessions extends Pick<HttpSessions, 'answer'> {

@@ -12,7 +12,7 @@ import { judgeCall, judgeInTime, weighParts } from '../../integrations/coding-ju
 import { toCodedReason } from '../../judge/grounds.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { predictRunTool } from '../../integrations/coding-judge/run-call.ts';
-import { judgeServerCall } from '../../integrations/coding-judge/server-call.ts';
+import { judgeServerCall, selectFacts } from '../../integrations/coding-judge/server-call.ts';
 import { judgeTool, weighTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { findWrappedTool, type Machine } from '../../integrations/mcp/wrapped-tool.ts';
 import { explainSkippedRules } from '../../judge/skipped-rules.ts';
@@ -59,12 +59,19 @@ export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, mac
   if (!isForCodingAgents(sort)) {
     const read = createTrialReader(kinds ?? NO_KINDS)(tool, input ?? {});
     const { runTool } = read;
-    if (runTool && context)
-      return { field: 'facts', problem: "Runs don't fetch facts for MCP tools. Leave this empty." };
-    const [call, faults] = [{ tool, input: read.input, context }, source?.faults ?? undefined];
+    const facts = runTool
+      ? selectFacts(context ?? {}, listFetchable(loaded.rules.factSources, runTool.server))
+      : { context };
+    const [call, faults] = [{ tool, input: read.input, ...facts }, source?.faults ?? undefined];
     const verdict = toVerdict(
       runTool
-        ? predictRunTool(runTool, read.input, { ...loaded, faults }, () => createPlace(runTool.folder, mayReadFiles))
+        ? predictRunTool(
+            runTool,
+            read.input,
+            { ...loaded, faults },
+            () => createPlace(runTool.folder, mayReadFiles),
+            context,
+          )
         : judgeTool(call, { ...loaded, faults }),
     );
     if (faults !== undefined) return verdict;

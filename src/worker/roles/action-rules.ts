@@ -28,9 +28,9 @@ function listGoverned({ config: { ruled, mcpServers } }: RoleOptions): string[] 
 }
 
 function addServerJudge<Rules extends ActionRules>(rules: Rules, { config, host }: RoleOptions): Rules {
-  const judgeServerTool: ActionRules['judgeServerTool'] = (name, input, loaded) => {
+  const judgeServerTool: ActionRules['judgeServerTool'] = (name, input, loaded, facts) => {
     const tool = findRunTool(name, config, host);
-    return tool && judgeRunTool(tool, input, loaded);
+    return tool && judgeRunTool(tool, input, loaded, undefined, facts);
   };
   return { ...rules, judgeServerTool };
 }

@@ -11,7 +11,11 @@ const NO_EXECUTOR = 'No executor answered. Start one with: mandate worker --role
 export async function reportRefusedRead(
   agent: AgentRecord,
   tool: string,
-  { refusal, reason = NO_EXECUTOR }: Pick<RefusedRead, 'refusal'> & { readonly reason?: string },
+  {
+    refusal,
+    reason = NO_EXECUTOR,
+    fetchFailure,
+  }: Pick<RefusedRead, 'refusal' | 'fetchFailure'> & { readonly reason?: string },
   store: Store,
 ): Promise<void> {
   switch (refusal) {
@@ -21,6 +25,9 @@ export async function reportRefusedRead(
     case 'needs_approval':
     case 'has_budget':
       return reportService(agent, {}, store);
+    case 'facts_unavailable':
+      await reportService(agent, {}, store);
+      return fetchFailure === 'error' ? undefined : reportServer(agent, tool, reason, store);
     case 'unavailable':
     case 'no_executor':
       return reportServer(agent, tool, reason, store);

@@ -23,7 +23,7 @@ export function readToolOutcome(
 ): ExecutionResult {
   if (needsInput(answer)) throw new Error("The tool has asked for input, which Mandate can't give.");
   const reported = findToolError(server, answer) ?? readErrorResult(answer);
-  const error = reported ?? (server.errors?.length === 0 ? undefined : findApparentError(answer));
+  const error = reported ?? guessToolError(server, answer);
   if (error === undefined) {
     if (!isRecord(answer.rpc.result)) throw new Error('The server has answered without a result.');
     return { happened: readReceipt(answer) };
@@ -57,6 +57,15 @@ export function findToolError({ errors = [] }: RunServer, answer: Packet): strin
   return marked.includes(text) || isDeepStrictEqual(parseContent(marked), details)
     ? marked
     : `${marked} ${text}`.trim();
+}
+
+/** Returns the text of an answer that is an error, or looks like one. */
+export function findAnyError(server: RunServer, answer: Packet): string | undefined {
+  return findToolError(server, answer) ?? readErrorResult(answer) ?? guessToolError(server, answer);
+}
+
+function guessToolError({ errors }: RunServer, answer: Packet): string | undefined {
+  return errors?.length === 0 ? undefined : findApparentError(answer);
 }
 
 /** Returns a result as a model reads it. */

@@ -1,6 +1,17 @@
 import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.ts';
-import type { OwnedCall, ToolObstacle, ToolServers, ToolSession } from '../../../kinds/tool-servers.ts';
+import type {
+  FetchedFact,
+  OwnedCall,
+  RunFetch,
+  ToolObstacle,
+  ToolServers,
+  ToolSession,
+} from '../../../kinds/tool-servers.ts';
+import type { ReadBreakers } from '../../../rules/fetch/breakers.ts';
+import { SubjectLocks } from '../../../rules/fetch/subjects.ts';
 import { SessionCalls, waitAtMost } from './calls.ts';
+import { fetchInSession } from './fact-call.ts';
+import { FactSessions } from './fact-sessions.ts';
 import { OwnSessions, type IsNeeded } from './own-sessions.ts';
 import { ServerSession, type SessionHost } from './session.ts';
 
@@ -10,18 +21,24 @@ const CHECK_MS = 3_000;
 export interface PoolOptions extends SessionHost {
   readonly executorId: string;
   readonly maxSessions: number;
+  readonly limits?: ReadBreakers['limits'];
 }
 
 /** The MCP servers of one executor. Each has a shared session for checks, which a stateless server's calls use too. */
 export class RunServerPool implements ToolServers {
   readonly executorId: string;
+  readonly subjects = new SubjectLocks();
   private readonly shared: ReadonlyMap<string, ServerSession>;
   private readonly own: OwnSessions;
+  private readonly forFacts: FactSessions;
+  private readonly breakers: ReadBreakers;
 
-  constructor(servers: readonly RunServer[], { executorId, maxSessions, ...host }: PoolOptions) {
+  constructor(servers: readonly RunServer[], { executorId, maxSessions, limits, ...host }: PoolOptions) {
     this.executorId = executorId;
     this.shared = new Map(servers.map((server) => [server.name, new ServerSession(server, host)]));
     this.own = new OwnSessions((server) => new ServerSession(server, host, true), maxSessions);
+    this.forFacts = new FactSessions((server) => new ServerSession(server, host), maxSessions);
+    this.breakers = { breakers: new Map(), limits };
   }
 
   /** Starts the servers in the background, so that the first plan doesn't wait for them. */
@@ -31,10 +48,12 @@ export class RunServerPool implements ToolServers {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.own.closeAll(), ...[...this.shared.values()].map((session) => session.close())]);
+    const shared = [...this.shared.values()].map((session) => session.close());
+    await Promise.all([this.own.closeAll(), this.forFacts.closeAll(), ...shared]);
   }
 
   closeUnneeded(isNeeded: IsNeeded): Promise<void> {
+    this.forFacts.closeIdle();
     return this.own.closeUnneeded(isNeeded);
   }
 
@@ -65,6 +84,20 @@ export class RunServerPool implements ToolServers {
 
   joinOwn(call: OwnedCall): ToolSession | ToolObstacle {
     return this.own.join(this.getShared(call.server).server, call);
+  }
+
+  listReads(server: string): readonly string[] {
+    return this.getShared(server).server.read;
+  }
+
+  async fetchFact(fetch: RunFetch): Promise<FetchedFact> {
+    const shared = this.getShared(fetch.server);
+    const { server } = shared;
+    // A remote server may have been redeployed with sessions.
+    if (server.url !== undefined && !server.stateless)
+      await waitAtMost(shared.listTools(), fetch.endMs - Date.now(), []);
+    const send = (session: ServerSession): Promise<FetchedFact> => fetchInSession(session, fetch, this.breakers);
+    return this.isStateless(server.name) ? send(shared) : this.forFacts.use(server, fetch.owner, send);
   }
 
   private getShared(name: string): ServerSession {

@@ -5,6 +5,7 @@ import type { JsonObject } from '../../../contract/json.ts';
 import type { ToolObstacle } from '../../../kinds/tool-servers.ts';
 import { explainLostSession } from '../../../policy/agent/session-text.ts';
 import { readToolPages } from '../catalog.ts';
+import { createFetchRequest } from '../fetch.ts';
 import { PIN_COMMAND, readPinnedTool } from '../kinds/pins.ts';
 import { describeHttpStatus, type NoAnswer } from '../link.ts';
 import { answerWith, createOwnRequest, isRequest, RPC_CODES, type Packet } from '../message.ts';
@@ -141,8 +142,25 @@ export class ServerSession {
       return { cause: 'refused', reason };
     }
     const request = createOwnRequest('tools/call', { name, arguments: input, ...this.introduction?.envelope });
-    const schema = readPinnedTool(this.server, name).inputSchema;
+    return this.send(request, readPinnedTool(this.server, name).inputSchema, timeoutSeconds, beginByMs);
+  }
 
+  /** Like {@link call}, for arguments that the rules have built. */
+  fetch(name: string, input: JsonObject, timeoutSeconds: number): Promise<Packet | ToolObstacle | LostAnswer> {
+    const schema = readPinnedTool(this.server, name).inputSchema;
+    return this.send(createFetchRequest(name, input, schema, this.introduction?.envelope), schema, timeoutSeconds);
+  }
+
+  close(): Promise<void> {
+    return this.upstream.close();
+  }
+
+  private async send(
+    request: Packet,
+    schema: JsonObject,
+    timeoutSeconds: number,
+    beginByMs?: number,
+  ): Promise<Packet | ToolObstacle | LostAnswer> {
     // Nothing may be awaited between this check and the request, which takes the current connection at once.
     if (this.isLost) return this.explainLoss();
     const { generation } = this;
@@ -159,10 +177,6 @@ export class ServerSession {
     this.sent.delete(request);
     const obstacle = await this.explainUnsent(refusal, generation);
     return obstacle.cause === 'refused' && 'rpc' in answer ? answer : obstacle;
-  }
-
-  close(): Promise<void> {
-    return this.upstream.close();
   }
 
   /** Only a connection or a login that has failed, or the status 429, lets a call be sent again. */

@@ -9,9 +9,9 @@ const TEXTS = ['to', 'fault', 'until', 'error', 'says', 'tenant', 'path', 'sql']
 const FIELDS = { ...Object.fromEntries(TEXTS.map((name) => [name, { type: 'string' }])), amount: { type: 'number' } };
 
 /** Gives the bank in a folder tools that declare their arguments. `more` adds fields to each. */
-export function declareTools(folder: string, more: object = {}) {
+export function declareTools(folder: string, more: object = {}, moreTools: string[] = []) {
   const inputSchema = { type: 'object', properties: { ...FIELDS, ...more } };
-  const tools = ['pay', 'file', 'note', 'book', 'hold'].map((name) => ({
+  const tools = ['pay', 'file', 'note', 'book', 'hold', ...moreTools].map((name) => ({
     name,
     description: `Calls ${name}.`,
     inputSchema,
@@ -21,8 +21,8 @@ export function declareTools(folder: string, more: object = {}) {
 }
 
 /** Declares the tools, and pins them for the server `bank`. */
-export function pinBank(folder: string, more: object = {}): void {
-  const pins = declareTools(folder, more).map(({ name, ...pinned }) => [`bank/${name}`, pinned]);
+export function pinBank(folder: string, more: object = {}, moreTools: string[] = []): void {
+  const pins = declareTools(folder, more, moreTools).map(({ name, ...pinned }) => [`bank/${name}`, pinned]);
   writeFileSync(path.join(folder, PINS_FILE), JSON.stringify(Object.fromEntries(pins)));
 }
 

@@ -16,6 +16,9 @@ extends: built-in
 allow: [{ tool: bank/note }]
 ask: [{ tool: bank/hold, when: "has(input.to)" }]
 `;
+const withFact = (fetched: string) => `${RULES}facts: { account: { fetch: ${fetched}, with: { to: input.to } } }
+deny: [{ tool: bank/note, when: context.account.isFrozen }]
+`;
 const DROP = { sql: 'DROP TABLE invoices' };
 // The verdicts of a run. `hold` is a read.
 const CALLS = [
@@ -36,11 +39,11 @@ const world = new Bank();
 const write = (name: string, text: string) => writeFileSync(path.join(world.folder, name), text);
 
 beforeAll(async () => {
-  const bank = { command: [...BANK_COMMAND, 'books'], read: ['hold'], actions: ['pay', 'note'] };
+  const bank = { command: [...BANK_COMMAND, 'books'], read: ['hold', 'get_account'], actions: ['pay', 'note'] };
   await world.open({ config: { mcp: { bank } }, roles: [] });
   write('mandate.rules.yaml', RULES);
   mkdirSync(path.join(world.folder, 'books'));
-  pinBank(world.folder);
+  pinBank(world.folder, {}, ['get_account']);
   await world.mandate.work(['worker', 'executor']);
   await world.startWorker();
 });
@@ -90,10 +93,41 @@ describe('a rules file', () => {
     expect(exitCode).toBe(0);
   });
 
-  it('fails a test with facts', async () => {
-    const { all } = await check(`${RULES}tests: [{ tool: bank/note, context: { a: 1 }, expect: allow }]`);
+  it('passes tests with the facts that a run fetches, and fails one with others', async () => {
+    const tests = [
+      { tool: 'bank/note', input: { to: 'ana' }, context: { account: { isFrozen: true } }, expect: 'deny' },
+      { tool: 'bank/note', input: { to: 'ana' }, context: { account: { isFrozen: false } }, expect: 'allow' },
+      { tool: 'bank/note', context: { a: 1 }, expect: 'allow' },
+    ];
+    const { all } = await check(`${withFact('get_account')}tests: ${JSON.stringify(tests)}`);
 
-    expect(all).toContain('bank/note never has this context');
+    expect(all).toContain('"facts" does not fetch context.a for bank/note');
+    expect(all).toContain('2 of 3 tests passed');
+  });
+
+  it.each([
+    ['get_account', true, 'deny'],
+    ['get_account', false, 'allow'],
+    ['balance', false, 'deny'],
+  ])('with a fact from %s and isFrozen %s, gets %s from judge', async (fetched, isFrozen, verdict) => {
+    write('next.yaml', withFact(fetched));
+    const context = JSON.stringify({ account: { isFrozen } });
+    const options = ['--context', context, '--rules', 'next.yaml', '--json'];
+    const { stdout } = await run('judge', '--tool', 'bank/note', '{"to": "ana"}', ...options);
+
+    expect(JSON.parse(stdout).verdict).toBe(verdict);
+  });
+
+  it.each([
+    ['get_account', /^(?!.*mandate\.rules\.yaml:)/],
+    ['balance', /add balance to that list/],
+    ['shop/get_account', /context.account.isFrozen is always missing for bank\/note/],
+  ])('with a fact from %s, gets the report %s from check', async (fetched, warning) => {
+    write('pipeline.yaml', '{ name: pay, workflow: oncall, objective: Pay., actions: [bank/note], approvers: [ana] }');
+    write('mandate.rules.yaml', withFact(fetched).replace('tool: bank/note, when', 'tool: note, when'));
+    const { all } = await run('check', 'pipeline.yaml').finally(() => write('mandate.rules.yaml', RULES));
+
+    expect(all).toMatch(warning);
   });
 
   it('gets a warning from check about a misspelled tool', async () => {
@@ -110,7 +144,7 @@ describe('a rules file', () => {
     write('mandate.rules.yaml', RULES + facts);
     const { all } = await run('rules').finally(() => write('mandate.rules.yaml', RULES));
 
-    expect(all.match(/Warning: \S+ .{21}/g)).toEqual([expect.stringContaining("runs don't fetch fact")]);
+    expect(all.match(/Warning: \S+ .{21}/g)).toEqual([expect.stringContaining('the fact "account" ne')]);
   });
 
   it('is listed with its reads and the built-in rules', async () => {
@@ -119,7 +153,9 @@ describe('a rules file', () => {
     const html = await (await page.get('/rules/actions', await page.signIn('olga'))).text();
     const { all } = await run('rules');
 
-    expect(all).toContain('Action kinds with these rules: bank/pay, bank/note. Reads with these rules: bank/hold.');
+    expect(all).toContain(
+      'Action kinds with these rules: bank/pay, bank/note. Reads with these rules: bank/hold, bank/get_account.',
+    );
     expect(all).not.toContain('Warning');
     expect(html).toMatch(/\d+ built-in rules/);
   });

@@ -1,0 +1,62 @@
+import type { AttemptOutcome } from '../../../contract/dispatch/limits.ts';
+import type { FailedFetch, FetchedFact, RunFetch, ToolObstacle } from '../../../kinds/tool-servers.ts';
+import { assessRead } from '../../../policy/agent/read-health.ts';
+import { passReadBreaker, recordInReadBreaker, type ReadBreakers } from '../../../rules/fetch/breakers.ts';
+import { readFetchAnswer } from '../fetch.ts';
+import type { FetchFailure } from '../gate.ts';
+import { findAnyError } from './answer.ts';
+import { waitAtMost } from './calls.ts';
+import type { ServerSession } from './session.ts';
+
+type Rated = readonly [FetchedFact, AttemptOutcome];
+
+/** Calls a tool for the rules, unless its circuit breaker is open. */
+export async function fetchInSession(
+  session: ServerSession,
+  fetch: RunFetch,
+  breakers: ReadBreakers,
+): Promise<FetchedFact> {
+  const name = `${fetch.server}/${fetch.tool}`;
+  const lease = passReadBreaker(breakers, name);
+  if ('openSeconds' in lease)
+    return { cause: 'busy', reason: `${name} has failed repeatedly, so its circuit breaker is open` };
+  const [fetched, outcome] = await send(session, fetch, name);
+  recordInReadBreaker(breakers, name, lease, outcome);
+  return fetched;
+}
+
+async function send(session: ServerSession, { server, tool, input, endMs }: RunFetch, name: string): Promise<Rated> {
+  const obstacle = await waitAtMost<ToolObstacle | 'late' | undefined>(
+    session.verifyTool(tool),
+    endMs - Date.now(),
+    'late',
+  );
+  // It keeps starting, and the next try finds it.
+  if (obstacle === 'late') return [{ cause: 'busy', reason: `the MCP server ${server} isn't ready yet` }, 'waiting'];
+  const silent: Rated = [{ cause: 'busy', reason: `the MCP server ${server} didn't answer in time` }, 'failure'];
+  if (obstacle?.cause === 'busy') return silent;
+  // Nothing has been fetched, so this reason has no facts. An open breaker would hide it.
+  if (obstacle !== undefined)
+    return [{ cause: 'down', reason: `${name} is unavailable. ${obstacle.reason}` }, 'waiting'];
+
+  const leftMs = Math.max(endMs - Date.now(), 1);
+  const answer = await waitAtMost(session.fetch(tool, input, Math.ceil(leftMs / 1_000)), leftMs, undefined);
+  if (answer === undefined) return silent;
+  if ('cause' in answer) {
+    const isRefused = answer.cause === 'down' || answer.cause === 'refused';
+    return isRefused ? [{ cause: 'down', reason: `the MCP server refused the call to ${name}` }, 'waiting'] : silent;
+  }
+  const read = readFetchAnswer(answer, findAnyError(session.server, answer));
+  // An error that the server sends shows that it works.
+  return ['value' in read ? read : explainAnswer(read, name), 'success'];
+}
+
+function explainAnswer({ failure, detail = '' }: FetchFailure, name: string): FailedFetch {
+  if (failure === 'input') return { cause: 'down', reason: `${name} asked for input, which Mandate can't give` };
+  if (failure === 'no text') return { cause: 'error', reason: `${name} returned neither text nor structured content` };
+  // Only this detail is in Mandate's own words.
+  if (failure === 'too large') return { cause: 'error', reason: `the response of ${name} is too large (${detail})` };
+  const health = assessRead({ outcome: 'failed', reason: detail, isToolError: true });
+  const cause = health === 'served' || health === 'unclear' ? 'error' : 'down';
+  return { cause, reason: `${name} returned an error, or a result that looks like one` };
+}

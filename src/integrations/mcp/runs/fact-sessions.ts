@@ -1,0 +1,73 @@
+import type { RunServer } from '../../../contract/dispatch/mcp-server.ts';
+import type { FetchedFact } from '../../../kinds/tool-servers.ts';
+import type { ServerSession } from './session.ts';
+
+// A waiting action is tried at least once a minute. A server that starts slowly must still be there for that try.
+const MAX_IDLE_MS = 90_000;
+
+interface FactSession {
+  readonly session: ServerSession;
+  users: number;
+  lastUseMs: number;
+}
+
+/**
+ * The sessions in which an executor fetches facts from servers that may remember things. Each agent of a run has its
+ * own, because even a read can select an account. They have their own limit, or plans could leave no room for their facts.
+ */
+export class FactSessions {
+  private readonly held = new Map<string, FactSession>();
+  private readonly closing = new Set<Promise<unknown>>();
+  private readonly open: (server: RunServer) => ServerSession;
+  private readonly limit: number;
+
+  constructor(open: (server: RunServer) => ServerSession, limit: number) {
+    this.open = open;
+    this.limit = limit;
+  }
+
+  async use(
+    server: RunServer,
+    owner: string,
+    fetch: (session: ServerSession) => Promise<FetchedFact>,
+  ): Promise<FetchedFact> {
+    const key = JSON.stringify([owner, server.name]);
+    if (!this.held.has(key) && !this.makeRoom())
+      return { cause: 'busy', reason: `the executor has no free session (MANDATE_MAX_MCP_SESSIONS is ${this.limit})` };
+    const held = this.held.get(key) ?? { session: this.open(server), users: 0, lastUseMs: 0 };
+    this.held.set(key, held);
+    held.users += 1;
+    try {
+      return await fetch(held.session);
+    } finally {
+      held.users -= 1;
+      held.lastUseMs = Date.now();
+    }
+  }
+
+  closeIdle(): void {
+    for (const [key, held] of this.listUnused()) if (Date.now() - held.lastUseMs >= MAX_IDLE_MS) this.close(key, held);
+  }
+
+  async closeAll(): Promise<void> {
+    for (const [key, held] of this.held) this.close(key, held);
+    await Promise.all(this.closing);
+  }
+
+  private makeRoom(): boolean {
+    if (this.held.size < this.limit) return true;
+    const [oldest] = this.listUnused().toSorted(([, one], [, other]) => one.lastUseMs - other.lastUseMs);
+    if (oldest !== undefined) this.close(...oldest);
+    return oldest !== undefined;
+  }
+
+  private listUnused(): [string, FactSession][] {
+    return [...this.held].filter(([, { users }]) => users === 0);
+  }
+
+  private close(key: string, { session }: FactSession): void {
+    this.held.delete(key);
+    const closed: Promise<unknown> = session.close().finally(() => this.closing.delete(closed));
+    this.closing.add(closed);
+  }
+}
