@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ApplicationFailure, Context } from '@temporalio/activity';
 import { requireAgentRecord } from '../../agent-runtime/agent-record.ts';
 import { Redirections } from '../../agent-runtime/clarified-plans.ts';
+import { namesSubject } from '../../contract/dispatch/subject.ts';
 import { TASK_QUEUES, turnWorkflowId } from '../../contract/ids.ts';
 import { newId } from '../../lib/new-id.ts';
 import { describeWorkflow } from '../../lib/read-workflows.ts';
@@ -37,6 +38,7 @@ import { isReadHeld } from '../agent/workflow/reads.ts';
 // Most rechecks end within this time, and so spare the plan a retry. The activity that opens a turn has 10 seconds.
 const WATCH_MS = 5_000;
 const FIRST_LOOK_MS = 20;
+const RECENT_TOOL_PAUSES = 100;
 
 type Change = (changing: AgentLifecycle) => void;
 
@@ -75,10 +77,10 @@ async function findNext(id: string, agent: AgentRecord, current: CurrentStep, st
   }
   if (recheck?.status === 'reading') return awaitReads(id, agent, current, recheck, store);
   // A whole pause may fit into the agent's turn.
-  const lastPauseAt = await findLastPause(agent, store);
-  const isCurrent = recheck?.status !== 'outdated' && recheck?.lastPauseAt === lastPauseAt;
+  const lastPause = await markPauses(agent, current.step.action.kind, store);
+  const isCurrent = recheck?.status !== 'outdated' && recheck?.lastPause === lastPause;
   if (recheck === undefined || !isCurrent || isTooOld(recheck, nowMs))
-    return (changing) => startReading(changing, { id: newId(), sinceMs: nowMs, lastPauseAt });
+    return (changing) => startReading(changing, { id: newId(), sinceMs: nowMs, lastPause });
   // The next attempt stops the plan.
   if (await new Redirections(agent, store, undefined).hasNewPlans()) retryLater('The agent has new instructions.');
   if (recheck.status === 'passed') return 'nothing';
@@ -101,13 +103,22 @@ async function hasLostTurn(id: string, { workflowTurn }: AgentRecord): Promise<b
   return (await describeWorkflow(Context.current().client.workflow, next)) !== undefined;
 }
 
-function findLastPause({ spec }: AgentRecord, store: Store): Promise<string | undefined> {
-  return store.recovery.findLatestChange([
+/** Returns a mark that changes whenever a pause of the agent, or of an action of this kind, has ended. */
+async function markPauses({ spec }: AgentRecord, kind: string, store: Store): Promise<string> {
+  const agentId = spec.stage.agent.id;
+  const changedAt = await store.recovery.findLatestChange([
     { kind: 'stop' },
     { kind: 'pause', target: { scope: 'executors' } },
     { kind: 'pause', target: { scope: 'run', run: spec.runId } },
-    { kind: 'pause', target: { scope: 'agent', agent: spec.stage.agent.id } },
+    { kind: 'pause', target: { scope: 'agent', agent: agentId } },
   ]);
+  // A pause can name its tools with a pattern, so it can't be looked up by its target.
+  const latest = { beforePosition: Number.MAX_SAFE_INTEGER, limit: RECENT_TOOL_PAUSES };
+  const resumed = (await store.ledger.listEntries({ type: 'limits.resumed', ...latest })).find(
+    ({ agent, body: { tool } }) =>
+      (agent ?? agentId) === agentId && (typeof tool !== 'string' || namesSubject(tool, kind)),
+  );
+  return `${changedAt ?? ''}/${resumed?.position ?? ''}`;
 }
 
 async function awaitReads(
@@ -132,9 +143,10 @@ async function awaitReads(
     retry: { initialInterval: '1 second', maximumInterval: '1 minute' },
   });
   const untilMs = Math.min(recheck.sinceMs, Date.now()) + WATCH_MS;
-  for (let lookMs = FIRST_LOOK_MS; Date.now() < untilMs; lookMs *= 1.3) {
+  for (let lookMs = FIRST_LOOK_MS; ; lookMs *= 1.3) {
     await sleep(lookMs);
     if (!isReadingDue(await requireAgentRecord(id, store), recheck.id)) return () => undefined;
+    if (Date.now() >= untilMs) break;
   }
   return retryLater(stall?.message ?? "An executor is repeating the agent's reads.");
 }

@@ -6,9 +6,12 @@ import { isRechecking, withdrawApprovedPlan } from '../../policy/plan/recheck.ts
 import { keepPlan, NO_PLAN_LEFT } from '../../policy/plan/recheck-turn.ts';
 import { mayReplan } from '../../policy/plan/replan.ts';
 import type { Store } from '../../store/open.ts';
+import { isRecord } from '../../values/own-value.ts';
 import type { WorkflowEvent } from '../agent/workflow/read-event.ts';
 import type { IdentifiedSender } from '../agent/workflow/sender.ts';
 import { TOO_LATE } from './record-step.ts';
+
+const HARMLESS: readonly unknown[] = ['keep_plan', 'usage', 'heartbeat', 'output', 'confidence', 'error'];
 
 interface Answered {
   readonly answer: EventAnswer;
@@ -26,16 +29,16 @@ export async function recordKeeping(
 }
 
 /**
- * Withdraws the approved plan if an event of its recheck goes against it. `event` is missing if it was malformed.
+ * Withdraws the approved plan if an event of its recheck goes against it. `event` is missing if `given` was malformed.
  * Returns an answer if the event needs no further handling. Safe to repeat.
  */
 export async function withdrawForEvent(
-  event: WorkflowEvent | undefined,
+  { given, event }: { readonly given: unknown; readonly event: WorkflowEvent | undefined },
   { id, turnNumber, eventKey }: IdentifiedSender,
   before: AgentRecord,
   { agents }: Pick<Store, 'agents'>,
 ): Promise<Answered | undefined> {
-  if (!isRechecking(before) || !goesAgainstPlan(event)) return undefined;
+  if (!isRechecking(before) || !(event ? goesAgainstPlan(event) : mayGoAgainstPlan(given))) return undefined;
   const isRefused = event?.type === 'proposal' && !mayReplan(before);
   const agent = await agents.update(id, (changing) => {
     if (isTurnOpen(changing.agent, turnNumber)) withdrawApprovedPlan(changing);
@@ -44,8 +47,13 @@ export async function withdrawForEvent(
   return isRefused ? { answer: isTurnOpen(agent, turnNumber) ? NO_PLAN_LEFT : TOO_LATE, agent } : undefined;
 }
 
-/** Even an attempt that is refused shows that the agent wants something else, and a malformed event may be one. */
-function goesAgainstPlan(event: WorkflowEvent | undefined): boolean {
-  if (event === undefined || event.type === 'proposal' || event.type === 'clear_plan') return true;
+/** Even an attempt that is refused shows that the agent wants something else. */
+function goesAgainstPlan(event: WorkflowEvent): boolean {
+  if (event.type === 'proposal' || event.type === 'clear_plan') return true;
   return event.type === 'finding' && (event.category === QUESTION || event.category === UNFINISHED);
+}
+
+/** A malformed event may be such an attempt, unless its type rules that out. */
+function mayGoAgainstPlan(given: unknown): boolean {
+  return !(isRecord(given) && HARMLESS.includes(given['type']));
 }

@@ -8,7 +8,8 @@ import { newId } from '../../lib/new-id.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { fitIntoPlan, hasChanged } from '../../policy/plan/kept-reads.ts';
 import { findCurrentStep, stopPlan } from '../../policy/plan/progress.ts';
-import { changeRecheck, isReadingDue, passUnchanged, recordDifferences } from '../../policy/plan/recheck.ts';
+import { isReadingDue, passUnchanged, recordDifferences } from '../../policy/plan/recheck.ts';
+import { noteObstacle } from '../../policy/plan/recheck-wait.ts';
 import type { Differences } from '../../policy/plan/state.ts';
 import { describeChanges } from '../../policy/read-diff/describe-changes.ts';
 import type { ToolReadDeps } from '../agent/workflow/reads.ts';
@@ -57,7 +58,7 @@ async function repeatReads(
 
   const pairs = await readAgain(known.reads, { agentId, recheckId, agent, signal }, deps);
   if ('reason' in pairs) {
-    await save((changing) => changeRecheck(changing, { obstacle: pairs }));
+    await save((changing) => noteObstacle(changing, pairs));
     throw ApplicationFailure.create({ message: pairs.reason, category: 'BENIGN' });
   }
   const changed = pairs.filter(([before, now]) => hasChanged(before, now));

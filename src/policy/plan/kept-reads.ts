@@ -55,17 +55,28 @@ export function groupBySession(reads: readonly KeptRead[]): KeptRead[][] {
 
 /**
  * Keeps the latest answer to each call. An answer can depend on the earlier calls of its session, such as one that
- * selects an account, so a session is only dropped as a whole.
+ * selects an account, so a session is only dropped as a whole, and only if a later one began with the same calls.
  */
 function omitOutdated(reads: readonly KeptRead[]): KeptRead[] {
-  const laterCalls = new Set<string>();
+  const laterBeginnings = new Set<string>();
   const outdated = new Set<KeptRead>();
   for (const group of groupBySession(reads).toReversed()) {
-    const calls = group.map(({ tool, input }) => input && digestOf([tool, input]));
-    if (calls.every((call) => call !== undefined && laterCalls.has(call))) for (const read of group) outdated.add(read);
-    for (const call of calls) if (call !== undefined) laterCalls.add(call);
+    const beginnings = digestBeginnings(group);
+    const whole = beginnings[group.length - 1];
+    if (whole !== undefined && laterBeginnings.has(whole)) for (const read of group) outdated.add(read);
+    for (const beginning of beginnings) laterBeginnings.add(beginning);
   }
   return reads.filter((read) => !outdated.has(read));
+}
+
+/** Returns a digest of the first call, one of the first two, and so on, up to a call whose arguments weren't kept. */
+function digestBeginnings(session: readonly KeptRead[]): string[] {
+  const digests: string[] = [];
+  for (const { tool, input } of session) {
+    if (input === undefined) break;
+    digests.push(digestOf([digests.at(-1) ?? '', tool, input]));
+  }
+  return digests;
 }
 
 function selectFitting(reads: readonly KeptRead[], measure: (read: KeptRead) => number, limit: number): Set<KeptRead> {

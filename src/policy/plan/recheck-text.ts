@@ -25,7 +25,7 @@ export function describeKept(reason: string): string {
   return `The agent kept its plan, and said: ${quoteAgent(reason)}`;
 }
 
-export function explainWithdrawal(found: Differences, isReturned: boolean): string {
+export function explainWithdrawnPlan(found: Differences, isReturned: boolean): string {
   const decision = isReturned ? "The agent didn't confirm the plan" : 'The agent decided against the plan';
   return `${describeChanged(found)} ${decision}, so none of it ran.`;
 }

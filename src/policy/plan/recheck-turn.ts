@@ -24,7 +24,7 @@ const KEPT: EventAnswer = {
 };
 const NOTHING_TO_KEEP = 'A plan can only be kept in a turn that shows how your reads have changed.';
 const ALREADY_WITHDRAWN =
-  "This turn has already withdrawn the plan, by clearing it or by calling an action's tool. If steps should still run, add them all to the new plan.";
+  "This turn has already withdrawn the plan, for example by clearing it or by calling an action's tool. If steps should still run, add them all to the new plan.";
 
 export const NO_PLAN_LEFT = refuse(
   "The approved plan is withdrawn, and this stage allows no further one. Call no other action's tool, and reply with what has changed.",

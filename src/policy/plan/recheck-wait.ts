@@ -3,7 +3,8 @@ import type { AgentRecord, Stall } from '../agent/record.ts';
 import { applyStall, needsOutageUpdate, trackOutage } from '../agent/stall.ts';
 import { RESTART_HINT, restartStageCommand } from '../run/stage-end.ts';
 import { stopPlan, type CurrentStep } from './progress.ts';
-import type { Recheck } from './state.ts';
+import { changeRecheck } from './recheck.ts';
+import type { Recheck, RecheckObstacle } from './state.ts';
 
 // The default time for which an approval is valid.
 const MAX_WAIT_HOURS = 24;
@@ -23,8 +24,21 @@ export const PAUSED: Stall = {
 export function findRecheckStall({ sinceMs, obstacle }: Recheck, nowMs: number): Stall | undefined {
   if (obstacle?.isPause) return PAUSED;
   if (obstacle === undefined && nowMs - sinceMs < SLOW_MS) return undefined;
-  const message = `The approved plan waits until the agent's reads have been repeated. ${obstacle?.reason ?? SLOW}`;
+  return toWaitingStall(obstacle?.reason ?? SLOW);
+}
+
+function toWaitingStall(cause: string): Stall {
+  const message = `The approved plan waits until the agent's reads have been repeated. ${cause}`;
   return { code: 'recheck_waiting', message };
+}
+
+/** A server that hangs only shows its fault after the run has begun to blame a missing executor. */
+export function noteObstacle(changing: AgentLifecycle, obstacle: RecheckObstacle): void {
+  const { phase, workflowTurn, planProgress } = changing.agent;
+  const blamesExecutor = workflowTurn?.stall === 'recheck_waiting' && planProgress?.recheck?.obstacle === undefined;
+  changeRecheck(changing, { obstacle });
+  if (blamesExecutor && !obstacle.isPause)
+    changing.addFact('agent.event', { phase, event: 'stalled', ...toWaitingStall(obstacle.reason) });
 }
 
 /** Returns undefined if the record already says it. */

@@ -14,7 +14,13 @@ import type { AgentLifecycle } from '../agent/agent-lifecycle.ts';
 import { isAgentWorking, type AgentRecord } from '../agent/record.ts';
 import { applyStall } from '../agent/stall.ts';
 import { findCurrentStep, stopPlan } from './progress.ts';
-import { describeChanged, describeKept, describeStart, describeUnchanged, explainWithdrawal } from './recheck-text.ts';
+import {
+  describeChanged,
+  describeKept,
+  describeStart,
+  describeUnchanged,
+  explainWithdrawnPlan,
+} from './recheck-text.ts';
 import type { Differences, Recheck } from './state.ts';
 
 const VALID_MS = 5 * 60_000;
@@ -55,7 +61,7 @@ export function setRecheck(changing: AgentLifecycle, recheck: Recheck): void {
   if (planProgress !== undefined) changing.agent = { ...changing.agent, planProgress: { ...planProgress, recheck } };
 }
 
-export function startReading(changing: AgentLifecycle, start: Pick<Recheck, 'id' | 'sinceMs' | 'lastPauseAt'>): void {
+export function startReading(changing: AgentLifecycle, start: Pick<Recheck, 'id' | 'sinceMs' | 'lastPause'>): void {
   const { stepList, planProgress } = changing.agent;
   const { keptSet, slowTurns } = planProgress?.recheck ?? {};
   setRecheck(changing, { ...start, status: 'reading', ...omitUndefined({ keptSet, slowTurns }) });
@@ -105,7 +111,7 @@ export function withdrawApprovedPlan(changing: AgentLifecycle, isReturned = fals
   const found = agent.planProgress?.recheck?.found;
   if (!isRechecking(agent) || current === undefined || found === undefined) return;
   if (isReturned) changeRecheck(changing, { isReturned });
-  stopPlan(changing, current, { cause: 'withdrawn', reason: explainWithdrawal(found, isReturned) });
+  stopPlan(changing, current, { cause: 'withdrawn', reason: explainWithdrawnPlan(found, isReturned) });
 }
 
 /** Ends the turn about changed reads. Unless it has settled the matter, the next one gets fresh differences. */
