@@ -65,6 +65,7 @@ it.each([
   [{ actions: [{ kind: 'webhook', approval: 'rules' }] }, /:4:\d+: actions\[0\]: write only the name/],
   [{ actions: ['git/git_status'] }, /actions\[0\]: .*under its server's "actions"/],
   [{ reads: ['git/git_status'] }, /reads\[0\]: must be a server's name/],
+  [{ recheck: true }, /:6:1: recheck: .*list their MCP servers under reads/],
   [{ approvers: undefined }, /: approvers: is missing/],
   [{ approvers: ['lea', '{{inputs.boss}}'], approval: { title: 'Pay' } }, /:5:\d+: approvers\[1\]: /],
   [{ approvers: Array.from({ length: 1_001 }, (_, n) => `p${n}`) }, /approvers: must have at most \d+ entries/],

@@ -187,5 +187,5 @@ export async function openPaymentRuns({
     return { ...run, ...(await run.submit()) };
   }
 
-  return { ...payables, start, resume, plan, deps, asActivity };
+  return { ...payables, start, resume, plan, deps, client, asActivity };
 }

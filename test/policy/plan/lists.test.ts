@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import { compareLists, warnOfSimilarSteps } from '../../../src/policy/plan/compare-steps.ts';
 import { nameSteps } from '../../../src/policy/plan/skip.ts';
-import { validateExactPlan } from '../../../src/policy/run/workflow-agents.ts';
+import { validateExactPlan, validateRecheck } from '../../../src/policy/run/workflow-agents.ts';
 import { anAgentInput } from '../../support/agent-record.ts';
 
 function scale(service: string, add = 1) {
@@ -85,4 +85,15 @@ it.each([
   const { stage } = anAgentInput({ agent: { id: 'a', objective: 'o', workflow: 'w' }, plan, ...change });
 
   expect(validateExactPlan(stage, [])).toMatchObject([{ message: expect.stringMatching(cause) }]);
+});
+
+it.each([
+  [/set plan.replan/, { plan: { ...plan, recheck: true }, reads: ['crm'] }],
+  [/under reads/, { plan: { ...plan, replan: true, recheck: true } }],
+])('a recheck is refused with the cause: %s', (cause, change: object) => {
+  const { stage } = anAgentInput({ agent: { id: 'a', objective: 'o', workflow: 'w' }, ...change });
+
+  expect(validateRecheck(stage, [])).toMatchObject([
+    { segments: ['plan', 'recheck'], message: expect.stringMatching(cause) },
+  ]);
 });
