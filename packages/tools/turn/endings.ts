@@ -19,7 +19,7 @@ export function listRequiredEndings({ rechecksPlan }: Turn): Ending[] {
   return [
     createEnding(
       KEEP_PLAN,
-      'Lets the approved plan run as it is, and ends this turn. Only use it if every step is still right after the differences. Call it by itself.',
+      'Lets the approved plan run as it is, and ends this turn. Only use it if every step is still right after the differences, and your explanation still true. Call it by itself.',
       "Why the differences don't matter for the plan's steps.",
       keepPlan,
     ),

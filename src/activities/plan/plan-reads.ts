@@ -1,5 +1,7 @@
-import type { ReadChange, ReadSet, ReadSetId } from '../../contract/agent/kept-reads.ts';
+import { requireAgentRecord } from '../../agent-runtime/agent-record.ts';
+import type { KeptRead, ReadChange, ReadSet, ReadSetId } from '../../contract/agent/kept-reads.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
+import { isTurnOpen } from '../../policy/agent/workflow-turn.ts';
 import { fitIntoPlan } from '../../policy/plan/kept-reads.ts';
 import { hasRecheck, isRechecking } from '../../policy/plan/recheck.ts';
 import { countDoneInPlan, findUnapprovedList } from '../../policy/plan/replan.ts';
@@ -7,11 +9,24 @@ import type { StepList } from '../../policy/plan/state.ts';
 import type { ReadingTurn } from '../../store/agent/kept-reads.ts';
 import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import type { IdentifiedSender } from '../agent/workflow/sender.ts';
 
 type ReadStore = Pick<Store, 'keptReads'>;
 
 export function toReadingTurn(id: string, { spec, workflowTurn }: AgentRecord): ReadingTurn {
   return { run: spec.runId, agentId: id, turn: workflowTurn?.number ?? 0 };
+}
+
+/** Stores a read until its turn ends. `agent` is the record of that turn. */
+export async function keepRead(
+  { id, turnNumber, eventKey }: IdentifiedSender,
+  agent: AgentRecord,
+  read: KeptRead,
+  store: Store,
+): Promise<void> {
+  await store.keptReads.addToTurn(toReadingTurn(id, agent), eventKey, read);
+  // A read that outlasts its turn, for example after a cancellation, has missed the deletion of the others.
+  if (!isTurnOpen(await requireAgentRecord(id, store), turnNumber)) await forgetTurnReads(id, agent, store);
 }
 
 /** Stores the reads on which a turn's list rests, under the ID that its request will get. Safe to repeat. */
@@ -59,7 +74,7 @@ export async function findShownChanges(
 
 /** Locates the approved plan's reads, with the latest answers that the agent has accepted. */
 export function locateKnownReads({ stepList, planProgress }: AgentRecord): ReadSetId | undefined {
-  const name = planProgress?.recheck?.keptSet;
+  const name = planProgress?.recheck?.kept?.set;
   return planProgress && name !== undefined ? { requestId: planProgress.requestId, name } : stepList?.readSet;
 }
 

@@ -4,7 +4,7 @@ import type { ToolObstacle, ToolServers, ToolSession } from '../../kinds/tool-se
 import { newId } from '../../lib/new-id.ts';
 import { assessRead } from '../../policy/agent/read-health.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
-import { groupBySession, toKeptRead } from '../../policy/plan/kept-reads.ts';
+import { groupBySession, keepsResultsOf, toKeptRead } from '../../policy/plan/kept-reads.ts';
 import { isReadingDue } from '../../policy/plan/recheck.ts';
 import type { RecheckObstacle } from '../../policy/plan/state.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -67,7 +67,7 @@ async function repeatRead(
   const { store, readTools } = deps;
   const { tool, input, session: number } = before;
   const call = { tool, timeMs: Date.now(), ...omitUndefined({ input, session: number }) };
-  const keepsResults = readTools.find((each) => each.tool === tool)?.keepsResults === true;
+  const keepsResults = keepsResultsOf(tool, readTools);
   // Mandate's own reasons are always kept.
   const refuse = (reason: string): KeptRead => toKeptRead(call, { outcome: 'refused', reason }, true);
   if (input === undefined) return refuse(TOO_LONG);

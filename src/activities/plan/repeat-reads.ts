@@ -58,7 +58,7 @@ async function repeatReads(
 
   const pairs = await readAgain(known.reads, { agentId, recheckId, agent, signal }, deps);
   if ('reason' in pairs) {
-    await save((changing) => noteObstacle(changing, pairs));
+    await save((changing) => noteObstacle(changing, pairs, Date.now()));
     throw ApplicationFailure.create({ message: pairs.reason, category: 'BENIGN' });
   }
   const changed = pairs.filter(([before, now]) => hasChanged(before, now));

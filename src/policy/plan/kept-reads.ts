@@ -1,5 +1,5 @@
 import type { KeptRead } from '../../contract/agent/kept-reads.ts';
-import type { ReadAnswer } from '../../contract/agent/reads.ts';
+import type { ReadAnswer, ReadTool } from '../../contract/agent/reads.ts';
 import { digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { countJsonBytes } from '../../values/json-bytes.ts';
 import { redactSecrets } from '../../values/secrets.ts';
@@ -10,6 +10,10 @@ const MAX_INPUT_BYTES = 256 * 1_024;
 const MAX_TURN_BYTES = 4 * 1_024 * 1_024;
 
 type Call = Omit<KeptRead, 'outcome' | 'text' | 'notKept' | 'digest'>;
+
+export function keepsResultsOf(tool: string, readTools: readonly ReadTool[]): boolean {
+  return readTools.find((each) => each.tool === tool)?.keepsResults === true;
+}
 
 export function toKeptRead(call: Call, answer: ReadAnswer, keepsResults: boolean): KeptRead {
   const text = answer.outcome === 'read' ? answer.text : answer.reason;

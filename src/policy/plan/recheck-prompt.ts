@@ -8,8 +8,8 @@ import { mayReplan } from './replan.ts';
 // These texts follow the rules in `model-messages.ts`.
 
 const DECIDE = [
-  'Decide whether the plan should still run exactly as approved. Many differences are noise, or concern something else. One matters if a step would now be wrong, would undo or overwrite what someone else did, or has lost its reason. If you are unsure, use your read tools first. If you still cannot tell, withdraw the plan.',
-  "To let it run, call keep_plan by itself, with one or two sentences on why the differences don't matter.",
+  'Decide whether the plan should still run exactly as approved. Many differences are noise, or concern something else. One matters if a step would now be wrong, would undo or overwrite what someone else did, or has lost its reason, or if your explanation is no longer true, because that is what the approver relied on. If you are unsure, use your read tools first. If you still cannot tell, withdraw the plan.',
+  "To let it run, call keep_plan by itself, with one or two sentences on why the differences don't matter. Nobody is asked again, and people can read your reason later.",
   "To withdraw it, call clear_plan. Then none of it runs. Calling an action's tool, asking a question or giving up withdraws it too, even if you also call keep_plan.",
   "If you only reply, the plan doesn't run either.",
 ].join('\n- ');
@@ -21,7 +21,7 @@ export function askForRecheck(kinds: readonly string[], agent: AgentRecord, hist
     const mark = planProgress?.skip.includes(index + 1) ? "Removed by the approver, so it won't run: " : '';
     return `${mark}${JSON.stringify(toModelCall(step.action))}`;
   });
-  const since = planProgress?.recheck?.keptSet === undefined ? 'you made the plan' : 'you last checked and kept it';
+  const since = planProgress?.recheck?.kept === undefined ? 'you made the plan' : 'you last checked and kept it';
   return [
     ...describeEarlierPlans(history),
     ['Your latest plan was approved, and none of it has run yet. Its actions are:', ...numberLines(steps)].join('\n'),
@@ -32,8 +32,11 @@ export function askForRecheck(kinds: readonly string[], agent: AgentRecord, hist
   ].join('\n\n');
 }
 
-/** For the turns after a withdrawal, which start without its conversation. */
-export function remindOfChanges({ changes }: PlanHistory): string | undefined {
+/** For the turns after a recheck, which start without its conversation. */
+export function remindOfRecheck({ planProgress }: AgentRecord, { changes }: PlanHistory): string | undefined {
+  const reason = planProgress?.recheck?.kept?.reason;
+  if (changes === undefined && reason !== undefined)
+    return `Your reads had changed after the latest plan was approved. You kept that plan, and wrote:\n${reason}`;
   return changes && quoteChanges('Your reads were repeated before the withdrawn plan could run.', changes);
 }
 

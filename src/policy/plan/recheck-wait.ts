@@ -10,6 +10,8 @@ import type { Recheck, RecheckObstacle } from './state.ts';
 const MAX_WAIT_HOURS = 24;
 // A local server can take some seconds to start.
 const SLOW_MS = 30_000;
+// An executor looks at a pause every minute. If none has since, the pause may have ended.
+const PAUSE_SEEN_MS = 3 * 60_000;
 // Data that always changes, and an agent that always takes over five minutes, would otherwise alternate forever.
 const MAX_SLOW_TURNS = 3;
 
@@ -22,7 +24,7 @@ export const PAUSED: Stall = {
 
 /** Returns why the plan waits, once that's worth telling. */
 export function findRecheckStall({ sinceMs, obstacle }: Recheck, nowMs: number): Stall | undefined {
-  if (obstacle?.isPause) return PAUSED;
+  if (obstacle?.isPause) return nowMs - obstacle.atMs < PAUSE_SEEN_MS ? PAUSED : toWaitingStall(SLOW);
   if (obstacle === undefined && nowMs - sinceMs < SLOW_MS) return undefined;
   return toWaitingStall(obstacle?.reason ?? SLOW);
 }
@@ -33,10 +35,10 @@ function toWaitingStall(cause: string): Stall {
 }
 
 /** A server that hangs only shows its fault after the run has begun to blame a missing executor. */
-export function noteObstacle(changing: AgentLifecycle, obstacle: RecheckObstacle): void {
+export function noteObstacle(changing: AgentLifecycle, obstacle: RecheckObstacle, nowMs: number): void {
   const { phase, workflowTurn, planProgress } = changing.agent;
   const blamesExecutor = workflowTurn?.stall === 'recheck_waiting' && planProgress?.recheck?.obstacle === undefined;
-  changeRecheck(changing, { obstacle });
+  changeRecheck(changing, { obstacle: { ...obstacle, atMs: nowMs } });
   if (blamesExecutor && !obstacle.isPause)
     changing.addFact('agent.event', { phase, event: 'stalled', ...toWaitingStall(obstacle.reason) });
 }

@@ -63,8 +63,8 @@ export function setRecheck(changing: AgentLifecycle, recheck: Recheck): void {
 
 export function startReading(changing: AgentLifecycle, start: Pick<Recheck, 'id' | 'sinceMs' | 'lastPause'>): void {
   const { stepList, planProgress } = changing.agent;
-  const { keptSet, slowTurns } = planProgress?.recheck ?? {};
-  setRecheck(changing, { ...start, status: 'reading', ...omitUndefined({ keptSet, slowTurns }) });
+  const { kept, slowTurns } = planProgress?.recheck ?? {};
+  setRecheck(changing, { ...start, status: 'reading', ...omitUndefined({ kept, slowTurns }) });
   applyStall(changing, undefined);
   const reads = stepList?.reads?.count ?? 0;
   if (reads === 0) passUnchanged(changing, reads, start.sinceMs);
@@ -72,7 +72,7 @@ export function startReading(changing: AgentLifecycle, start: Pick<Recheck, 'id'
 }
 
 export function passUnchanged(changing: AgentLifecycle, reads: number, nowMs: number): void {
-  const wasKept = changing.agent.planProgress?.recheck?.keptSet !== undefined;
+  const wasKept = changing.agent.planProgress?.recheck?.kept !== undefined;
   changeRecheck(changing, { status: 'passed', sinceMs: nowMs, obstacle: undefined });
   applyStall(changing, undefined);
   const message = describeUnchanged(reads, wasKept);
@@ -98,7 +98,7 @@ export function passKept(changing: AgentLifecycle, recheck: Recheck, nowMs: numb
   const { found, keptBecause: reply = '', slowTurns = 0 } = recheck;
   if (found === undefined) return;
   const slow = isTooOld(recheck, nowMs) && { slowTurns: slowTurns + 1 };
-  changeRecheck(changing, { status: 'passed', keptSet: found.set, ...slow });
+  changeRecheck(changing, { status: 'passed', kept: { set: found.set, reason: reply }, ...slow });
   const { reads, changed, tools } = found;
   const details = { outcome: 'kept', reads, changed, tools: [...tools], reply };
   addRecheckFact(changing, 'plan_rechecked', { ...details, message: describeKept(reply) });

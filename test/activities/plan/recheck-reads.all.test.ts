@@ -253,6 +253,16 @@ describe('the reads wait', () => {
     expect(run.bank.paid).toEqual([1, 2]);
   });
 
+  it('and stop blaming a pause that no executor has seen for minutes', async () => {
+    const run = await approveRechecked();
+    await run.store.pauses.pause({ scope: 'tool', tool: 'books/show' }, order());
+    await expect(run.nextTurn()).rejects.toThrow('pause');
+    run.executor.isUp = false;
+    for (const minutes of [0, 4]) await expect(withClockAhead(minutes * MINUTE, run.nextTurn)).rejects.toThrow(WAITS);
+
+    expect(await run.listEvents('stalled')).toMatchObject([{ code: 'recheck_paused' }, { code: 'recheck_waiting' }]);
+  });
+
   it('while the rules are invalid', async () => {
     const run = await approveRechecked();
     run.writeRules('version: 2\ndeny: nonsense');

@@ -36,7 +36,9 @@ describe('the turn about changed reads', () => {
 
     await run.endTurn({ outcome: null });
 
-    expect(await run.nextTurn()).not.toHaveProperty('rechecksPlan');
+    const next = await run.nextTurn();
+    expect(next).not.toHaveProperty('rechecksPlan');
+    expect(next?.prompt).toContain(KEEP.reason);
     expect([run.bank.paid, run.books.calls]).toEqual([[2], ['acme']]);
     expect(await run.listEvents('plan_rechecked')).toMatchObject([
       { outcome: 'changed', reads: 1, changed: 1, tools: ['books/show'] },

@@ -43,11 +43,14 @@ export async function reportCalledRead(
   agent: AgentRecord,
   tool: string,
   called: CalledRead,
+  keepsResults: boolean,
   store: Store,
 ): Promise<ReadAnswer> {
   const health = assessRead(called);
   const text = called.outcome === 'read' ? called.text : called.reason;
-  if (health !== 'unclear') await reportServer(agent, tool, health === 'served' ? undefined : text, store);
+  const isFromTool = called.outcome === 'read' || called.isToolError === true;
+  const failure = isFromTool && !keepsResults ? `${tool} returned an error.` : text;
+  if (health !== 'unclear') await reportServer(agent, tool, health === 'served' ? undefined : failure, store);
   return called.outcome === 'read' ? called : { outcome: called.outcome, reason: text };
 }
 

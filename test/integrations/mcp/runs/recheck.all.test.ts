@@ -125,6 +125,14 @@ describeOnSharedDatabases('a rechecked run', (use) => {
       for (const marker of [before, after]) expect(await findColumns(world.mandate, marker)).toEqual([]);
     });
 
+    it("doesn't store the words of an outage with keepResults: false", async () => {
+      const marker = someone();
+      const { run } = await world.plan({ read: 'vault/balance', balance: `Error: 401 Unauthorized for ${marker}` });
+
+      expect((await world.readAgent(run)).outages).toMatchObject([{ server: 'vault' }]);
+      expect(await findColumns(world.mandate, marker)).toEqual([]);
+    });
+
     it('shows what it waits for while its server refuses to serve', async () => {
       const { run, setBalance } = await world.plan();
       setBalance('Error: 401 Unauthorized');
