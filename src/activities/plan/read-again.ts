@@ -2,7 +2,7 @@ import pLimit from 'p-limit';
 import type { KeptRead } from '../../contract/agent/kept-reads.ts';
 import type { ToolObstacle, ToolServers, ToolSession } from '../../kinds/tool-servers.ts';
 import { newId } from '../../lib/new-id.ts';
-import { assessRead } from '../../policy/agent/read-health.ts';
+import { assessRead, explainUnserved } from '../../policy/agent/read-health.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { groupBySession, keepsResultsOf, toKeptRead } from '../../policy/plan/kept-reads.ts';
 import { isReadingDue } from '../../policy/plan/recheck.ts';
@@ -16,6 +16,7 @@ import { isReadHeld, type ToolReadDeps } from '../agent/workflow/reads.ts';
 const AT_ONCE = 4;
 const MAX_REASON = 500;
 const TOO_LONG = "Its arguments were too long to keep, so it can't be repeated.";
+const STILL_UNSERVED = 'Its server was out of order the first time, and still is.';
 const PAUSED: RecheckObstacle = { reason: 'A pause holds one of the reads.', isPause: true };
 const ENDED: RecheckObstacle = { reason: 'The recheck has ended.' };
 
@@ -87,11 +88,9 @@ async function repeatRead(
 
   const called = 'cause' in ready ? ready : await ready.read(splitName(tool).tool, input);
   if (!('cause' in called) && assessRead(called) !== 'unserved') return toKeptRead(call, called, keepsResults);
-  // The plan doesn't rest on a server that the agent couldn't reach either.
-  if (before.isUnserved) return before;
-  if ('cause' in called) return toObstacle(called.reason);
-  // The tool's own words may be a part of its result.
-  return { reason: `The MCP server ${splitName(tool).server} gave no usable answer to ${splitName(tool).tool}.` };
+  // The plan needn't wait for a server that the agent couldn't reach either.
+  if (before.isUnserved) return refuse(STILL_UNSERVED);
+  return toObstacle('cause' in called ? called.reason : explainUnserved(tool, called));
 }
 
 function toObstacle(reason: string): RecheckObstacle {

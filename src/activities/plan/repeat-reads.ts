@@ -66,7 +66,8 @@ async function repeatReads(
 
   // Each attempt has its own set, so that the record names the one that its counts describe.
   const set = `recheck/${newId()}`;
-  const reads = fitIntoPlan(pairs.map(([, now]) => now));
+  // If a read was refused, the agent still relies on its earlier answer.
+  const reads = fitIntoPlan(pairs.map(([before, now]) => (now.outcome === 'refused' ? before : now)));
   const changes = await describeChanges(changed, setImmediate);
   await keptReads.saveSet({ requestId: current.planId, name: set }, agent.spec.runId, { reads, changes });
   const found = { set, reads: pairs.length, ...summarize(changed.map(([, now]) => now)) };

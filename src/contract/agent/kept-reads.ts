@@ -9,7 +9,7 @@ export interface KeptRead {
   readonly tool: string;
   /** Not redacted, because the read may be repeated. Missing if the arguments didn't fit. */
   readonly input?: JsonObject;
-  /** Only a repeated read can be `refused`. */
+  /** Only a repeated read can be `refused`, and that answer isn't stored. */
   readonly outcome: ReadAnswer['outcome'];
   /** The result or the reason, redacted. */
   readonly text?: string;

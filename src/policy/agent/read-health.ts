@@ -43,6 +43,15 @@ export function assessRead(read: CalledRead): 'served' | 'unserved' | 'unclear' 
   return UNAVAILABLE.test(error) || reportsLostAnswer(error) ? 'unserved' : 'unclear';
 }
 
+/** The run's error gets this, so it doesn't quote the tool, whose words may be a part of its result. */
+export function explainUnserved(tool: string, read: CalledRead): string {
+  if (read.outcome !== 'read' && read.isToolError !== true) return read.reason;
+  const words = (read.outcome === 'read' ? read.text : read.reason).slice(0, MAX_ERROR);
+  return reportsLoginFailure(words)
+    ? `${tool} reported a failed login, so check that server's credentials.`
+    : `${tool} reported a timeout, a rate limit or an unreachable service.`;
+}
+
 function reportsLoginFailure(error: string): boolean {
   return MISSING_CREDENTIAL.test(error) || (REFUSED_CREDENTIAL.test(error) && !NOT_FOUND.test(error));
 }

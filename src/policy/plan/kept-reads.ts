@@ -68,6 +68,8 @@ function omitOutdated(reads: readonly KeptRead[]): KeptRead[] {
     const beginnings = digestBeginnings(group);
     const whole = beginnings[group.length - 1];
     if (whole !== undefined && laterBeginnings.has(whole)) for (const read of group) outdated.add(read);
+    // An outage doesn't replace the answer that the agent still has.
+    if (group.some(({ isUnserved }) => isUnserved)) continue;
     for (const beginning of beginnings) laterBeginnings.add(beginning);
   }
   return reads.filter((read) => !outdated.has(read));

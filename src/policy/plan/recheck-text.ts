@@ -9,10 +9,9 @@ export function describeStart(reads: number): string {
   return `Repeating the agent's ${nameReads(reads)} before the plan runs.`;
 }
 
-export function describeUnchanged(reads: number, wasKept: boolean): string {
+export function describeUnchanged(reads: number): string {
   if (reads === 0) return 'The agent read nothing for this plan, so there was nothing to repeat.';
-  const since = wasKept ? 'it kept the plan' : 'it made the plan';
-  return `Nothing in the agent's ${nameReads(reads)} had changed since ${since}.`;
+  return `Nothing in the agent's ${nameReads(reads)} had changed since its last look.`;
 }
 
 export function describeChanged({ reads, changed, tools, hasUnrepeated }: Differences): string {

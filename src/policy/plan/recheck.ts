@@ -72,10 +72,9 @@ export function startReading(changing: AgentLifecycle, start: Pick<Recheck, 'id'
 }
 
 export function passUnchanged(changing: AgentLifecycle, reads: number, nowMs: number): void {
-  const wasKept = changing.agent.planProgress?.recheck?.kept !== undefined;
   changeRecheck(changing, { status: 'passed', sinceMs: nowMs, obstacle: undefined });
   applyStall(changing, undefined);
-  const message = describeUnchanged(reads, wasKept);
+  const message = describeUnchanged(reads);
   addRecheckFact(changing, 'plan_rechecked', { outcome: 'same', reads, changed: 0, tools: [], message });
 }
 

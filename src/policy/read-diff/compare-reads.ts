@@ -2,8 +2,7 @@ import type { KeptRead } from '../../contract/agent/kept-reads.ts';
 import { REDACTED } from '../../values/secrets.ts';
 import { compareReadTexts, compareReadValues } from './compare-values.ts';
 import { READ_AGAIN, type Difference } from './difference.ts';
-import { parseReadData } from './parse-data.ts';
-import { parseReadTable } from './parse-table.ts';
+import { parseReadResult } from './parse-result.ts';
 import { quoteReadText, quoteReadValue, quoteTextChange } from './quote.ts';
 import type { ParsedResult } from './value.ts';
 
@@ -44,7 +43,7 @@ function describeOutcome(before: KeptRead, now: KeptRead): string | undefined {
 
 function quoteAnswer(read: KeptRead): string {
   if (read.text === undefined) return `(NOT SHOWN, because ${explainMissing(read)})`;
-  const parsed = parseResult(read.text);
+  const parsed = parseReadResult(read.text);
   if (parsed === undefined) return quoteReadText(read.text);
   const value = quoteReadValue(parsed.value);
   return parsed.rest === '' ? value : `${value}, followed by ${quoteReadText(parsed.rest)}`;
@@ -55,9 +54,9 @@ function explainMissing({ notKept = 'size' }: KeptRead): string {
 }
 
 async function compareResults(oldText: string, text: string, pause: () => Promise<void>): Promise<ReadComparison> {
-  const before = parseResult(oldText);
+  const before = parseReadResult(oldText);
   await pause();
-  const now = parseResult(text);
+  const now = parseReadResult(text);
   await pause();
 
   const differences: Difference[] = [];
@@ -106,8 +105,4 @@ function explainEqual(isSameText: boolean, hasSecrets: boolean): string {
   if (isSameText) return `Only a secret has changed, and it's NOT SHOWN. ${READ_AGAIN}`;
   if (hasSecrets) return `Only the formatting or a secret has changed, and it's NOT SHOWN. ${READ_AGAIN}`;
   return 'Only the formatting or the order of fields has changed.';
-}
-
-function parseResult(text: string): ParsedResult | undefined {
-  return parseReadData(text) ?? parseReadTable(text);
 }

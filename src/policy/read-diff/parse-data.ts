@@ -34,8 +34,9 @@ export function parseReadData(text: string): ParsedResult | undefined {
   } while (!parser.hasStopped && parser.isAtContainer());
   const rest = parser.rest();
   const [first] = values;
-  // A listing that starts with "[FILE]" isn't a list.
-  if (first === undefined || rest.length > text.length / 10) return undefined;
+  if (first === undefined) return undefined;
+  // A listing that starts with "[FILE]" isn't a list. But as text, a record would show its secrets.
+  if (rest.length > text.length / 10 && !values.some(({ key }) => key.includes(REDACTED))) return undefined;
   return { value: values.length === 1 ? first : toListValue(values, parser.hasStopped), rest };
 }
 

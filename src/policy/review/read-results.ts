@@ -6,6 +6,7 @@ import { parseJsonWithUniqueNames } from '../../contract/strict-json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isNestedTooDeeply } from '../../values/recordable-json.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
+import { redactReadResult } from '../read-diff/parse-result.ts';
 
 const STRINGS_AND_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
@@ -20,7 +21,7 @@ export function toShownReads(reads: readonly KeptRead[]): ShownRead[] {
   return [...groups.values()].map(({ read: { tool, input, outcome, text, notKept }, count, timeMs }) => ({
     tool,
     outcome,
-    ...omitUndefined({ input: redactSecretsIn(input), text: text && redactResult(text), notKept }),
+    ...omitUndefined({ input: redactSecretsIn(input), text: text && redactReadResult(text), notKept }),
     count,
     time: new Date(timeMs).toISOString(),
   }));
@@ -28,14 +29,6 @@ export function toShownReads(reads: readonly KeptRead[]): ShownRead[] {
 
 export function toShownChange({ tool, input, text }: ReadChange): ShownChange {
   return { tool, ...omitUndefined({ input: redactSecretsIn(input) }), text: redactSecrets(text) };
-}
-
-/** Only parsing reveals which values are under a name such as `password`. Other results stay as they were written. */
-function redactResult(text: string): string {
-  const value = parseResult(text);
-  if (value === undefined) return redactSecrets(text);
-  const redacted = JSON.stringify(redactSecretsIn(value));
-  return redacted === JSON.stringify(value) ? text : redacted;
 }
 
 /**

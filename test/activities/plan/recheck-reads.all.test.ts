@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { endAgent } from '../../../src/activities/agent/end-agent.ts';
 import { admitProposal } from '../../../src/activities/agent/turn/proposals.ts';
+import type { CalledRead } from '../../../src/contract/agent/reads.ts';
 import type { CallsTarget } from '../../../src/policy/pause.ts';
 import { auditDatabase } from '../../../src/server/record/audit.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
@@ -106,7 +107,7 @@ describe('an approved plan', () => {
 
 describe('the agent is told of a read', () => {
   async function recheck(
-    before: string | typeof MISSING,
+    before: string | CalledRead,
     change: (runs: Pick<Run, 'books' | 'writeRules'>) => unknown,
     more = {},
   ) {
@@ -120,6 +121,21 @@ describe('the agent is told of a read', () => {
     const turn = await run.nextTurn();
     return { prompt: turn?.rechecksPlan ? turn.prompt : undefined, calls: runs.books.calls, paid: runs.bank.paid };
   }
+
+  it("that was refused, and the next plan still has the agent's answer", async () => {
+    const run = await approveRechecked();
+    run.writeRules(PAYABLES_RULES.replace('deny:', 'deny:\n  - { tool: books/show, because: the books are closed }'));
+    await run.nextTurn();
+    await run.submit();
+
+    expect((await run.readEvidence())?.reads).toMatchObject([{ outcome: 'read', text: 'status: open' }]);
+  });
+
+  it('whose server was out of order both times', async () => {
+    const outage = { outcome: 'failed', reason: 'Too many requests', isToolError: true } as const;
+    const { prompt, paid } = await recheck(outage, () => undefined);
+    expect([prompt, paid]).toEqual([expect.stringContaining('NOT CHECKED'), []]);
+  });
 
   it('that now fails', async () => {
     const { prompt } = await recheck('open', ({ books }) => books.pages.set('acme', MISSING));

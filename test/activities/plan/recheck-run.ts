@@ -10,6 +10,7 @@ import type { TurnPacket } from '../../../src/contract/agent/workflow-protocol.t
 import type { TurnEnd } from '../../../src/contract/agent/workflow-turn.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { ToolObstacle, ToolServers } from '../../../src/kinds/tool-servers.ts';
+import { assessRead } from '../../../src/policy/agent/read-health.ts';
 import { toKeptRead } from '../../../src/policy/plan/kept-reads.ts';
 import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import type { StoreLocation } from '../../../src/store/open.ts';
@@ -81,7 +82,12 @@ export async function openRechecks(location?: StoreLocation) {
     /** Stores a read of the open turn, as an executor does. */
     async function read(page: string, more: JsonObject = {}) {
       const call = { tool: TOOL, input: { page, ...more }, timeMs: Date.now() };
-      const kept = toKeptRead(call, books.show(page) as CalledRead, true);
+      const answer = books.show(page) as CalledRead;
+      const kept = toKeptRead(
+        { ...call, ...(assessRead(answer) === 'unserved' && { isUnserved: true }) },
+        answer,
+        true,
+      );
       await store.keptReads.addToTurn(toReadingTurn(run.agentId, await run.readAgent()), randomUUID(), kept);
     }
 

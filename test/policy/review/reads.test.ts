@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { JsonObject } from '../../../src/contract/json.ts';
+import { describeChanges } from '../../../src/policy/read-diff/describe-changes.ts';
 import { parseResult, toShownReads } from '../../../src/policy/review/read-results.ts';
 import { formatInFull } from '../../../src/policy/review/reads-text.ts';
 import { listRechecks } from '../../../src/policy/review/rechecks.ts';
@@ -25,7 +26,7 @@ describe('reads as people see them', () => {
   it('redacts arguments, and values under secret names in JSON', () => {
     expect(show('[{"id":9007199254740993,"password":["open sesame"]}]', { password: 'abc' })).toMatchObject({
       input: { password: '[removed]' },
-      text: '[{"id":"9007199254740993","password":["[removed]"]}]',
+      text: '[{"id":9007199254740993,"password":"[removed]"}]',
     });
   });
 
@@ -73,4 +74,21 @@ describe("a plan's rechecks", () => {
   ])('has one outcome for each (%#)', (bodies, outcomes) => {
     expect(list(bodies).map(({ outcome }) => outcome)).toEqual(outcomes);
   });
+});
+
+it.each([
+  ['JSON in a string', (value: string) => JSON.stringify({ body: JSON.stringify({ credentials: { value } }) })],
+  ['JSON with a note', (value: string) => `${JSON.stringify({ credentials: { value } })}\nThere are no more pages.`],
+  ['JSON Lines', (value: string) => `{"id":1}\n${JSON.stringify({ credentials: { value } })}`],
+  ['CSV', (value: string) => `id,name,password\n1,ana,${value}\n2,ben,x`],
+  ['a Markdown table', (value: string) => `| id | password |\n|---|---|\n| 1 | ${value} |\n| 2 | x |`],
+])('hides a value under the name of a secret in %s, and in its difference', async (_, write) => {
+  const [before, now] = [
+    aKeptRead('crm/find', {}, write('hunter-old')),
+    aKeptRead('crm/find', {}, write('hunter-new')),
+  ];
+  const changes = await describeChanges([[before, now]], async () => undefined);
+
+  expect(JSON.stringify([toShownReads([before]), changes])).not.toContain('hunter');
+  expect(show(write('hunter')).text).toContain('[removed]');
 });

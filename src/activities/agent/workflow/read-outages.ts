@@ -1,5 +1,5 @@
 import type { CalledRead, ReadAnswer } from '../../../contract/agent/reads.ts';
-import { assessRead } from '../../../policy/agent/read-health.ts';
+import { assessRead, explainUnserved } from '../../../policy/agent/read-health.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
 import type { Store } from '../../../store/open.ts';
 import { reportService } from '../report-service.ts';
@@ -43,15 +43,12 @@ export async function reportCalledRead(
   agent: AgentRecord,
   tool: string,
   called: CalledRead,
-  keepsResults: boolean,
   store: Store,
 ): Promise<ReadAnswer> {
   const health = assessRead(called);
-  const text = called.outcome === 'read' ? called.text : called.reason;
-  const isFromTool = called.outcome === 'read' || called.isToolError === true;
-  const failure = isFromTool && !keepsResults ? `${tool} returned an error.` : text;
-  if (health !== 'unclear') await reportServer(agent, tool, health === 'served' ? undefined : failure, store);
-  return called.outcome === 'read' ? called : { outcome: called.outcome, reason: text };
+  if (health !== 'unclear')
+    await reportServer(agent, tool, health === 'served' ? undefined : explainUnserved(tool, called), store);
+  return called.outcome === 'read' ? called : { outcome: called.outcome, reason: called.reason };
 }
 
 async function reportServer(

@@ -125,7 +125,7 @@ describeOnSharedDatabases('a rechecked run', (use) => {
       for (const marker of [before, after]) expect(await findColumns(world.mandate, marker)).toEqual([]);
     });
 
-    it("doesn't store the words of an outage with keepResults: false", async () => {
+    it("doesn't store the words of an outage outside the plan's reads", async () => {
       const marker = someone();
       const { run } = await world.plan({ read: 'vault/balance', balance: `Error: 401 Unauthorized for ${marker}` });
 

@@ -38,7 +38,9 @@ describe.concurrent('a stage that has done nothing', () => {
   ])('fails after an expired token if it %s', async (_, stage) => {
     const run = await startJob([EXPIRED], stage);
 
-    expect(await run.result()).toMatchObject(failedWith("couldn't read from bank: The token has expired."));
+    expect(await run.result()).toMatchObject(
+      failedWith("couldn't read from bank: bank/balance reported a failed login"),
+    );
     expect(await run.entries('approval.requested')).toEqual([]);
   });
 
