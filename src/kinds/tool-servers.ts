@@ -73,6 +73,8 @@ export interface FailedFetch {
    * - `error`: the arguments may be the cause.
    */
   readonly cause: 'busy' | 'down' | 'error';
+  /** Set if the time ran out before the server had started. */
+  readonly isStarting?: true;
   /** Quotes neither the fetch nor its answer, which may both contain facts. */
   readonly reason: string;
 }

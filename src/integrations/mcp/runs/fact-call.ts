@@ -32,23 +32,29 @@ async function send(session: ServerSession, { server, tool, input, endMs }: RunF
     'late',
   );
   // It keeps starting, and the next try finds it.
-  if (obstacle === 'late') return [{ cause: 'busy', reason: `the MCP server ${server} isn't ready yet` }, 'waiting'];
-  const silent: Rated = [{ cause: 'busy', reason: `the MCP server ${server} didn't answer in time` }, 'failure'];
-  if (obstacle?.cause === 'busy') return silent;
-  // Nothing has been fetched, so this reason has no facts. An open breaker would hide it.
-  if (obstacle !== undefined)
-    return [{ cause: 'down', reason: `${name} is unavailable. ${obstacle.reason}` }, 'waiting'];
+  if (obstacle === 'late')
+    return [{ cause: 'busy', reason: `the MCP server ${server} isn't ready yet`, isStarting: true }, 'waiting'];
+  if (obstacle !== undefined) {
+    // Nothing has been fetched, so this reason has no facts. An open breaker would hide a lasting one.
+    const reason = `${name} is unavailable. ${obstacle.reason}`;
+    return obstacle.cause === 'busy' ? [{ cause: 'busy', reason }, 'failure'] : [{ cause: 'down', reason }, 'waiting'];
+  }
 
   const leftMs = Math.max(endMs - Date.now(), 1);
   const answer = await waitAtMost(session.fetch(tool, input, Math.ceil(leftMs / 1_000)), leftMs, undefined);
-  if (answer === undefined) return silent;
+  if (answer === undefined) return toOutage(server, "didn't answer in time");
   if ('cause' in answer) {
-    const isRefused = answer.cause === 'down' || answer.cause === 'refused';
-    return isRefused ? [{ cause: 'down', reason: `the MCP server refused the call to ${name}` }, 'waiting'] : silent;
+    if (answer.cause === 'down' || answer.cause === 'refused')
+      return [{ cause: 'down', reason: `the MCP server refused the call to ${name}` }, 'waiting'];
+    return toOutage(server, answer.cause === 'busy' ? 'is too busy or unreachable' : 'gave no answer');
   }
   const read = readFetchAnswer(answer, findAnyError(session.server, answer));
   // An error that the server sends shows that it works.
   return ['value' in read ? read : explainAnswer(read, name), 'success'];
+}
+
+function toOutage(server: string, problem: string): Rated {
+  return [{ cause: 'busy', reason: `the MCP server ${server} ${problem}` }, 'failure'];
 }
 
 function explainAnswer({ failure, detail = '' }: FetchFailure, name: string): FailedFetch {

@@ -9,6 +9,7 @@ interface FactSession {
   readonly session: ServerSession;
   users: number;
   lastUseMs: number;
+  isStarting?: boolean;
 }
 
 /**
@@ -32,13 +33,15 @@ export class FactSessions {
     fetch: (session: ServerSession) => Promise<FetchedFact>,
   ): Promise<FetchedFact> {
     const key = JSON.stringify([owner, server.name]);
-    if (!this.held.has(key) && !this.makeRoom())
+    if (!this.held.has(key) && !this.makeRoom(server))
       return { cause: 'busy', reason: `the executor has no free session (MANDATE_MAX_MCP_SESSIONS is ${this.limit})` };
     const held = this.held.get(key) ?? { session: this.open(server), users: 0, lastUseMs: 0 };
     this.held.set(key, held);
     held.users += 1;
     try {
-      return await fetch(held.session);
+      const fetched = await fetch(held.session);
+      held.isStarting = 'isStarting' in fetched;
+      return fetched;
     } finally {
       held.users -= 1;
       held.lastUseMs = Date.now();
@@ -54,9 +57,11 @@ export class FactSessions {
     await Promise.all(this.closing);
   }
 
-  private makeRoom(): boolean {
+  private makeRoom({ name }: RunServer): boolean {
     if (this.held.size < this.limit) return true;
-    const [oldest] = this.listUnused().toSorted(([, one], [, other]) => one.lastUseMs - other.lastUseMs);
+    // Otherwise the agents that wait for a slow server could end each other's starts forever.
+    const spare = this.listUnused().filter(([, held]) => !held.isStarting || held.session.server.name !== name);
+    const [oldest] = spare.toSorted(([, one], [, other]) => one.lastUseMs - other.lastUseMs);
     if (oldest !== undefined) this.close(...oldest);
     return oldest !== undefined;
   }

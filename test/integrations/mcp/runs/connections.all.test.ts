@@ -285,3 +285,61 @@ describe("an executor's sessions", () => {
     expect([await joinAfter(59), await joinAfter(61)]).toEqual(['open', 'lost']);
   });
 });
+
+describe('a fetch', () => {
+  const fetchFor = (pool: RunServerPool, owner: string, limitMs = 60_000) =>
+    pool.fetchFact({ server: 'crm', tool: 'show', input: { by: owner }, owner, endMs: Date.now() + limitMs });
+
+  it("keeps the session of a server that is still starting, so that agents don't end each other's starts", async () => {
+    const command = ['sh', '-c', 'until [ -e ready ]; do sleep 0.05; done; exec "$@"', 'sh', ...CRM_COMMAND];
+    const { pool, folder } = openPool({ command }, 1);
+    expect(await fetchFor(pool, 'ana', 50)).toMatchObject({ cause: 'busy' });
+    const second = await fetchFor(pool, 'ben', 50);
+    writeFileSync(path.join(folder, 'ready'), '');
+
+    expect(second).toMatchObject({ reason: expect.stringContaining('no free session') });
+    expect(await fetchFor(pool, 'ana')).toEqual({ value: 'show default' });
+    expect(await fetchFor(pool, 'ben')).toEqual({ value: 'show default' });
+  });
+
+  it('has its session closed once that has been idle', async () => {
+    const { pool, folder } = openPool({ command: CRM_COMMAND });
+    const closeIdle = () => pool.closeUnneeded(() => Promise.resolve(true));
+    await fetchFor(pool, 'ana');
+    await closeIdle();
+    await fetchFor(pool, 'ana');
+    const later = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 90_000);
+    await closeIdle().finally(() => later.mockRestore());
+
+    const [first, second] = readCrmCalls(folder);
+    expect(second?.session).toBe(first?.session);
+    await until("the session's end", () => isGone(Number(first?.session)));
+  });
+
+  it("says that its server can't be reached", async () => {
+    const { remote, pool } = await openRemote({ stateless: true });
+    remote.close();
+
+    expect(await fetchFor(pool, 'ana')).toMatchObject({
+      cause: 'busy',
+      reason: expect.stringContaining('cannot be reached'),
+    });
+  });
+
+  it("says that its server turned it away, without the server's words", async () => {
+    const { remote, pool } = await openRemote({ stateless: true });
+    remote.refuse = onCalls({ status: 429, error: 'Too many requests for Kestrel' });
+
+    expect(await fetchFor(pool, 'ana')).toEqual({
+      cause: 'busy',
+      reason: 'the MCP server crm is too busy or unreachable',
+    });
+  });
+
+  it('says that its server ended without an answer', async () => {
+    const { pool } = openPool({ command: CRM_COMMAND });
+    const fetch = { server: 'crm', tool: 'show', input: { fault: 'die' }, owner: 'ana', endMs: Date.now() + 60_000 };
+
+    expect(await pool.fetchFact(fetch)).toEqual({ cause: 'busy', reason: 'the MCP server crm gave no answer' });
+  });
+});
