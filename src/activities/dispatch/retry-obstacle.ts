@@ -17,6 +17,9 @@ const UNCONFIRMED = 'the executor could not confirm its claim with Temporal';
 
 const WAITING_RESULTS: readonly DraftRefusal['result'][] = ['postponed', 'missing_worker', 'paused'];
 
+/** Says why the rules can't judge the next attempt of an MCP call yet. */
+export class NotJudged extends Error {}
+
 export function findInterruption({ shuttingDown, cancelled }: ActivityLink): string | undefined {
   if (shuttingDown.aborted) return 'the executor was shutting down';
   return cancelled.aborted ? 'its activity was cancelled, paused or timed out in Temporal' : undefined;
@@ -77,7 +80,7 @@ async function askDatabase(
   const stop = await findStopReason(draft, deps);
   if (stop !== undefined) return stop;
   // An MCP call keeps waiting until it can be judged.
-  if (session && ruled && 'result' in ruled && WAITING_RESULTS.includes(ruled.result)) throw new Error(ruled.error);
+  if (session && ruled && 'result' in ruled && WAITING_RESULTS.includes(ruled.result)) throw new NotJudged(ruled.error);
   if (ruled !== undefined && 'result' in ruled) return `the rules didn't permit another (${ruled.error})`;
   const charged = (request.state.draft.charges ?? []).map(identifyCharge);
   if (ruled?.charges.some((charge) => !charged.includes(identifyCharge(charge))))

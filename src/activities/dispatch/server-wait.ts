@@ -11,7 +11,7 @@ import { sleepUntil, type ActivityLink } from './activity-link.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import { refuseStopped } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { ACTION_CANCELLED, describeRetryStop, findInterruption, findLateStart } from './retry-obstacle.ts';
+import { ACTION_CANCELLED, describeRetryStop, findInterruption, findLateStart, NotJudged } from './retry-obstacle.ts';
 
 // As for a missing worker.
 const ALERT_AFTER_MS = 180_000;
@@ -41,6 +41,7 @@ export async function waitForServer<Attempt extends object>(
 ): Promise<Attempt | string> {
   const { draft, action } = wait.claimed;
   const reason = sanitizeError(failed);
+  let shownReason = reason;
   let untilMs = Date.now() + Math.max(delayMs, holdSeconds * 1_000);
   // Other actions have to wait too, even if this process dies.
   if (holdSeconds > 0) {
@@ -50,10 +51,13 @@ export async function waitForServer<Attempt extends object>(
       .catch(() => undefined);
   }
   for (let wasRefused = false; ;) {
-    const end = await sleepWhileHeld(untilMs, reason, wait);
+    const end = await sleepWhileHeld(untilMs, shownReason, wait);
     if (end !== undefined) return end;
     await change(wait, endServerWait);
-    const next = await prepare().catch(() => undefined);
+    const next = await prepare().catch((error: unknown) => {
+      if (error instanceof NotJudged) shownReason = sanitizeError(error.message);
+      return undefined;
+    });
     // A pause or a failed query may only have lasted a moment, so a refusal has to come twice in a row.
     if (typeof next === 'object' || (next !== undefined && wasRefused)) return next;
     wasRefused = next !== undefined;
