@@ -63,6 +63,8 @@ export interface McpServer {
   readonly baseEnv: Texts;
   /** Set if its name alone does not find it. */
   readonly isUnwrapped?: true;
+  /** Set if its errors reach people who may not see its results, which its output could quote after a call. */
+  readonly hasPrivateOutput?: true;
   /** How long a call may stay silent. Default: as long as the client waits. */
   readonly timeoutSeconds?: number;
 }

@@ -62,9 +62,10 @@ export async function readAgain(
 async function repeatRead(
   before: KeptRead,
   session: RecheckSession,
-  { agentId, recheckId, agent, signal }: Reader,
+  reader: Reader,
   deps: ToolReadDeps,
 ): Promise<KeptRead | RecheckObstacle> {
+  const { agentId, recheckId, agent, signal } = reader;
   const { store, readTools } = deps;
   const { tool, input, session: number } = before;
   const call = { tool, timeMs: Date.now(), ...omitUndefined({ input, session: number }) };
@@ -73,14 +74,16 @@ async function repeatRead(
   const refuse = (reason: string): KeptRead => toKeptRead(call, { outcome: 'refused', reason }, true);
   if (input === undefined) return refuse(TOO_LONG);
 
+  const { version } = await deps.actionRules.load();
   const judged = await judgeRead({ type: 'read', tool, input }, agent, deps);
   if ('refusal' in judged) {
     const { refusal, fetchFailure, reason } = judged;
     if (fetchFailure === 'held') return PAUSED;
     return refusal === 'unusable_rules' || fetchFailure === 'busy' ? toObstacle(reason) : refuse(reason);
   }
-  // A server may take long to start, so the stops are read after that.
+  // A server may take long to start, so the stops and the rules are read after that.
   const ready = await session.prepare(tool);
+  if ((await deps.actionRules.load()).version !== version) return repeatRead(before, session, reader, deps);
   if (await isReadHeld(agent, tool, store)) return PAUSED;
   const current = await store.agents.get(agentId);
   if (signal.aborted || current === undefined || !isReadingDue(current, recheckId)) return ENDED;

@@ -16,7 +16,7 @@ type LocalServer = McpServer & { readonly launch: Extract<Launch, { command: str
 
 /** Starts a server in a process group of its own, which ends with the link. */
 export function startLocal(
-  { launch, baseEnv }: LocalServer,
+  { launch, baseEnv, hasPrivateOutput }: LocalServer,
   folder: string,
   redact: Redact,
   events: LinkEvents,
@@ -30,6 +30,7 @@ export function startLocal(
   const endGroup = child.pid === undefined ? () => undefined : watchGroup(child.pid);
   let output = '';
   let hasSpoken = false;
+  let wasCalled = false;
   const print = (text: string): void => {
     output = (output + redact(text)).slice(-KEPT_OUTPUT);
     events.onOutput(redact(text));
@@ -46,7 +47,8 @@ export function startLocal(
 
   const ended = new Promise<void>((resolve) => {
     const end = (why: string): void => {
-      const last = output.trim() === '' ? '' : `. Its last output: ${output.replaceAll(/\s+/g, ' ').trim()}`;
+      const isQuoted = output.trim() !== '' && !(hasPrivateOutput && wasCalled);
+      const last = isQuoted ? `. Its last output: ${output.replaceAll(/\s+/g, ' ').trim()}` : '';
       events.onEnd({ why: why + last, isSent: child.pid !== undefined, ...(!hasSpoken && { isFinal: true }) });
       resolve();
     };
@@ -67,7 +69,10 @@ export function startLocal(
   });
 
   return {
-    send: ({ text }) => void child.stdin.write(`${text}\n`),
+    send({ rpc, text }) {
+      wasCalled ||= rpc.method === 'tools/call';
+      child.stdin.write(`${text}\n`);
+    },
     async close() {
       child.stdin.end();
       const timer = setTimeout(endGroup, GRACE_MS);

@@ -1,6 +1,7 @@
 import type { KeptRead } from '../../contract/agent/kept-reads.ts';
 import type { ReadAnswer, ReadTool } from '../../contract/agent/reads.ts';
 import { digestOf, sha256Hex } from '../../contract/canonical.ts';
+import { looksLikeError } from '../../values/guessed-error.ts';
 import { countJsonBytes } from '../../values/json-bytes.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 
@@ -68,11 +69,15 @@ function omitOutdated(reads: readonly KeptRead[]): KeptRead[] {
     const beginnings = digestBeginnings(group);
     const whole = beginnings[group.length - 1];
     if (whole !== undefined && laterBeginnings.has(whole)) for (const read of group) outdated.add(read);
-    // An outage doesn't replace the answer that the agent still has.
-    if (group.some(({ isUnserved }) => isUnserved)) continue;
+    // A failure doesn't replace the answer that the agent still has.
+    if (group.some(hasFailed)) continue;
     for (const beginning of beginnings) laterBeginnings.add(beginning);
   }
   return reads.filter((read) => !outdated.has(read));
+}
+
+function hasFailed({ outcome, isUnserved, text }: KeptRead): boolean {
+  return outcome !== 'read' || isUnserved === true || looksLikeError(text);
 }
 
 /** Returns a digest of the first call, one of the first two, and so on, up to a call whose arguments weren't kept. */

@@ -36,7 +36,7 @@ export function askForRecheck(kinds: readonly string[], agent: AgentRecord, hist
 export function remindOfRecheck({ planProgress }: AgentRecord, { changes }: PlanHistory): string | undefined {
   const reason = planProgress?.recheck?.kept?.reason;
   if (changes === undefined && reason !== undefined)
-    return `Your reads had changed after the latest plan was approved. You kept that plan, and wrote:\n${reason}`;
+    return `You checked the latest plan against your repeated reads before it ran. You kept it, and wrote:\n${reason}`;
   return changes && quoteChanges('Your reads were repeated before the withdrawn plan could run.', changes);
 }
 

@@ -37,7 +37,8 @@ function toWaitingStall(cause: string): Stall {
 /** A server that hangs only shows its fault after the run has begun to blame a missing executor. */
 export function noteObstacle(changing: AgentLifecycle, obstacle: RecheckObstacle, nowMs: number): void {
   const { phase, workflowTurn, planProgress } = changing.agent;
-  const blamesExecutor = workflowTurn?.stall === 'recheck_waiting' && planProgress?.recheck?.obstacle === undefined;
+  const last = planProgress?.recheck?.obstacle;
+  const blamesExecutor = workflowTurn?.stall === 'recheck_waiting' && (last === undefined || last.isPause === true);
   changeRecheck(changing, { obstacle: { ...obstacle, atMs: nowMs } });
   if (blamesExecutor && !obstacle.isPause)
     changing.addFact('agent.event', { phase, event: 'stalled', ...toWaitingStall(obstacle.reason) });
@@ -76,6 +77,6 @@ export function hasTooManySlowTurns({ slowTurns = 0 }: Recheck): boolean {
 
 export function failAfterSlowTurns(changing: AgentLifecycle): void {
   changing.markAsFailing(
-    `The approved plan didn't run. The agent kept it ${MAX_SLOW_TURNS} times, but each time it took over five minutes, and its reads changed again. Use a faster model, or reads that change less often. ${RESTART_HINT} ${restartStageCommand(changing.agent.spec.runId)}`,
+    `The approved plan didn't run. The agent kept it ${MAX_SLOW_TURNS} times, but each time it took over five minutes, and its reads then changed again or couldn't be repeated. Use a faster model, or reads that change less often. ${RESTART_HINT} ${restartStageCommand(changing.agent.spec.runId)}`,
   );
 }

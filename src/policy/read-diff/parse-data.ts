@@ -96,7 +96,9 @@ class DataParser {
         break;
       }
       const value = this.readValue(depth + 1);
-      if (value !== undefined) fields.set(name, this.isSecret(name, value) ? REDACTED_VALUE : value);
+      // The text after the data starts with the name of a value that can't be read.
+      if (value === undefined) this.position = start;
+      else fields.set(name, this.isSecret(name, value) ? REDACTED_VALUE : value);
       this.expectSeparator('}');
     }
     return toRecordValue(fields, this.hasStopped);

@@ -1,3 +1,4 @@
+import { REDACTED } from '../../values/secrets.ts';
 import { REDACTED_VALUE, namesSecret, toListValue, toRecordValue, toScalarValue, type ParsedResult } from './value.ts';
 
 const SEPARATORS = ['|', '\t', ',', ';'];
@@ -33,7 +34,9 @@ export function parseReadTable(text: string): ParsedResult | undefined {
     });
     return toRecordValue(new Map(fields));
   });
-  return { value: toListValue(records), rest: otherLines.join('\n') };
+  // A row that was cut off may end in a secret.
+  const rest = otherLines.map((line) => (secrets.size > 0 && line.includes(separator) ? REDACTED : line));
+  return { value: toListValue(records), rest: rest.join('\n') };
 }
 
 function splitCells(line: string, separator: string): string[] {

@@ -3,6 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { applyTurnResult } from '../../../src/policy/agent/turn-result.ts';
 import { changeRecheck } from '../../../src/policy/plan/recheck.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
+import { PAYABLES_RULES } from '../../support/payables.ts';
 import { approveRechecked, CLEAR, KEEP, openRechecks, reachRecheckTurn, WAITS } from './recheck-run.ts';
 
 it('stops a plan whose reads are no longer stored', async () => {
@@ -55,6 +56,15 @@ it("doesn't begin a turn about differences that another attempt has found outdat
 
   await expect(run.openTurn('EXECUTE')).rejects.toThrow('moved on');
   expect(await run.nextTurn()).toMatchObject({ rechecksPlan: true });
+});
+
+it("doesn't send a read that the rules have begun to deny while its server was starting", async () => {
+  const run = await approveRechecked();
+  const denying = PAYABLES_RULES.replace('deny:', 'deny:\n  - { tool: books/show, because: the books are closed }');
+  run.books.session.findObstacle = async () => void run.writeRules(denying);
+
+  expect((await run.nextTurn())?.prompt).toContain('the books are closed');
+  expect(run.books.calls).toEqual([]);
 });
 
 it('runs nothing if a redirect arrives during the reads', async () => {

@@ -40,7 +40,7 @@ function createBooks() {
     return show(page);
   }
   const session = { findObstacle: async () => undefined, read, leave: () => undefined };
-  return { pages, calls, show, servers: { joinShared: async () => session } as unknown as ToolServers };
+  return { pages, calls, show, session, servers: { joinShared: async () => session } as unknown as ToolServers };
 }
 
 /** Payment runs with `recheck`. An executor repeats the reads as soon as it's asked, unless `executor.isUp` is false. */

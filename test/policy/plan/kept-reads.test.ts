@@ -36,6 +36,13 @@ describe('a repeated read has changed', () => {
 });
 
 describe('a plan', () => {
+  it.each([
+    ['a failure', { ...aRead('a', { text: 'Internal Server Error' }), outcome: 'failed' as const }],
+    ['an unmarked error', aRead('a', { text: 'Error: the database is locked' })],
+  ])("doesn't replace an answer with %s", (_, later) => {
+    expect(fitIntoPlan([aRead('a'), later])).toEqual([aRead('a'), later]);
+  });
+
   it('drops the longest results first, and keeps their digests', () => {
     const reads = [400, 1, 300].map((size) => aRead(`r${size}`, { text: 'x'.repeat(size * KIB) }));
     const { text: _text, ...longest } = reads[0]!;

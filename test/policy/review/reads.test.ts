@@ -81,6 +81,7 @@ it.each([
   ['JSON with a note', (value: string) => `${JSON.stringify({ credentials: { value } })}\nThere are no more pages.`],
   ['JSON Lines', (value: string) => `{"id":1}\n${JSON.stringify({ credentials: { value } })}`],
   ['CSV', (value: string) => `id,name,password\n1,ana,${value}\n2,ben,x`],
+  ['a row that was cut off', (value: string) => `id,password,name\n1,x,ana\n2,y,ben\n3,${value}`],
   ['a Markdown table', (value: string) => `| id | password |\n|---|---|\n| 1 | ${value} |\n| 2 | x |`],
 ])('hides a value under the name of a secret in %s, and in its difference', async (_, write) => {
   const [before, now] = [

@@ -35,7 +35,7 @@ async function send(session: ServerSession, { server, tool, input, endMs }: RunF
   if (obstacle === 'late')
     return [{ cause: 'busy', reason: `the MCP server ${server} isn't ready yet`, isStarting: true }, 'waiting'];
   if (obstacle !== undefined) {
-    // Nothing has been fetched, so this reason has no facts. An open breaker would hide a lasting one.
+    // This reason quotes no result. An open breaker would hide a lasting one.
     const reason = `${name} is unavailable. ${obstacle.reason}`;
     return obstacle.cause === 'busy' ? [{ cause: 'busy', reason }, 'failure'] : [{ cause: 'down', reason }, 'waiting'];
   }

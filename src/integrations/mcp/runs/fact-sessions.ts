@@ -33,7 +33,7 @@ export class FactSessions {
     fetch: (session: ServerSession) => Promise<FetchedFact>,
   ): Promise<FetchedFact> {
     const key = JSON.stringify([owner, server.name]);
-    if (!this.held.has(key) && !this.makeRoom(server))
+    if (!this.held.has(key) && !this.makeRoom())
       return { cause: 'busy', reason: `the executor has no free session (MANDATE_MAX_MCP_SESSIONS is ${this.limit})` };
     const held = this.held.get(key) ?? { session: this.open(server), users: 0, lastUseMs: 0 };
     this.held.set(key, held);
@@ -57,10 +57,10 @@ export class FactSessions {
     await Promise.all(this.closing);
   }
 
-  private makeRoom({ name }: RunServer): boolean {
+  private makeRoom(): boolean {
     if (this.held.size < this.limit) return true;
     // Otherwise the agents that wait for a slow server could end each other's starts forever.
-    const spare = this.listUnused().filter(([, held]) => !held.isStarting || held.session.server.name !== name);
+    const spare = this.listUnused().filter(([, held]) => !held.isStarting);
     const [oldest] = spare.toSorted(([, one], [, other]) => one.lastUseMs - other.lastUseMs);
     if (oldest !== undefined) this.close(...oldest);
     return oldest !== undefined;

@@ -35,6 +35,7 @@ export function describeLaunch(
     name,
     launch: 'url' in launch ? launch : { ...launch, env: { ...listed, ...launch.env } },
     baseEnv: { ...Object.fromEntries(inherited), PATH },
+    hasPrivateOutput: true,
   };
 }
 

@@ -94,6 +94,15 @@ describe("an executor's MCP server", () => {
     expect(await broken.check()).toContain('Its last output: [redacted BANK] y');
   });
 
+  it("doesn't quote the output of a server that has had a call", async () => {
+    const { read } = openBank({ read: ['note'] });
+    await read({ fault: 'chatter' });
+
+    const answer = JSON.stringify(await read({ fault: 'die' }));
+    expect(answer).toContain('exit code 1');
+    expect(answer).not.toContain('Connected');
+  });
+
   it('returns a file that looks like an error to a read', async () => {
     const says = '{"error":"Not found"}';
 
