@@ -3,6 +3,7 @@ import type { AgentRecord } from '../../policy/agent/record.ts';
 import { claimEvent, isTurnOpen } from '../../policy/agent/workflow-turn.ts';
 import { confirmClearing, NOTHING_TO_CLEAR } from '../../policy/plan/answers.ts';
 import { clearList, mayClearList } from '../../policy/plan/clearing.ts';
+import { isRechecking } from '../../policy/plan/recheck.ts';
 import type { Store } from '../../store/open.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import type { IdentifiedSender } from '../agent/workflow/sender.ts';
@@ -21,5 +22,8 @@ export async function recordClearing(
   const { clearings, overflow } = agent.workflowTurn ?? {};
   const clearing = clearings?.find((each) => each.eventKey === eventKey);
   if (clearing === undefined) return { answer: NOTHING_TO_CLEAR, agent };
-  return { answer: confirmClearing(redactSecretsIn(clearing.removed), overflow?.limit === 'cleared'), agent };
+  return {
+    answer: confirmClearing(redactSecretsIn(clearing.removed), overflow?.limit === 'cleared', isRechecking(agent)),
+    agent,
+  };
 }

@@ -61,8 +61,9 @@ export function explainDoneStep(isEdited: boolean): string {
 export const DONE_IN_OTHER_SESSION =
   'Already done: this call ran in an earlier plan, and its key only lets it run once, so it was not added. The new plan has a new session, without anything that this call opened or selected. If a later step needs that, use another tool to open it first, or leave that step out.';
 
-export function confirmClearing(removed: readonly string[], hasHole: boolean): EventAnswer {
+export function confirmClearing(removed: readonly string[], hasHole: boolean, isWithdrawal: boolean): EventAnswer {
   const message = joinSentences(
+    isWithdrawal ? 'Withdrawn: the approved plan will not run, and can no longer be kept.' : undefined,
     removed.length === 0
       ? 'Cleared: the plan had no steps.'
       : `Cleared: these steps were removed, and did not run: ${quoteTitles(removed)}.`,
