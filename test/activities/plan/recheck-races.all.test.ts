@@ -61,7 +61,10 @@ it("doesn't begin a turn about differences that another attempt has found outdat
 it("doesn't send a read that the rules have begun to deny while its server was starting", async () => {
   const run = await approveRechecked();
   const denying = PAYABLES_RULES.replace('deny:', 'deny:\n  - { tool: books/show, because: the books are closed }');
-  run.books.session.findObstacle = async () => void run.writeRules(denying);
+  run.books.session.findObstacle = async () => {
+    run.writeRules(denying);
+    return undefined;
+  };
 
   expect((await run.nextTurn())?.prompt).toContain('the books are closed');
   expect(run.books.calls).toEqual([]);
