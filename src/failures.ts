@@ -15,6 +15,8 @@ export const FAILURES = {
   RequestLost: { retryable: false },
   /** A global stop. Nothing starts until an operator resumes. */
   Frozen: { retryable: false },
+  /** A named pipeline is invalid or has too many open runs. Nothing was started. */
+  Unavailable: { retryable: false },
   /** The effect has not started: no claim was made. The draft stays approved. */
   NothingStarted: { retryable: false },
   /** The effect may or may not have happened. */

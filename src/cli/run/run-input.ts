@@ -10,6 +10,7 @@ import { validateRunRequest } from '../../policy/run/admission.ts';
 import { validateRunWorkflowId } from '../../policy/run/run-id.ts';
 import { invalidInput } from '../errors.ts';
 import { omitNullFields } from '../../values/omit-null-fields.ts';
+import { isNamedStart, NamedStart } from '../../contract/run/named-pipeline.ts';
 
 const EXAMPLE = 'The input of a run has the form: { "pipeline": { ... }, "inputs": { ... }, "requester": "ana" }';
 
@@ -62,8 +63,8 @@ function parseInputFile(name: string, bytes: Uint8Array): ParsedYaml {
 }
 
 function listInputFaults(input: object, runId: string): readonly Fault[] {
-  if ('of' in input) {
-    const { error } = RunContinuation.safeParse(input);
+  if ('of' in input || isNamedStart(input)) {
+    const { error } = ('of' in input ? RunContinuation : NamedStart).safeParse(input);
     return error === undefined ? [] : listFaults(error, input);
   }
   const admitted = validateRunRequest(input, runId);

@@ -137,3 +137,6 @@ export interface Times {
 function formatTime(ms: number): string {
   return new Date(ms).toISOString();
 }
+
+/** Precedes the stored public key of a key that can only start pipelines. No other check matches it, in any release. */
+export const START_KEY_MARK = 'starts:';

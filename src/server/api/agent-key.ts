@@ -1,6 +1,6 @@
 import { doesTokenMatchPublicKey } from '../../activities/approval/decision-proof.ts';
 import { MandateError } from '../../client/error.ts';
-import { parseAgentKey } from '../../policy/approval/token.ts';
+import { parseAgentKey, type START_KEY_MARK } from '../../policy/approval/token.ts';
 import type { Store } from '../../store/open.ts';
 
 type KeyStore = Pick<Store, 'tokens'>;
@@ -25,12 +25,20 @@ export class LapsedKey extends MandateError {
 export class RevokedKey extends LapsedKey {}
 
 /** Authenticates an agent by the key in a header. Throws `NotSignedIn` with a message for the agent's model. */
-export async function authenticateAgent(authorization: string | undefined, store: KeyStore): Promise<KeyHolder> {
+export async function authenticateAgent(
+  authorization: string | undefined,
+  store: KeyStore,
+  mark: '' | typeof START_KEY_MARK = '',
+): Promise<KeyHolder> {
   const [, given = ''] = /^Bearer +(\S+)$/i.exec(authorization ?? '') ?? [];
   if (given === '') throw createRefusal('The header "Authorization: Bearer KEY" is missing');
   const key = parseAgentKey(given);
   if (key === undefined) throw createRefusal('The key is not a complete agent key (mdk_..., 64 characters)');
-  return findHolder(key.id, store, (publicKey) => doesTokenMatchPublicKey(key, publicKey));
+  return findHolder(
+    key.id,
+    store,
+    (stored) => stored.startsWith(mark) && doesTokenMatchPublicKey(key, stored.slice(mark.length)),
+  );
 }
 
 /** Rejects like {@link authenticateAgent} if a key has lapsed since it was authenticated. */

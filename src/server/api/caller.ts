@@ -1,6 +1,6 @@
 import { authenticateAuthor } from '../../activities/approval/author.ts';
 import { MandateError } from '../../client/error.ts';
-import { AGENT_KEY_PREFIX, parsePersonalToken, parseTokenProof } from '../../policy/approval/token.ts';
+import { AGENT_KEY_PREFIX, parsePersonalToken, parseTokenProof, START_KEY_MARK } from '../../policy/approval/token.ts';
 import {
   missingPermissionText,
   roleOf,
@@ -10,6 +10,7 @@ import {
   type Roles,
 } from '../../policy/roles.ts';
 import type { Store } from '../../store/open.ts';
+import { authenticateAgent } from './agent-key.ts';
 
 /** The authenticated caller of the API. */
 export interface Caller {
@@ -36,9 +37,16 @@ export function requirePermission({ role }: Caller, act: RolePermission, roles: 
 export async function authenticateCaller(
   authorization: string | undefined,
   options: Roles & { readonly store: Store },
+  { acceptsStartKey = false } = {},
 ): Promise<Caller> {
   const [, given = ''] = /^Bearer +(\S+)$/i.exec(authorization ?? '') ?? [];
   if (given === '') throw new MandateError('NotSignedIn', `Not signed in: ${HOW}.`);
+  if (given.startsWith(AGENT_KEY_PREFIX) && acceptsStartKey)
+    return {
+      id: (await authenticateAgent(authorization, options.store, START_KEY_MARK)).id,
+      groups: [],
+      role: 'person',
+    };
   if (given.startsWith(AGENT_KEY_PREFIX)) {
     throw new MandateError(
       'NotSignedIn',

@@ -14,7 +14,7 @@ export async function findEmptyPlaces({ store, limits }: Pick<ServerOptions, 'st
         .then((layers) => layers.some(({ state }) => state !== 'off')),
   ]);
   const empty: MenuItem[] = [];
-  if (runs.length === 0) empty.push('Runs');
+  if (runs.length === 0 && !(await store.accessSettings.getLimits())?.pipelines?.length) empty.push('Runs');
   if (standing.length === 0) empty.push('Standing approvals');
   if (!hasLimits) empty.push('Limits');
   return empty;

@@ -114,5 +114,5 @@ function getPagePath({ req }: Context): string {
 /** Returns the permission that a request needs. Unknown forms need that of an operator. */
 function getPagePermission({ method, path }: { readonly method: string; readonly path: string }): RolePermission {
   if (method === 'GET' || method === 'HEAD' || path === '/sign-out' || path.startsWith('/rules/')) return 'read';
-  return /^\/(requests|inbox|mandates)(\/|$)/.test(path) ? 'decide' : 'operate';
+  return /^\/(requests|inbox|mandates|pipelines)(\/|$)/.test(path) ? 'decide' : 'operate';
 }

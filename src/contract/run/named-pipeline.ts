@@ -1,0 +1,38 @@
+import { z } from 'zod';
+import { Name, Text } from '../text.ts';
+import { MAX_DATA_CHARACTERS } from './bounds.ts';
+import { Operators } from './order.ts';
+import { Pipeline } from './pipeline.ts';
+import { RunInput } from './run.ts';
+
+/** An entry of `pipelines` in the configuration file. */
+export const PipelineEntry = z.strictObject({
+  name: Name,
+  file: Text.min(1).max(1_000),
+  /** Who may start it besides operators. */
+  starters: Operators.optional(),
+  /** Each run calls a model before anyone is asked. */
+  maxOpenRuns: z.int().min(1).default(50),
+});
+export type PipelineEntry = z.infer<typeof PipelineEntry>;
+
+/** An entry as the latest worker has read it. `pipeline` is missing if its file was invalid. */
+export type NamedPipeline = PipelineEntry & { readonly pipeline?: Pipeline };
+
+/** What a starter needs to know about a pipeline. */
+export const PipelineForm = Pipeline.pick({ name: true, description: true, inputs: true });
+
+/** Input of `governedRun` for a pipeline that the server holds. */
+export const NamedStart = z.strictObject({
+  pipeline: Name,
+  inputs: RunInput.shape.inputs.refine(
+    (inputs) => JSON.stringify(inputs).length <= MAX_DATA_CHARACTERS,
+    `the inputs must have at most ${MAX_DATA_CHARACTERS} characters in total`,
+  ),
+  requester: RunInput.shape.requester,
+});
+export type NamedStart = z.input<typeof NamedStart>;
+
+export function isNamedStart(input: unknown): input is NamedStart {
+  return typeof (input as { readonly pipeline?: unknown } | null | undefined)?.pipeline === 'string';
+}
