@@ -1,5 +1,7 @@
 workflows:
   - { name: agent, taskQueue: agent }
+pipelines: # operators can start these in the web UI; add starters for other people
+  - { name: invoices, file: pipeline.yaml }
 mcp: # after a change here, run: npm run pin
   files:
     command: [mcp-server-filesystem, invoices]

@@ -19,9 +19,9 @@ export async function startWorkflowOnce(
 ): Promise<WorkflowHandle> {
   try {
     return await client.workflow.start(type, {
+      workflowIdReusePolicy: 'REJECT_DUPLICATE',
       ...options,
       workflowIdConflictPolicy: requireSame === undefined ? 'USE_EXISTING' : 'FAIL',
-      workflowIdReusePolicy: 'REJECT_DUPLICATE',
     });
   } catch (error) {
     if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;

@@ -10,9 +10,17 @@ import { describeFirstPipelineFaults, InvalidPipelineFile, parsePipeline, readPi
 
 /** Reads and validates a pipeline file. Throws {@link InvalidPipelineFile}. */
 export async function readValidPipeline(file: string, config: Config): Promise<Pipeline> {
+  return readCheckedPipeline(file, (pipeline) => validateWithConfig(pipeline, config));
+}
+
+/** Reads a pipeline file, and throws {@link InvalidPipelineFile} with the positions of the faults that `check` finds. */
+export async function readCheckedPipeline(
+  file: string,
+  check: (pipeline: Pipeline) => readonly Fault[] | Promise<readonly Fault[]>,
+): Promise<Pipeline> {
   const source = await readPipelineFile(file);
   const parsed = parsePipeline(source);
-  const faults = parsed.faults ?? (await validateWithConfig(parsed.pipeline, config));
+  const faults = parsed.faults ?? (await check(parsed.pipeline));
   if (parsed.faults === undefined && faults.length === 0) return parsed.pipeline;
   throw new InvalidPipelineFile(describeFirstPipelineFaults(file, source, faults), faults);
 }

@@ -14,7 +14,7 @@ let folder: string;
 beforeAll(async () => {
   // The MCP server starts beside the configuration, so a copy of that keeps it away from your own invoices.
   folder = await mkdtemp(path.join(os.tmpdir(), 'invoices-'));
-  for (const file of ['mandate.yaml', 'mandate.rules.yaml', 'mandate.mcp.json'])
+  for (const file of ['mandate.yaml', 'mandate.rules.yaml', 'mandate.mcp.json', 'pipeline.yaml'])
     await cp(file, path.join(folder, file));
   await mkdir(locate('.'));
   mandate = await startTestMandate({ config: path.join(folder, 'mandate.yaml'), people: ['lea'], timeoutSeconds: 90 });

@@ -1,5 +1,6 @@
 import type { WorkflowClient } from '@temporalio/client';
 import type { Payload } from '@temporalio/common';
+import type { RunProgress } from '../../contract/run/run-progress.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { readPayload } from '../../lib/read-payload.ts';
 import { omitNullFields } from '../../values/omit-null-fields.ts';
@@ -15,6 +16,7 @@ export interface RecordedBy {
 
 /** The start of a workflow, read from its history. */
 export interface WorkflowBeginning extends RecordedBy {
+  /** For a run that was started by name, the request with the pipeline that the name stood for. */
   readonly input: unknown;
   readonly startedMs: number;
   /** The id of the first execution. */
@@ -30,10 +32,11 @@ export async function readWorkflowStart(
   runId: string,
 ): Promise<WorkflowBeginning> {
   const { input, result, ...start } = await readOpeningPayloads(workflows, workflowId, runId);
+  const { ledger, expandedInput } = await decodeOpening(workflows, result);
   return {
     ...start,
-    input: omitNullFields(await readPayload(workflows, input)),
-    ...(await decodeRecordedBy(workflows, result)),
+    input: expandedInput ?? omitNullFields(await readPayload(workflows, input)),
+    ...omitUndefined({ ledger }),
   };
 }
 
@@ -43,12 +46,14 @@ export async function readRecordedBy(
   workflowId: string,
   runId: string,
 ): Promise<RecordedBy> {
-  return decodeRecordedBy(workflows, (await readOpeningPayloads(workflows, workflowId, runId)).result);
+  const { ledger } = await decodeOpening(workflows, (await readOpeningPayloads(workflows, workflowId, runId)).result);
+  return omitUndefined({ ledger });
 }
 
-async function decodeRecordedBy(workflows: WorkflowClient, result: Payload | undefined): Promise<RecordedBy> {
-  const { ledger } = ((await readPayload(workflows, result)) ?? {}) as RecordedBy;
-  return omitUndefined({ ledger });
+type Opening = RecordedBy & Pick<RunProgress, 'expandedInput'>;
+
+async function decodeOpening(workflows: WorkflowClient, result: Payload | undefined): Promise<Opening> {
+  return ((await readPayload(workflows, result)) ?? {}) as Opening;
 }
 
 interface OpeningPayloads extends Pick<WorkflowBeginning, 'startedMs' | 'execution'> {

@@ -4,14 +4,15 @@ import { NamedStart, type NamedPipeline } from '../../contract/run/named-pipelin
 import type { RunInput } from '../../contract/run/run.ts';
 import { createFailure } from '../../failures.ts';
 import { toTrustedUnregisteredPerson, type Roles } from '../../policy/roles.ts';
-import { mayStart } from '../../policy/run/named-start.ts';
+import { mayStart, validateNamedRunId } from '../../policy/run/named-start.ts';
 import type { Store } from '../../store/open.ts';
-import { findContinuation } from '../../policy/run/continuation.ts';
+import { createInvalidRunError } from './invalid-run.ts';
 
 type Deps = Roles & { readonly store: Pick<Store, 'accessSettings' | 'principals' | 'runs'> };
 
+/** Returns the pipelines that someone may start, including disabled ones. */
 export async function listStartable(id: string, deps: Deps): Promise<NamedPipeline[]> {
-  const { pipelines = [] } = (await deps.store.accessSettings.getLimits()) ?? {};
+  const pipelines = await listNamedPipelines(deps);
   if (pipelines.length === 0) return [];
   const starter = (await deps.store.principals.get(id)) ?? toTrustedUnregisteredPerson(id);
   return pipelines.filter((each) => mayStart(starter, each, deps));
@@ -22,7 +23,7 @@ export async function requireStartable(given: NamedStart, deps: Deps): Promise<N
   const { data, error } = NamedStart.safeParse(given);
   if (error !== undefined) {
     const faults = listFaults(error, given);
-    throw createFailure('InvalidInput', summarizeFaults(faults), undefined, [faults]);
+    throw createInvalidRunError(summarizeFaults(faults), faults);
   }
   const found = (await listStartable(data.requester, deps)).find(({ name }) => name === data.pipeline);
   if (found !== undefined) return found;
@@ -32,26 +33,34 @@ export async function requireStartable(given: NamedStart, deps: Deps): Promise<N
 
 /** Returns the whole request for a new run. The run keeps this copy of the pipeline. */
 export async function expandNamedStart(given: NamedStart, runId: string, deps: Deps): Promise<RunInput> {
-  const { name, file, pipeline, maxOpenRuns } = await requireStartable(given, deps);
-  // Otherwise a starter could take the ID of a run that someone else will start.
-  if (!runId.startsWith(`${name}-`))
-    throw createFailure('InvalidInput', `The run ID must start with "${name}-", as in ${name}-4711.`);
-  if (pipeline === undefined)
-    throw createFailure('Unavailable', `The pipeline ${name} is invalid. Ask an operator to read the server's log.`);
-  if ((await deps.store.runs.countOpen(name)) >= maxOpenRuns)
-    throw createFailure('Unavailable', `${name} already has ${maxOpenRuns} open runs. Try again once one has ended.`);
-  return { pipeline, inputs: given.inputs ?? {}, requester: given.requester, baseDirectory: path.dirname(file) };
+  return (await admitNamedStart(given, runId, deps)).request;
 }
 
-/** Returns who started the runs that a run of a named pipeline continues. They still can't approve it. */
-export async function listEarlierStarters(
-  runId: string,
-  store: Pick<Store, 'accessSettings' | 'ledger' | 'runs'>,
-): Promise<string[]> {
-  const of = findContinuation(await store.ledger.listEntries({ run: runId, limit: 1 }))?.of;
-  const earlier = of === undefined ? undefined : await store.runs.get(of);
-  if (earlier === undefined) return [];
-  const { pipelines = [] } = (await store.accessSettings.getLimits()) ?? {};
-  if (!pipelines.some(({ name }) => name === earlier.request.pipeline.name)) return [];
-  return [earlier.request.requester, ...(await listEarlierStarters(earlier.runId, store))];
+export interface AdmittedStart {
+  readonly request: RunInput;
+  /** To be checked again in the transaction that creates the run. */
+  readonly maxOpenRuns: number;
+}
+
+export async function admitNamedStart(given: NamedStart, runId: string, deps: Deps): Promise<AdmittedStart> {
+  const { name, file, pipeline, maxOpenRuns } = await requireStartable(given, deps);
+  const wrongId = validateNamedRunId(runId, name, await listNamedPipelines(deps));
+  if (wrongId !== undefined) throw createInvalidRunError(wrongId);
+  if (pipeline === undefined) {
+    const advice = "Ask an operator, who can find the cause in the worker's log.";
+    throw createFailure('Unavailable', `The pipeline ${name} is disabled. ${advice}`);
+  }
+  // A concurrent start may have opened this very run, which mustn't count against itself.
+  if ((await deps.store.runs.countOpen(name, runId)) >= maxOpenRuns) throw createFullError(name, maxOpenRuns);
+  const { inputs = {}, requester } = given;
+  return { request: { pipeline, inputs, requester, baseDirectory: path.dirname(file) }, maxOpenRuns };
+}
+
+export function createFullError(name: string, maxOpenRuns: number): Error {
+  const message = `The pipeline ${name} has reached its limit of open runs (${maxOpenRuns}). Try again once one has ended.`;
+  return createFailure('Unavailable', message);
+}
+
+async function listNamedPipelines({ store }: Deps): Promise<readonly NamedPipeline[]> {
+  return (await store.accessSettings.getLimits())?.pipelines ?? [];
 }

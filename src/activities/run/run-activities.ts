@@ -2,6 +2,7 @@ import { Context } from '@temporalio/activity';
 import { WorkflowFailedError } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { runIdOf } from '../../contract/ids.ts';
+import { isNamedStart } from '../../contract/run/named-pipeline.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type {
   JudgedRunMessages,
@@ -35,7 +36,9 @@ export function createRunActivities(deps: RunDeps): RunActivities {
       const call = requireCallFromWorkflow();
       const runId = runIdOf(call.workflowId);
       const progress = await openRun(given, { runId, execution }, call, deps);
-      return { ...progress, ...omitUndefined({ warning: await findRunWarning(runId, deps) }) };
+      // If a restore loses the run, only its history can say what the name stood for.
+      const expandedInput = isNamedStart(given) ? (await deps.store.runs.get(runId))?.request : undefined;
+      return { ...progress, ...omitUndefined({ warning: await findRunWarning(runId, deps), expandedInput }) };
     },
 
     async judgeRun(input) {

@@ -1,12 +1,13 @@
 import { buffer as readAll } from 'node:stream/consumers';
 import { runIdOf } from '../../contract/ids.ts';
-import { joinFaultLines, listFaults, type Fault } from '../../contract/issues.ts';
+import { createFault, joinFaultLines, listFaults, type Fault } from '../../contract/issues.ts';
 import { RunContinuation } from '../../contract/run/run.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { decodeTextFile } from '../../files/decode-text.ts';
 import { describeReadError, readUserFile } from '../../files/read-file.ts';
 import { parseYaml, type ParsedYaml } from '../../files/yaml.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
+import { validateNamedRunId } from '../../policy/run/named-start.ts';
 import { validateRunWorkflowId } from '../../policy/run/run-id.ts';
 import { invalidInput } from '../errors.ts';
 import { omitNullFields } from '../../values/omit-null-fields.ts';
@@ -63,8 +64,15 @@ function parseInputFile(name: string, bytes: Uint8Array): ParsedYaml {
 }
 
 function listInputFaults(input: object, runId: string): readonly Fault[] {
-  if ('of' in input || isNamedStart(input)) {
-    const { error } = ('of' in input ? RunContinuation : NamedStart).safeParse(input);
+  if (isNamedStart(input)) {
+    const { error } = NamedStart.safeParse(input);
+    if (error !== undefined) return listFaults(error, input);
+    // A schedule's proof is for the ID without the time that Temporal appends.
+    const wrongId = runId === input.pipeline ? undefined : validateNamedRunId(runId, input.pipeline, []);
+    return wrongId === undefined ? [] : [createFault(['pipeline'], wrongId)];
+  }
+  if ('of' in input) {
+    const { error } = RunContinuation.safeParse(input);
     return error === undefined ? [] : listFaults(error, input);
   }
   const admitted = validateRunRequest(input, runId);

@@ -10,6 +10,8 @@ import { resolveRequester } from '../access/requester.ts';
 import { currentUser, getTokenRejectingAsConflict } from '../access/current-user.ts';
 import { readConfigForOrder } from '../access/stop-config.ts';
 import { hasAccessToWorkersStore, withStore } from '../access/store.ts';
+import { getPipelineName } from '../../contract/run/named-pipeline.ts';
+import { findNamedStart } from './named-request.ts';
 import { createRunRequestFromFile } from './run-request.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 import { createNoPermanentServerError } from './start.ts';
@@ -37,7 +39,7 @@ export function addScheduleCommands(program: Command): void {
   schedule
     .command('set', { isDefault: true })
     .description('create or change a schedule')
-    .argument('<pipeline>', 'pipeline file; later changes to the file apply only when you set the schedule again')
+    .argument('<pipeline>', 'name of a pipeline on the server, or a file, whose later changes apply only when you set the schedule again')
     .requiredOption(
       '--cron <times>',
       'run the pipeline at these times, as in crontab(5): "0 2 * * *" is every day at 2:00',
@@ -159,17 +161,21 @@ async function setSchedule(pipelineFile: string, options: SetOptions, { args }: 
   // An interval is the same in every zone.
   const timeZone = options.timeZone ?? (cron.startsWith('@every ') ? 'UTC' : requireLocalZone());
   const requester = await resolveRequester(options.as);
-  const { request, explain } = await createRunRequestFromFile({
-    file: pipelineFile,
-    inputs: options.input,
-    requester,
-    runId: 'scheduled',
-    sharesFiles: isNoServerConfigured(process.env),
-  });
+  const named = await findNamedStart(pipelineFile, options.input, requester);
+  const { request, explain } =
+    named === undefined
+      ? await createRunRequestFromFile({
+          file: pipelineFile,
+          inputs: options.input,
+          requester,
+          runId: 'scheduled',
+          sharesFiles: isNoServerConfigured(process.env),
+        })
+      : { request: named, explain: (error: unknown) => error };
   const session = await connectToRunningServer(readConfig(process.env));
   if (session === undefined) throw createNoPermanentServerError();
   try {
-    const { name = request.pipeline.name } = options;
+    const { name = getPipelineName(request) } = options;
     await requireScheduleOperator('set', name, options.as, session.environment);
     const terms = { name, cron, timeZone, whenBusy };
     const made = await session.mandate.schedules.set(request, terms).catch((error: unknown) => {

@@ -10,7 +10,7 @@ import { warnAboutStop } from '../access/reader.ts';
 import { connectToRunningServer, connect, requireTemporalData } from '../access/connect.ts';
 import { FollowedRun } from './follow.ts';
 import { resultText, summaryText } from './report-text.ts';
-import { isNamedStart, type NamedStart } from '../../contract/run/named-pipeline.ts';
+import { getPipelineName, type NamedStart } from '../../contract/run/named-pipeline.ts';
 
 interface OutputOptions {
   /** Author of decisions at the prompt. Undefined if the command does not ask. */
@@ -108,12 +108,7 @@ async function startRun(
 async function startDetached(mandate: Mandate, order: NewRun): Promise<string> {
   const { request, runId, who, json, headline } = order;
   const { workflowId } = await startRun(mandate, order);
-  const what =
-    'of' in request
-      ? `continuing run ${request.of} from stage ${request.from}`
-      : isNamedStart(request)
-        ? request.pipeline
-        : request.pipeline.name;
+  const what = 'of' in request ? `continuing run ${request.of} from stage ${request.from}` : getPipelineName(request);
   printToStderr(
     headline ?? `Run ${escapeControls(runId)} (${escapeControls(what)}) started by ${escapeControls(who)}.`,
   );

@@ -11,6 +11,7 @@ import { runIdOf, runWorkflowId, scheduleId, scheduleNameOf, TASK_QUEUES } from 
 import { createFault } from '../../contract/issues.ts';
 import { truncateSummary } from '../../contract/temporal-metadata.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { getPipelineName, isNamedStart, NamedStart } from '../../contract/run/named-pipeline.ts';
 import type { AnyRunRequest } from '../../contract/run/run.ts';
 import {
   provenScheduleChange,
@@ -37,9 +38,9 @@ const OVERLAPS = { skip: 'SKIP', replace: 'CANCEL_OTHER', beside: 'ALLOW_ALL' } 
 export interface Schedules {
   /**
    * Creates or replaces a schedule with the current content of the pipeline. Throws `InvalidInput` now if the run
-   * could not start later.
+   * could not start later. If the request names a listed pipeline, each run uses the version that the server has then.
    */
-  set(request: AnyRunRequest, terms: ScheduleTerms): Promise<ScheduleView>;
+  set(request: AnyRunRequest | NamedStart, terms: ScheduleTerms): Promise<ScheduleView>;
   list(): Promise<Schedule[]>;
   /** Returns a schedule. Like all methods below, throws `UnknownSchedule`. */
   show(name: string): Promise<ScheduleView>;
@@ -70,7 +71,7 @@ export function createScheduleMethods(client: Client, token?: string): Schedules
       const options = toScheduleOptions(request, terms, token);
       await requireOperator(terms.name);
       // The global stop may be over by the time of the first run.
-      await precheckInput(client, 'checkRun', { runId: scheduleId(terms.name), request }, 'Frozen');
+      await precheckInput(client, 'checkRun', toTrialStart(request, terms.name, token), 'Frozen');
       try {
         await client.schedule.create(options);
       } catch (error) {
@@ -101,12 +102,28 @@ export function createScheduleMethods(client: Client, token?: string): Schedules
   };
 }
 
-function toScheduleOptions(request: AnyRunRequest, terms: ScheduleTerms, token: string | undefined): ScheduleOptions {
+/** A start by name needs its proof, which only fits an ID like those that Temporal gives the schedule's runs. */
+function toTrialStart(request: AnyRunRequest | NamedStart, name: string, token: string | undefined): { runId: string; request: object } {
+  if (!isNamedStart(request)) return { runId: scheduleId(name), request };
+  return { runId: `${name}-${new Date().toISOString()}`, request: signRequest(token, runWorkflowId(name), request) };
+}
+
+function requireValidRequest(request: AnyRunRequest | NamedStart, name: string): void {
+  if (isNamedStart(request)) {
+    const { pipeline } = parseInput(NamedStart, request);
+    if (`${name}-`.startsWith(`${pipeline}-`)) return;
+    const message = `must be ${pipeline} or start with "${pipeline}-", because the IDs of its runs start with it`;
+    throw createInvalidInputError([createFault(['name'], message)]);
+  }
+  const admitted = validateRunRequest(JSON.parse(JSON.stringify(request)), name);
+  if (!admitted.ok) throw createInvalidInputError(admitted.faults);
+}
+
+function toScheduleOptions(request: AnyRunRequest | NamedStart, terms: ScheduleTerms, token: string | undefined): ScheduleOptions {
   const { name, cron, timeZone, whenBusy = 'skip' } = parseInput(ScheduleTerms, terms);
   rejectLargeIntegers(request);
   const spec = parseScheduleTimes(cron, timeZone);
-  const admitted = validateRunRequest(JSON.parse(JSON.stringify(request)), name);
-  if (!admitted.ok) throw createInvalidInputError(admitted.faults);
+  requireValidRequest(request, name);
   return {
     scheduleId: scheduleId(name),
     spec,
@@ -117,7 +134,7 @@ function toScheduleOptions(request: AnyRunRequest, terms: ScheduleTerms, token: 
       workflowId: runWorkflowId(name),
       taskQueue: TASK_QUEUES.worker,
       args: [signRequest(token, runWorkflowId(name), request)],
-      staticSummary: truncateSummary(`${request.pipeline.name} for ${request.requester}, schedule ${name}`),
+      staticSummary: truncateSummary(`${getPipelineName(request)} for ${request.requester}, schedule ${name}`),
     },
     policies: { overlap: OVERLAPS[whenBusy], catchupWindow: CATCH_UP },
   };
@@ -142,10 +159,10 @@ function toSchedule({ scheduleId: id, spec, state, info }: ScheduleSummary | Sch
 function toScheduleView(schedule: ScheduleDescription): ScheduleView {
   const { action, policies, info } = schedule;
   // Another client may have given the schedule any input.
-  const [request] = (action.args ?? []) as (Partial<AnyRunRequest> | null)[];
+  const [request] = (action.args ?? []) as (Partial<AnyRunRequest> | NamedStart | null)[];
   return {
     ...toSchedule(schedule),
-    pipeline: request?.pipeline?.name ?? '',
+    pipeline: isNamedStart(request) ? request.pipeline : (request?.pipeline?.name ?? ''),
     whenBusy: WhenBusy.options.find((word) => OVERLAPS[word] === policies.overlap) ?? 'skip',
     nextRuns: info.nextActionTimes.map((time) => time.toISOString()),
     running: info.runningActions.map(({ workflow }) => runIdOf(workflow.workflowId)),

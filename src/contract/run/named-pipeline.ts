@@ -11,12 +11,12 @@ export const PipelineEntry = z.strictObject({
   file: Text.min(1).max(1_000),
   /** Who may start it besides operators. */
   starters: Operators.optional(),
-  /** Each run calls a model before anyone is asked. */
+  /** Limits the cost, because a run may call a model before anyone has approved anything. */
   maxOpenRuns: z.int().min(1).default(50),
 });
 export type PipelineEntry = z.infer<typeof PipelineEntry>;
 
-/** An entry as the latest worker has read it. `pipeline` is missing if its file was invalid. */
+/** An entry as the latest worker has read it. `pipeline` is missing if it's disabled. */
 export type NamedPipeline = PipelineEntry & { readonly pipeline?: Pipeline };
 
 /** What a starter needs to know about a pipeline. */
@@ -32,6 +32,11 @@ export const NamedStart = z.strictObject({
   requester: RunInput.shape.requester,
 });
 export type NamedStart = z.input<typeof NamedStart>;
+
+/** Returns the name of the pipeline that a request starts. */
+export function getPipelineName({ pipeline }: { readonly pipeline: string | { readonly name: string } }): string {
+  return typeof pipeline === 'string' ? pipeline : pipeline.name;
+}
 
 export function isNamedStart(input: unknown): input is NamedStart {
   return typeof (input as { readonly pipeline?: unknown } | null | undefined)?.pipeline === 'string';

@@ -1,6 +1,6 @@
 import { digestOf } from '../../contract/canonical.ts';
 import type { Principal } from '../../contract/approval/principal.ts';
-import type { NamedPipeline, NamedStart } from '../../contract/run/named-pipeline.ts';
+import { NamedStart, type NamedPipeline } from '../../contract/run/named-pipeline.ts';
 import { isAmong, roleOf, type RoleHolder, type Roles } from '../roles.ts';
 import { resolveInputs } from './inputs.ts';
 import type { RunRecord } from './record.ts';
@@ -14,9 +14,18 @@ export function mayStart(starter: Starter, { starters = [] }: NamedPipeline, rol
   return role === 'operator' || (role === 'person' && isAmong(starter, starters));
 }
 
+/** Returns why a run of the pipeline `name` can't have this ID. Starters mustn't take the IDs of unrelated runs. */
+export function validateNamedRunId(runId: string, name: string, listed: readonly NamedPipeline[]): string | undefined {
+  if (!runId.startsWith(`${name}-`)) return `The run ID must start with "${name}-", as in ${name}-4711.`;
+  const owner = listed.find((other) => other.name.length > name.length && runId.startsWith(`${other.name}-`));
+  return owner && `Run IDs that start with "${owner.name}-" belong to another pipeline. Choose a different ID.`;
+}
+
 /** Compares with the run's own copy of the pipeline, because the file may have changed since. */
 export function isSameNamedStart(start: NamedStart, { runId, request }: RunRecord): boolean {
-  const { pipeline, inputs = {}, requester } = start;
+  const { data } = NamedStart.safeParse(start);
+  if (data === undefined) return false;
+  const { pipeline, inputs, requester } = data;
   if (pipeline !== request.pipeline.name || requester !== request.requester) return false;
   const resolved = resolveInputs(request.pipeline, inputs, { id: runId, requester });
   return resolved.ok && digestOf(resolved.inputs) === digestOf(request.inputs);
