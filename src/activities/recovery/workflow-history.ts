@@ -53,7 +53,7 @@ export async function readRecordedBy(
 type Opening = RecordedBy & Pick<RunProgress, 'expandedInput'>;
 
 async function decodeOpening(workflows: WorkflowClient, result: Payload | undefined): Promise<Opening> {
-  return ((await readPayload(workflows, result)) ?? {}) as Opening;
+  return (await readPayload(workflows, result)) ?? {};
 }
 
 interface OpeningPayloads extends Pick<WorkflowBeginning, 'startedMs' | 'execution'> {

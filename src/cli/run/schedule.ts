@@ -39,7 +39,10 @@ export function addScheduleCommands(program: Command): void {
   schedule
     .command('set', { isDefault: true })
     .description('create or change a schedule')
-    .argument('<pipeline>', 'name of a pipeline on the server, or a file, whose later changes apply only when you set the schedule again')
+    .argument(
+      '<pipeline>',
+      'name of a pipeline on the server, or a file, whose later changes apply only when you set the schedule again',
+    )
     .requiredOption(
       '--cron <times>',
       'run the pipeline at these times, as in crontab(5): "0 2 * * *" is every day at 2:00',

@@ -103,7 +103,11 @@ export function createScheduleMethods(client: Client, token?: string): Schedules
 }
 
 /** A start by name needs its proof, which only fits an ID like those that Temporal gives the schedule's runs. */
-function toTrialStart(request: AnyRunRequest | NamedStart, name: string, token: string | undefined): { runId: string; request: object } {
+function toTrialStart(
+  request: AnyRunRequest | NamedStart,
+  name: string,
+  token: string | undefined,
+): { runId: string; request: object } {
   if (!isNamedStart(request)) return { runId: scheduleId(name), request };
   return { runId: `${name}-${new Date().toISOString()}`, request: signRequest(token, runWorkflowId(name), request) };
 }
@@ -119,7 +123,11 @@ function requireValidRequest(request: AnyRunRequest | NamedStart, name: string):
   if (!admitted.ok) throw createInvalidInputError(admitted.faults);
 }
 
-function toScheduleOptions(request: AnyRunRequest | NamedStart, terms: ScheduleTerms, token: string | undefined): ScheduleOptions {
+function toScheduleOptions(
+  request: AnyRunRequest | NamedStart,
+  terms: ScheduleTerms,
+  token: string | undefined,
+): ScheduleOptions {
   const { name, cron, timeZone, whenBusy = 'skip' } = parseInput(ScheduleTerms, terms);
   rejectLargeIntegers(request);
   const spec = parseScheduleTimes(cron, timeZone);

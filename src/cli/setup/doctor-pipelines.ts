@@ -1,0 +1,96 @@
+import { isTrustedNamespace, type Config } from '../../config/config.ts';
+import { INVITATION, type Principal } from '../../contract/approval/principal.ts';
+import type { NamedPipeline } from '../../contract/run/named-pipeline.ts';
+import { readNamedPipelines } from '../../pipeline/named-pipelines.ts';
+import { isAmong } from '../../policy/roles.ts';
+import { listFreeInputs } from '../../policy/run/free-text.ts';
+import { listAllStages } from '../../policy/run/stage-paths.ts';
+import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
+import { abbreviateNameList } from '../output.ts';
+import { passedCheck, warningWithFix, type CheckOutcome, type Diagnosis } from './diagnosis.ts';
+
+/** What the workers' database says. */
+interface Known {
+  readonly active: readonly Principal[];
+  readonly isTrusted: boolean;
+  readonly saved: readonly NamedPipeline[];
+}
+
+/** Checks the configuration's `pipelines` for `mandate doctor`. Load the kinds first. */
+export async function checkNamedPipelines(config: Config, isDatabaseUp: boolean): Promise<Diagnosis[]> {
+  if (config.pipelines.length === 0) return [];
+  const known = isDatabaseUp ? await readKnown(config) : undefined;
+  const warnings = [...(await listWarnings(config, known)), ...warnOfInvitedStarters(config, known)];
+  const names = config.pipelines.map(({ name }) => name).join(', ');
+  return (warnings.length > 0 ? warnings : [passedCheck(names)]).map((each) => ({ check: 'pipelines', ...each }));
+}
+
+/** Does the same for `mandate check`. */
+export async function listNamedPipelineWarnings(config: Config): Promise<string[]> {
+  if (config.pipelines.length === 0) return [];
+  const warnings = await listWarnings(config, await readKnown(config));
+  return warnings.map(({ detail, todo }) => `${detail}\n  To fix it, ${todo}`);
+}
+
+async function readKnown(config: Config): Promise<Known | undefined> {
+  if (!hasAccessToWorkersStore(config)) return undefined;
+  const reading = withOptionalStore(config, async ({ accessSettings, principals }) => ({
+    active: (await principals.list()).filter(({ disabledAt }) => disabledAt === null),
+    isTrusted: isTrustedNamespace(config, process.env, await accessSettings.get()),
+    saved: (await accessSettings.getLimits())?.pipelines ?? [],
+  }));
+  // The files can be checked without a database, whose problems another check reports.
+  return reading.catch(() => undefined);
+}
+
+async function listWarnings(config: Config, known: Known | undefined): Promise<CheckOutcome[]> {
+  const disabled: CheckOutcome[] = [];
+  const pipelines = await readNamedPipelines(config, (name, cause) => {
+    const detail = `a worker on this machine would disable the pipeline ${name}: ${cause}`;
+    disabled.push(warningWithFix(detail, 'correct the file, then restart Mandate'));
+  });
+  const ofDatabase =
+    known === undefined
+      ? []
+      : pipelines.flatMap((each) => [...warnOfStaleCopy(each, known), ...warnOfUnknownStarters(each, known)]);
+  return [...disabled, ...ofDatabase, ...pipelines.flatMap(warnOfUnwatchedText)];
+}
+
+function warnOfStaleCopy({ name, pipeline }: NamedPipeline, { saved }: Known): CheckOutcome[] {
+  const isDisabled = saved.some((each) => each.name === name && each.pipeline === undefined);
+  if (pipeline === undefined || !isDisabled) return [];
+  const detail = `the pipeline ${name} is valid here, but the worker disabled it when it last started`;
+  return [warningWithFix(detail, 'restart the worker, and read its log if the pipeline stays disabled')];
+}
+
+function warnOfUnknownStarters({ name, starters = [] }: NamedPipeline, { active, isTrusted }: Known): CheckOutcome[] {
+  return starters.flatMap((starter) => {
+    // A trusted namespace accepts any name.
+    if (('id' in starter && isTrusted) || active.some((each) => isAmong(each, [starter]))) return [];
+    const who =
+      'id' in starter
+        ? `${starter.id}, who is unknown or deactivated`
+        : `the group ${starter.group}, which has no active members`;
+    return warningWithFix(`the starters of the pipeline ${name} include ${who}`, 'check the name with: mandate people');
+  });
+}
+
+function warnOfUnwatchedText({ name, pipeline, starters = [] }: NamedPipeline): CheckOutcome[] {
+  if (pipeline === undefined || starters.length === 0) return [];
+  const inputs = listFreeInputs(pipeline);
+  const skipsApproval = listAllStages(pipeline, 1).some(
+    ({ stage }) => stage.kind === 'agent' && stage.plan?.runIfAllowed === true,
+  );
+  if (inputs.length === 0 || !skipsApproval) return [];
+  const detail = `the pipeline ${name} has runIfAllowed and takes free text (${inputs.join(', ')}), so a starter can steer its agent to do anything that the rules allow, without approval`;
+  return [warningWithFix(detail, 'give these inputs choices, or remove runIfAllowed')];
+}
+
+function warnOfInvitedStarters({ pipelines }: Config, known: Known | undefined): CheckOutcome[] {
+  const starters = pipelines.flatMap((each) => each.starters ?? []);
+  const invited = (known?.active ?? []).filter((each) => each.signedUpWith === INVITATION && isAmong(each, starters));
+  if (invited.length === 0) return [];
+  const names = abbreviateNameList(invited.map(({ id }) => id));
+  const detail = `invited starters (${names}) are also default approvers of tool calls whose rules name nobody`;
+  return [warningWithFix(detail, 'name the approvers in your rules')];
+}

@@ -1,0 +1,158 @@
+import { beforeEach, expect, it } from 'vitest';
+import { openRun, requireCanStart } from '../../../src/activities/run/open-run.ts';
+import { signRequest } from '../../../src/client/sign-request.ts';
+import type { NamedPipeline } from '../../../src/contract/run/named-pipeline.ts';
+import { ExpandedPipeline } from '../../../src/contract/run/short-pipeline.ts';
+import { newId } from '../../../src/lib/new-id.ts';
+import { createChannels } from '../../../src/notifications/channels.ts';
+import { prepareStageInput } from '../../../src/policy/run/step.ts';
+import type { Store } from '../../../src/store/open.ts';
+import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
+import { BUILT_IN_HANDLERS } from '../../support/enforcement.ts';
+import { ERASURE } from '../../support/named-pipelines.ts';
+import { aGate, anAgentStage } from '../../support/pipelines.ts';
+import { tokenFor } from '../../support/tokens.ts';
+
+const channels = createChannels({ webhooks: [], defaults: ['log'], approvals: { notify: [], requireChannels: {} } });
+const ROLES = { operators: [{ id: 'olga' }], auditors: [{ id: 'aud' }] };
+const ENTRY = {
+  name: 'erasure',
+  file: '/opt/erasure/pipeline.yaml',
+  starters: [{ group: 'support' }, { id: 'sue' }, { id: 'aud' }],
+  maxOpenRuns: 50,
+};
+const LISTED = { ...ENTRY, pipeline: ExpandedPipeline.parse(ERASURE) };
+const START = { pipeline: 'erasure', inputs: { customer: 42 } };
+const ENDS_AT_ONCE = { ...START, inputs: { customer: 0 } };
+const EXISTS = { type: 'InvalidInput', message: expect.stringContaining('already exists') };
+
+describeOnEachDatabase('a start by name', (fresh) => {
+  let store: Store;
+  const tokens: Record<string, string> = {};
+  const by = () => ({ by: 'root', time: new Date().toISOString() });
+  const list = (...pipelines: NamedPipeline[]) =>
+    store.accessSettings.save({ ...ROLES, trustNamespace: false, pipelines });
+
+  beforeEach(async () => {
+    store = await openFresh(fresh);
+    await store.principals.add({ id: 'sam', kind: 'person', groups: ['support'], email: null }, by());
+    for (const person of ['sam', 'sue', 'ana', 'olga', 'aud']) tokens[person] = await tokenFor(store, person);
+    await list(LISTED);
+  });
+
+  function createDeps(trustNamespace = false) {
+    const others = { approvalRules: {}, handlers: BUILT_IN_HANDLERS, isChaosMode: false };
+    return { ...ROLES, ...others, store, channels, trustNamespace };
+  }
+  function send(input: object, runId = 'erasure-1', trustNamespace = false) {
+    const call = { workflowId: `run/${runId}`, call: newId(), nowMs: Date.now() };
+    return openRun(input, { runId, execution: newId() }, call, createDeps(trustNamespace));
+  }
+  const sign = (person: string, input: object, runId = 'erasure-1') =>
+    signRequest(tokens[person], `run/${runId}`, input);
+  const open = (person: string, input: object = START, runId = 'erasure-1') => send(sign(person, input, runId), runId);
+
+  it.each(['sam', 'sue', 'olga'])("opens the listed pipeline for %s, in its file's folder", async (person) => {
+    await open(person, { ...START, requester: 'ana' });
+
+    expect(await store.runs.get('erasure-1')).toMatchObject({
+      isRequesterProven: true,
+      request: { pipeline: LISTED.pipeline, requester: person, baseDirectory: '/opt/erasure' },
+    });
+  });
+
+  it('is refused for others, for auditors, for an unknown name and without a proof', async () => {
+    const refused = [
+      sign('ana', START),
+      sign('aud', START),
+      sign('sam', { pipeline: 'other' }),
+      { ...START, requester: 'sam' },
+    ];
+
+    for (const input of refused) await expect(send(input)).rejects.toMatchObject({ type: 'NotAllowed' });
+    expect(await store.runs.has('erasure-1')).toBe(false);
+  });
+
+  it('needs no proof in a trusted namespace, but still an active starter', async () => {
+    await send({ ...START, requester: 'sam' }, 'erasure-1', true);
+    await store.principals.update('sue', { active: false }, by());
+
+    for (const requester of ['ana', 'sue'])
+      await expect(send({ ...START, requester }, 'erasure-2', true)).rejects.toMatchObject({ type: 'NotAllowed' });
+  });
+
+  it("doesn't let a starter send settings, a pipeline or a continuation", async () => {
+    await open('sam', ENDS_AT_ONCE, 'erasure-0');
+
+    for (const field of [{ enforcement: 'off' }, { baseDirectory: '/' }, { of: 'erasure-0', from: 'if' }])
+      await expect(open('sam', { ...START, ...field })).rejects.toMatchObject({ type: 'InvalidInput' });
+    for (const input of [
+      { ...START, pipeline: ERASURE },
+      { of: 'erasure-0', from: 'if' },
+    ])
+      await expect(open('sam', input)).rejects.toMatchObject({ type: 'NotAllowed' });
+  });
+
+  it.each(['order-17', 'erasure', 'erasure-all-1'])("can't take the ID %s", async (runId) => {
+    await list(LISTED, { ...ENTRY, name: 'erasure-all' });
+
+    await expect(open('sam', START, runId)).rejects.toMatchObject({ type: 'InvalidInput' });
+  });
+
+  it('returns the same run when repeated, even if the file has changed or become invalid', async () => {
+    const first = await open('sam', ENDS_AT_ONCE);
+    const changed = ExpandedPipeline.parse({ name: 'erasure', stages: [aGate()] });
+
+    for (const entry of [{ ...ENTRY, pipeline: changed }, ENTRY]) {
+      await list(entry);
+      expect(await open('sam', { ...START, inputs: { customer: 0, note: 'none' } })).toEqual(first);
+    }
+  });
+
+  it('is refused under a used ID with other inputs, another starter or no proof', async () => {
+    await open('sam');
+    const check = (input: object) => requireCanStart(input, 'erasure-1', createDeps());
+
+    await check(sign('sam', START));
+    for (const input of [sign('sam', ENDS_AT_ONCE), sign('sue', START), { ...START, requester: 'sam' }])
+      await expect(check(input)).rejects.toMatchObject(EXISTS);
+  });
+
+  it('is refused if the pipeline is disabled', async () => {
+    await list(ENTRY);
+
+    await expect(open('sam')).rejects.toMatchObject({ type: 'Unavailable' });
+  });
+
+  it('is refused with too long inputs, and leaves the ID free', async () => {
+    const inputs = { customer: 1, note: 'x'.repeat(65_536) };
+
+    await expect(open('sam', { ...START, inputs })).rejects.toMatchObject({ type: 'InvalidInput' });
+    await expect(open('sam')).resolves.toBeDefined();
+  });
+
+  it('never exceeds maxOpenRuns, and counts only open runs', async () => {
+    await list({ ...LISTED, maxOpenRuns: 3 });
+    await open('sam', ENDS_AT_ONCE, 'erasure-ended');
+
+    const starts = await Promise.allSettled(Array.from({ length: 20 }, (_, n) => open('sam', START, `erasure-${n}`)));
+
+    const refusals = starts.flatMap((each) => (each.status === 'rejected' ? [each.reason.type] : []));
+    expect(refusals).toEqual(Array(17).fill('Unavailable'));
+    expect(await store.runs.countOpen('erasure')).toBe(3);
+  });
+
+  it('never expands an input as a template', async () => {
+    const stage = anAgentStage();
+    const stages = [{ ...stage, agent: { ...stage.agent, objective: '{{inputs.note}} {{variables.copy}}' } }];
+    const variables = { copy: '{{inputs.note}}', secret: 'hidden' };
+    await list({ ...ENTRY, pipeline: ExpandedPipeline.parse({ ...ERASURE, variables, stages }) });
+
+    await open('sam', { ...START, inputs: { customer: 1, note: '{{variables.secret}}' } });
+
+    const run = (await store.runs.get('erasure-1'))!;
+    expect(prepareStageInput(run, run.stages[0]!)).toMatchObject({
+      input: { stage: { agent: { objective: '{{variables.secret}} {{variables.secret}}' } } },
+    });
+  });
+});
