@@ -17,16 +17,25 @@ type AgentStore = Pick<Store, 'agents' | 'requests'>;
  * Returns an agent's record. The first activity of an agent creates it from the running stage. Throws if no run is at
  * this stage.
  */
-export async function ensureAgent(id: string, store: Pick<Store, 'agents' | 'runs'>): Promise<AgentRecord> {
+export async function ensureAgent(
+  id: string,
+  store: Pick<Store, 'agents' | 'principals' | 'runs'>,
+): Promise<AgentRecord> {
   return (await store.agents.get(id)) ?? ensureAgentRecord(id, await requireInputOfRunningStage(id, store), store);
 }
 
-async function requireInputOfRunningStage(id: string, { runs }: Pick<Store, 'runs'>): Promise<AgentRunInput> {
+async function requireInputOfRunningStage(
+  id: string,
+  { principals, runs }: Pick<Store, 'principals' | 'runs'>,
+): Promise<AgentRunInput> {
   const { runId, stage } = parseAgentWorkflowId(id);
   const run = await runs.get(runId);
   const begun = run?.stages.find(({ name, status }) => name === stage && status === 'running');
   const read = run && begun && prepareStageInput(run, begun);
-  if (read?.ok === true && read.input !== undefined) return read.input;
+  if (read?.ok === true && read.input !== undefined) {
+    const isKey = (await principals.get(read.input.requester))?.kind === 'agent';
+    return isKey ? { ...read.input, isRequesterKey: true } : read.input;
+  }
   throw createFailure(
     'InvalidInput',
     `Agent ${id} cannot start: no run is at this agent's stage. Start a run with: mandate run PIPELINE`,

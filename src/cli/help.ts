@@ -21,7 +21,7 @@ const EVERYDAY: readonly (string | readonly [names: string, description: string]
   'report',
   'rules',
   'judge',
-  ['people, keys', 'manage approvers and agent keys'],
+  ['people, keys', 'manage approvers and keys'],
   ['pause, resume', 'pause an agent, a tool or a run, and resume it'],
 ];
 

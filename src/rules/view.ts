@@ -42,9 +42,10 @@ export async function readKinds({ accessSettings }: Store): Promise<ConfiguredKi
   return (await accessSettings.getLimits())?.configuredKinds;
 }
 
-/** Returns the agents that have a key which is not revoked. */
+/** Returns the agents that have an agent key which is not revoked. */
 export async function listAgentsWithKeys({ principals, tokens }: Store): Promise<string[]> {
-  const holders = new Set((await tokens.list()).flatMap((each) => (each.revokedAt === null ? each.principal : [])));
+  const keys = (await tokens.list()).filter(({ revokedAt, isStartKey }) => revokedAt === null && !isStartKey);
+  const holders = new Set(keys.map(({ principal }) => principal));
   return (await principals.list()).flatMap(({ id, kind }) => (kind === 'agent' && holders.has(id) ? id : []));
 }
 

@@ -135,9 +135,8 @@ function addProgramRoutes(
   app.use('/api/*', async (context, next) => {
     const authorization = context.req.header('Authorization');
     const isAgent = isAgentPath(context.req.path);
-    const acceptsStartKey = /^\/api\/pipelines\/[\w.-]+\/runs$/.test(context.req.path);
     if (isAgent) context.set('agent', authenticateAgent(authorization, store));
-    else context.set('caller', authenticateCaller(authorization, options, { acceptsStartKey }));
+    else context.set('caller', authenticateCaller(authorization, options));
     const id = await context.get(isAgent ? 'agent' : 'caller').then(
       (known) => known.id,
       () => undefined,

@@ -8,8 +8,10 @@ import { newId } from '../../src/lib/new-id.ts';
 import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';
 import { RunLifecycle } from '../../src/policy/run/run-lifecycle.ts';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
+import { parseAgentKey } from '../../src/policy/approval/token.ts';
+import { findStartKeyHolder } from '../../src/server/api/start-key.ts';
 import type { Store } from '../../src/store/open.ts';
-import { issueAgentKey } from '../support/agent-key.ts';
+import { issueAgentKey, issueStartKey } from '../support/agent-key.ts';
 import { anAgentInput, openedAgent } from '../support/agent-record.ts';
 import { describeOnEachDatabase } from '../support/databases.ts';
 import { aMandate, grantIn, withdraw } from '../support/mandates.ts';
@@ -113,6 +115,18 @@ describeOnEachDatabase('restrictions after a restore', (fresh) => {
     expect(await listRestored(restored)).toHaveLength(17);
     expect(await restored.recovery.listUncopied()).toEqual([]);
     expect(await verifyLedger(restored.ledger.streamEntries())).toMatchObject({ ok: true });
+  });
+
+  it('keep a start key revoked', async () => {
+    const { store, backUp, restore, listCopies } = await world.start();
+    const [revoked, kept] = [await issueStartKey(store, 'helpdesk'), await issueStartKey(store, 'helpdesk')];
+    const backup = await backUp();
+    await store.tokens.revokeWithSessions(parseAgentKey(revoked)!.id, order());
+    await listCopies(1);
+    const restored = await restore(backup);
+
+    await expect(findStartKeyHolder(revoked, restored)).rejects.toThrow('was revoked');
+    expect(await findStartKeyHolder(kept, restored)).toBe('helpdesk');
   });
 
   it('follow the last change of each subject, also at a second restore, and lift nothing', async () => {

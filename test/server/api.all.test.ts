@@ -243,7 +243,9 @@ describe('the API for the owner of a token', () => {
     const streams = Object.entries(OPERATIONS).flatMap(([name, each]) =>
       'streams' in each || 'agents' in each ? [name] : [],
     );
-    expect([...asked, ...streams].sort()).toEqual(Object.keys(OPERATIONS).sort());
+    // The tests of named pipelines check the answers of these.
+    const named = ['pipelines', 'startNamed', 'namedRun'];
+    expect([...asked, ...streams, ...named].sort()).toEqual(Object.keys(OPERATIONS).sort());
   });
 
   it('streams events of requests, and resumes after a break', async () => {

@@ -1,14 +1,26 @@
-import { createAgentKey } from '../../src/activities/approval/decision-proof.ts';
+import { createAgentKey, createStartKey } from '../../src/activities/approval/decision-proof.ts';
 import type { Store } from '../../src/store/open.ts';
 
+type KeyStore = Pick<Store, 'principals' | 'tokens'>;
+
+const NEVER = '9999-12-31T23:59:59.999Z';
+
 /** Adds an agent unless it exists, and returns a new key for it. */
-export async function issueAgentKey(
-  store: Pick<Store, 'principals' | 'tokens'>,
+export function issueAgentKey(store: KeyStore, agent: string, expiresAt = NEVER): Promise<string> {
+  return issueKey(store, agent, expiresAt, createAgentKey());
+}
+
+export function issueStartKey(store: KeyStore, name: string, expiresAt = NEVER): Promise<string> {
+  return issueKey(store, name, expiresAt, createStartKey());
+}
+
+async function issueKey(
+  store: KeyStore,
   agent: string,
-  expiresAt = '9999-12-31T23:59:59.999Z',
+  expiresAt: string,
+  { key, id, publicKey }: ReturnType<typeof createAgentKey>,
 ): Promise<string> {
   const changer = { by: 'test', time: new Date().toISOString() };
-  const { key, id, publicKey } = createAgentKey();
   await store.principals.add({ id: agent, kind: 'agent', groups: [], email: null }, changer);
   await store.tokens.issueToAgent({ id, principal: agent, label: '', publicKey, expiresAt }, changer);
   return key;

@@ -13,7 +13,7 @@ import { startUnopenedActions } from './turn/drafts.ts';
 export async function recoverInterruptedTurn(
   id: string,
   { error, fellSilent }: AgentEndReason,
-  store: Pick<Store, 'agents' | 'requests' | 'runs' | 'trust'>,
+  store: Pick<Store, 'agents' | 'principals' | 'requests' | 'runs' | 'trust'>,
 ): Promise<StepAfterInterruptedTurn> {
   await ensureAgent(id, store);
   const agent = await applyPendingRevocation(id, store);

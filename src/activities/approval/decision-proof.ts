@@ -3,6 +3,7 @@ import {
   AGENT_KEY_PREFIX,
   formatPersonalToken,
   formatTokenProof,
+  START_KEY_MARK,
   textToSign,
   type PersonalToken,
   type Proven,
@@ -31,6 +32,12 @@ export function createPersonalToken(): { readonly token: string; readonly id: st
 export function createAgentKey(): { readonly key: string; readonly id: string; readonly publicKey: string } {
   const { token, ...stored } = createPersonalToken();
   return { key: token.replace('mdt_', AGENT_KEY_PREFIX), ...stored };
+}
+
+/** Creates a key that can only start named pipelines, and read the results of its own runs. */
+export function createStartKey(): ReturnType<typeof createAgentKey> {
+  const { publicKey, ...created } = createAgentKey();
+  return { ...created, publicKey: START_KEY_MARK + publicKey };
 }
 
 // The digests of the secrets that have matched, by public key. An agent sends its key with each call, and deriving the

@@ -8,6 +8,7 @@ import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { truncateWithEllipsis } from '../../values/truncate.ts';
 import type { RunAction } from './run-actions.ts';
 import { readRunContext, type RunContext } from './run-context.ts';
+import type { StarterInputs } from './starter-inputs.ts';
 
 // More would push the request itself off the screen.
 const MAX_PROBLEMS = 10;
@@ -18,7 +19,7 @@ const MAX_TEXT = 1_000;
 export async function displayRun(state: RequestState, store: Store): Promise<DisplayedRun | undefined> {
   const context = await readRunContext(state, store);
   if (context === undefined) return undefined;
-  const { actions, objective, plan, planId, isUrgent } = context;
+  const { actions, objective, inputs, plan, planId, isUrgent } = context;
   const problems = actions.filter(({ problem }) => problem !== undefined).slice(0, MAX_PROBLEMS);
   const others = actions.filter(({ problem }) => problem === undefined).slice(0, MAX_OTHERS);
   const planText = typeof plan === 'object' ? Object.keys(plan).length > 0 && valuesText(plan) : plan;
@@ -30,6 +31,7 @@ export async function displayRun(state: RequestState, store: Store): Promise<Dis
     omitted: actions.length - problems.length - others.length,
     ...omitUndefined({
       objective: objective && shorten(objective),
+      inputs: inputs && displayInputs(inputs),
       plan: planText ? shorten(planText) : undefined,
       planId,
     }),
@@ -45,6 +47,14 @@ export function listMessageNotices(context: RunContext): ShownWarning[] {
 
 function listRunNotices({ problemNotice, stepNotice, textPlanNotice }: RunContext): string[] {
   return [problemNotice, stepNotice, textPlanNotice].filter((text) => text !== undefined);
+}
+
+function displayInputs({ starter, values }: StarterInputs): DisplayedRun['inputs'] {
+  const texts = Object.entries(values).map(([label, value]) => ({
+    label,
+    text: shorten(typeof value === 'string' ? value : valuesText(value)),
+  }));
+  return { starter, values: texts };
 }
 
 function describeAction({ label, title, error }: RunAction): LabelledText {

@@ -13,7 +13,8 @@ import { IncomingOrder, type RunOrderAnswer } from '../../contract/run/order.ts'
 import { newId } from '../../lib/new-id.ts';
 import { findRunningWork, NO_REASON } from '../../policy/pause.ts';
 import { describePauseResult } from '../../policy/run/run-lifecycle.ts';
-import { verifyOperator, verifyOperatorOfRunOrder, type OrderVerification } from '../run/verify-order.ts';
+import { verifyOperator, type OrderVerification } from '../run/verify-order.ts';
+import { verifyRunOrder } from '../run/verify-run-order.ts';
 import { applyOrder, type OrderDeps } from './apply-order.ts';
 import { HANDLERS } from './handlers.ts';
 import { takeBack } from './take-back.ts';
@@ -127,7 +128,7 @@ async function takeBackNow(given: Order<'takeBack'>, deps: OrderDeps): Promise<S
 async function pauseRun(run: string, order: IncomingOrder, deps: DirectDeps): Promise<RunOrderAnswer | undefined> {
   const { runs, pauses } = deps.store;
   if (!IncomingOrder.safeParse(order).success) return undefined;
-  const by = await findOperator(verifyOperatorOfRunOrder(run, order, arrivingNow(), deps), deps);
+  const by = await findOperator(verifyRunOrder(run, order, arrivingNow(), deps), deps);
   if (by === undefined || (await runs.get(run))?.stopping !== undefined) return undefined;
   const paused = await pauses.pauseRun(run, { by, reason: deps.wholeReason ?? order.reason ?? NO_REASON, time: now() });
   if (paused === undefined) return undefined;

@@ -84,7 +84,7 @@ async function tryRecordingRunEnd(workflow: CompletedWorkflow, { store }: Recove
   const admitted = validateRunRequest({ ...input, requester: report.requester }, runId);
   const startedAt = new Date(startedMs).toISOString();
   const made = admitted.ok ? createRunRecord({ runId, workflowId, execution }, admitted, startedAt) : undefined;
-  const known = existing ?? made;
+  const known = existing ?? (made && workflow.isNamed ? { ...made, isNamed: true } : made);
   if (known === undefined) return false;
   // The workflow's result is final, so it applies to any version. Retention recognizes the run by this call.
   const caller = { id: runId, seen: Infinity, call: `restore/${execution}`, nowMs: endedMs };

@@ -18,6 +18,7 @@ export interface RecordedBy {
 export interface WorkflowBeginning extends RecordedBy {
   /** For a run that was started by name, the request with the pipeline that the name stood for. */
   readonly input: unknown;
+  readonly isNamed?: true;
   readonly startedMs: number;
   /** The id of the first execution. */
   readonly execution: string;
@@ -37,6 +38,7 @@ export async function readWorkflowStart(
     ...start,
     input: expandedInput ?? omitNullFields(await readPayload(workflows, input)),
     ...omitUndefined({ ledger }),
+    ...(expandedInput !== undefined && { isNamed: true }),
   };
 }
 

@@ -1,4 +1,4 @@
-import { provenRunOrder, type RunOrderAnswer, type IncomingOrder } from '../../contract/run/order.ts';
+import type { RunOrderAnswer, IncomingOrder } from '../../contract/run/order.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { Proven, Times } from '../../policy/approval/token.ts';
 import {
@@ -23,18 +23,6 @@ export type OrderVerification = (
 };
 
 export type OrderRefusal = Extract<OrderVerification, { ok: false }>;
-
-/** Verifies the author of an order to a run, who must be an operator. */
-export function verifyOperatorOfRunOrder(
-  run: string,
-  wire: IncomingOrder,
-  times: Times,
-  deps: OperatorDeps,
-): Promise<OrderVerification> {
-  const { orderId } = wire;
-  const proven = orderId === undefined ? undefined : provenRunOrder(run, { ...wire, orderId });
-  return verifyOperator(wire, proven, times, deps);
-}
 
 /**
  * Verifies that an operator is the author. `proven` is what the proof must cover. `permissionFor` returns the

@@ -19,11 +19,17 @@ export function requestContextText({ item, display }: RequestDetails, width: num
     ['problems', labelledValuesText(run?.problems ?? [])],
     ['part of', name && escapeControls(name)],
     ['objective', objective && !name?.endsWith(objective) ? quoteLines(objective) : undefined],
+    ['inputs', run?.inputs && inputsText(run.inputs)],
     ...(run === undefined ? [] : listProgressRows(run, item.runId ?? '')),
     ...(correction === undefined ? [] : listCorrectionRows(correction)),
   ];
   const filled = rows.filter(([, text]) => text);
   return filled.length === 0 ? '' : formatFields(filled, width);
+}
+
+function inputsText({ starter, values }: NonNullable<DisplayedRun['inputs']>): string {
+  const lines = values.map(({ label, text }) => `${escapeControls(label)}:\n${quoteLines(text)}`);
+  return [`${escapeControls(starter)} started this run with:`, ...lines].join('\n');
 }
 
 function listProgressRows({ plan, planId, others, omitted }: DisplayedRun, runId: string): Row[] {

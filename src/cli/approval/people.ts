@@ -54,9 +54,14 @@ export function addPeopleCommands(program: Command): void {
 }
 
 async function printPrincipals({ group, json = false }: { group?: string; json?: boolean }): Promise<void> {
-  const [all, access] = await withStore(
-    async (store) => [await store.principals.list(), await readEffectiveAccessSettings(store)] as const,
+  const [all, access, tokens] = await withStore(
+    async (store) =>
+      [await store.principals.list(), await readEffectiveAccessSettings(store), await store.tokens.list()] as const,
   );
+  const describeKeyHolder = (id: string): string => {
+    const keys = tokens.filter(({ principal }) => principal === id);
+    return keys.length > 0 && keys.every(({ isStartKey }) => isStartKey) ? 'start key' : 'agent';
+  };
   const people = group === undefined ? all : all.filter(({ groups }) => groups.includes(group));
   const groups = [...new Set(all.flatMap((each) => each.groups))].sort();
   const none =
@@ -68,7 +73,7 @@ async function printPrincipals({ group, json = false }: { group?: string; json?:
       ['id', 'role', 'groups', 'e-mail', 'state'],
       people.map(({ id, kind, groups, email, disabledAt, signedUpWith }) => [
         id,
-        kind === 'person' ? roleOf({ id, groups, signedUpWith }, access) : kind,
+        kind === 'person' ? roleOf({ id, groups, signedUpWith }, access) : describeKeyHolder(id),
         groups.join(', '),
         email ?? '',
         disabledAt === null ? 'active' : `disabled since ${formatLocalTime(disabledAt)}`,

@@ -16,11 +16,13 @@ export function addCancelRunCommand(program: Command): void {
 }
 
 function addRunOrderCommand(program: Command, order: 'revoke' | 'cancel', description: string): void {
+  const notes =
+    order === 'cancel' ? `You needn't be an operator to cancel a run that you started by name.\n\n${NOTES}` : NOTES;
   addOrderOptions(
     program.command(order).description(description).argument('<run>', 'ID of the run, from: mandate runs'),
   )
     .option('--json', 'print one JSON document: {runId, outcome, status, message, goesOn}')
-    .addHelpText('after', `\nExample:\n  mandate ${order} 5062745219882361 --reason "wrong branch"\n\n${NOTES}`)
+    .addHelpText('after', `\nExample:\n  mandate ${order} 5062745219882361 --reason "wrong branch"\n\n${notes}`)
     .action(async (given: string, { as, json, reason }: OrderOptions) => {
       const config = await readConfigToStop();
       const runId = await resolveId(given, 'run', 'change', config);

@@ -37,6 +37,8 @@ export const AgentRunInput = z.strictObject({
   path: z.string(),
   stage: AgentStage.extend({ name: NumberedName }),
   requester: PrincipalId,
+  /** Set if the run was started with a start key, which can't answer questions. */
+  isRequesterKey: z.literal(true).optional(),
   inputs: z.record(Name, JsonValue),
   artifacts: z.array(StoredArtifact),
   /** Values of the templates in its commands, by full name. Files of this stage are added when they exist. */

@@ -55,4 +55,5 @@ export interface TokenRecord {
   readonly createdAt: string;
   readonly expiresAt: string;
   readonly revokedAt: string | null;
+  readonly isStartKey?: true;
 }

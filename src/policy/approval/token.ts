@@ -124,6 +124,17 @@ export function parseAgentKey(text: string): PersonalToken | undefined {
   return text.startsWith(AGENT_KEY_PREFIX) ? parsePersonalToken(text.replace(AGENT_KEY_PREFIX, 'mdt_')) : undefined;
 }
 
+/**
+ * A start key looks like an agent key, but this precedes its stored public key. Every other check compares the whole
+ * stored text, so none accepts a start key, even after a rollback to a release that doesn't know them.
+ */
+export const START_KEY_MARK = 'starts:';
+
+/** Returns the public key of a start key, or undefined if the stored text belongs to another key or a token. */
+export function readStartPublicKey(stored: string): string | undefined {
+  return stored.startsWith(START_KEY_MARK) ? stored.slice(START_KEY_MARK.length) : undefined;
+}
+
 export function isTokenId(text: string): boolean {
   return /^[0-9a-f]{16}$/.test(text);
 }
@@ -137,6 +148,3 @@ export interface Times {
 function formatTime(ms: number): string {
   return new Date(ms).toISOString();
 }
-
-/** Precedes the stored public key of a key that can only start pipelines. No other check matches it, in any release. */
-export const START_KEY_MARK = 'starts:';

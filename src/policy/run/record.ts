@@ -26,6 +26,8 @@ export interface RunRecord {
   readonly request: RunInput;
   /** Whether the requester is proven, or needs no proof. */
   readonly isRequesterProven: boolean;
+  /** Set if it was started by a pipeline's name, so that its requester only chose the inputs. */
+  readonly isNamed?: true;
   /** The values of the pipeline's variables, evaluated at the start of the run. */
   readonly variables: JsonObject;
   readonly label?: RunLabel;

@@ -1,7 +1,8 @@
 import { doesTokenMatchPublicKey } from '../../activities/approval/decision-proof.ts';
 import { MandateError } from '../../client/error.ts';
-import { parseAgentKey, type START_KEY_MARK } from '../../policy/approval/token.ts';
+import { parseAgentKey, readStartPublicKey } from '../../policy/approval/token.ts';
 import type { Store } from '../../store/open.ts';
+import { START_KEY_LIMIT } from './start-key.ts';
 
 type KeyStore = Pick<Store, 'tokens'>;
 
@@ -25,20 +26,12 @@ export class LapsedKey extends MandateError {
 export class RevokedKey extends LapsedKey {}
 
 /** Authenticates an agent by the key in a header. Throws `NotSignedIn` with a message for the agent's model. */
-export async function authenticateAgent(
-  authorization: string | undefined,
-  store: KeyStore,
-  mark: '' | typeof START_KEY_MARK = '',
-): Promise<KeyHolder> {
+export async function authenticateAgent(authorization: string | undefined, store: KeyStore): Promise<KeyHolder> {
   const [, given = ''] = /^Bearer +(\S+)$/i.exec(authorization ?? '') ?? [];
   if (given === '') throw createRefusal('The header "Authorization: Bearer KEY" is missing');
   const key = parseAgentKey(given);
   if (key === undefined) throw createRefusal('The key is not a complete agent key (mdk_..., 64 characters)');
-  return findHolder(
-    key.id,
-    store,
-    (stored) => stored.startsWith(mark) && doesTokenMatchPublicKey(key, stored.slice(mark.length)),
-  );
+  return findHolder(key.id, store, (publicKey) => doesTokenMatchPublicKey(key, publicKey));
 }
 
 /** Rejects like {@link authenticateAgent} if a key has lapsed since it was authenticated. */
@@ -52,6 +45,9 @@ async function findHolder(
   isGenuine: (publicKey: string) => boolean,
 ): Promise<KeyHolder> {
   const stored = await tokens.getAgentKey(keyId);
+  const startPublicKey = stored && readStartPublicKey(stored.publicKey);
+  // Comes before the checks for a lapsed key, which may still report an outcome.
+  if (startPublicKey !== undefined && isGenuine(startPublicKey)) throw createRefusal(START_KEY_LIMIT);
   if (stored === undefined || !isGenuine(stored.publicKey))
     throw createRefusal('This Mandate does not know the agent key');
   const holder = { id: stored.principal, keyId };

@@ -10,11 +10,12 @@ import { limitBodySize } from '../limit-body.ts';
 import { logToStderr } from '../log.ts';
 import { readStops } from '../agent-calls/laptops.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
+import { UsedRunId } from '../start-named.ts';
 import { streamJsonLines, SAY_EVERY_MS, STREAM_MS, streamEvents } from '../streams.ts';
 import { createAgentHandlers, type AgentRequest } from './agent-handlers.ts';
 import { checkAgentKey, LapsedKey, RevokedKey, type KeyHolder } from './agent-key.ts';
 import { createApiHandlers, type ApiRequest } from './handlers.ts';
-import { requirePermission } from './caller.ts';
+import { requireAccess } from './caller.ts';
 import { createOpenApiDocument } from './document.ts';
 
 // Fits an action and a pipeline, of at most 256 KB each.
@@ -68,8 +69,7 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
     api.on(operation.method, toRoute(operation), async (context) => {
       context.header('Cache-Control', 'no-store');
       const caller = await context.get('caller');
-      const act = operation.method === 'get' ? 'read' : operation.operators === true ? 'operate' : 'decide';
-      requirePermission(caller, act, options);
+      requireAccess(caller, operation, options);
       const ending = new AbortController();
       const asking = {
         caller,
@@ -230,5 +230,5 @@ function sendErrorResponse(context: Context, thrown: unknown, copy?: ApiError['e
   const where = faults.length === 0 ? {} : { field: faults[0]?.path ?? '', faults };
   const revoked = error instanceof RevokedKey && { isRevoked: true as const };
   const body: ApiError = { error: { type, message: error.message, ...where, ...revoked, ...(copy && { copy }) } };
-  return context.json(body, STATUS[type]);
+  return context.json(body, error instanceof UsedRunId ? 409 : STATUS[type]);
 }

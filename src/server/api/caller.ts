@@ -1,6 +1,7 @@
 import { authenticateAuthor } from '../../activities/approval/author.ts';
 import { MandateError } from '../../client/error.ts';
-import { AGENT_KEY_PREFIX, parsePersonalToken, parseTokenProof, START_KEY_MARK } from '../../policy/approval/token.ts';
+import type { Operation } from '../../contract/api.ts';
+import { AGENT_KEY_PREFIX, parsePersonalToken, parseTokenProof } from '../../policy/approval/token.ts';
 import {
   missingPermissionText,
   roleOf,
@@ -10,19 +11,26 @@ import {
   type Roles,
 } from '../../policy/roles.ts';
 import type { Store } from '../../store/open.ts';
-import { authenticateAgent } from './agent-key.ts';
+import { findStartKeyHolder, START_KEY_LIMIT } from './start-key.ts';
 
 /** The authenticated caller of the API. */
 export interface Caller {
   readonly id: string;
   readonly groups: readonly string[];
   readonly role: Role;
+  readonly hasStartKey?: true;
 }
 
 // Enough for a script's run time and clock skew, but limits the use of a stolen proof.
 const LIFE_MS = 15 * 60_000;
 
 const HOW = 'send the header "Authorization: Bearer PROOF", where PROOF is the output of `mandate prove access`';
+
+/** Throws unless the caller may use the operation. */
+export function requireAccess(caller: Caller, { method, operators, startKeys }: Operation, roles: Roles): void {
+  if (caller.hasStartKey && !startKeys) throw new MandateError('NotSignedIn', `${START_KEY_LIMIT}.`);
+  requirePermission(caller, method === 'get' ? 'read' : operators === true ? 'operate' : 'decide', roles);
+}
 
 /** Throws `NotAllowed` if the caller lacks the permission. */
 export function requirePermission({ role }: Caller, act: RolePermission, roles: Roles): void {
@@ -31,26 +39,21 @@ export function requirePermission({ role }: Caller, act: RolePermission, roles: 
 }
 
 /**
- * Authenticates a caller by a proof made with a personal token, which itself is never sent. Cookies are ignored, so
- * that other sites cannot use a browser's session. Throws `NotSignedIn`.
+ * Authenticates a caller by a start key, or by a proof made with a personal token, which itself is never sent. Cookies
+ * are ignored, so that other sites cannot use a browser's session. Throws `NotSignedIn`.
  */
 export async function authenticateCaller(
   authorization: string | undefined,
   options: Roles & { readonly store: Store },
-  { acceptsStartKey = false } = {},
 ): Promise<Caller> {
   const [, given = ''] = /^Bearer +(\S+)$/i.exec(authorization ?? '') ?? [];
   if (given === '') throw new MandateError('NotSignedIn', `Not signed in: ${HOW}.`);
-  if (given.startsWith(AGENT_KEY_PREFIX) && acceptsStartKey)
-    return {
-      id: (await authenticateAgent(authorization, options.store, START_KEY_MARK)).id,
-      groups: [],
-      role: 'person',
-    };
   if (given.startsWith(AGENT_KEY_PREFIX)) {
+    const id = await findStartKeyHolder(given, options.store);
+    if (id !== undefined) return { id, groups: [], role: 'person', hasStartKey: true };
     throw new MandateError(
       'NotSignedIn',
-      `An agent key can only ask about calls and report their outcomes. To act as a person, ${HOW}.`,
+      `This isn't a start key of this Mandate. An agent key can only ask about calls and report their outcomes. To act as a person, ${HOW}.`,
     );
   }
   if (given.startsWith('mdt_')) {

@@ -95,6 +95,7 @@ export function createOpenApiDocument(): Schema {
     components: {
       securitySchemes: {
         agentKey: { type: 'http', scheme: 'bearer', description: 'An agent key from `mandate keys create`.' },
+        startKey: { type: 'http', scheme: 'bearer', description: 'A key from `mandate keys create --start-only`.' },
         proof: {
           type: 'http',
           scheme: 'bearer',
@@ -113,7 +114,7 @@ const WRONG = { 'application/json': { schema: { $ref: '#/$defs/ApiError' } } };
 
 function describeOperation(
   name: string,
-  { method, path, what, streams, operators, agents }: Operation,
+  { method, path, what, streams, operators, agents, startKeys }: Operation,
   input: Schema | undefined,
   answer: Schema | undefined,
 ): Schema {
@@ -129,6 +130,7 @@ function describeOperation(
     operationId: name,
     summary: capitalizeFirstLetter(what),
     ...(operators === true && { description: 'For operators.' }),
+    ...(startKeys === true && { security: [{ proof: [] }, { startKey: [] }] }),
     ...(agents !== undefined && {
       description: `For agents. The body is limited to ${agents.maxBytes} bytes.`,
       security: [{ agentKey: [] }],

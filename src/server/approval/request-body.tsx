@@ -18,7 +18,7 @@ import { AdjustedValues, AgentExplanation, EditedValues, RequestedAction } from 
 import { findAgentNamedInRequest, findAuthor, isPlan, requestPath } from './request-summary.ts';
 import type { ShownItem } from './requests.tsx';
 import { EvidenceSections, PatchSections } from './review.tsx';
-import { Objective, RunSoFar } from './run-context.tsx';
+import { InputsSection, Objective, RunSoFar } from './run-context.tsx';
 import { SentBackSection } from './sent-back.tsx';
 
 interface BodyProps extends RequestProps {
@@ -31,8 +31,11 @@ export function RequestBody(props: BodyProps): Html {
   const { item, state, plan, reads, unticked, job, run, files, patches = [], setting, sentBack, title, isMine } = props;
   const author = nameAgent(findAuthor(state) ?? findAgentNamedInRequest(item) ?? item.requester);
   const finding = readFinding(item);
-  const objective = item.review?.task === undefined && (
-    <Objective text={job?.objective ?? run?.objective} title={title} />
+  const objective = (
+    <>
+      {item.review?.task === undefined && <Objective text={job?.objective ?? run?.objective} title={title} />}
+      <InputsSection inputs={job?.inputs} />
+    </>
   );
   return (
     <div class="request-body">
@@ -44,6 +47,7 @@ export function RequestBody(props: BodyProps): Html {
       {plan !== undefined && (
         <PlanSections
           {...{ item, plan, reads, title, author }}
+          inputs={job?.inputs}
           lastPlan={props.lastPlan}
           unticked={isMine ? unticked : undefined}
         />

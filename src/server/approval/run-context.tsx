@@ -60,6 +60,19 @@ export function Objective({ text = '', title }: { text: string | undefined; titl
   );
 }
 
+/** Never Markdown, so that a starter can't add links or headings. */
+export function InputsSection({ inputs }: Pick<RunContext, 'inputs'>): Html {
+  if (inputs === undefined) return <></>;
+  return (
+    <section>
+      <h2>Inputs</h2>
+      <Quote who={`${inputs.starter} started this run with`}>
+        <Values value={inputs.values} label={toLabel} />
+      </Quote>
+    </section>
+  );
+}
+
 /** Shows the run's plan, and the actions that `RunNotices` doesn't. */
 export function RunSoFar({ job: { plan, planId, actions }, author }: { job: RunContext; author: string }): Html {
   const others = actions.filter(({ problem, isUnticked }) => problem === undefined && !isUnticked);

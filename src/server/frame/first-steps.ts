@@ -47,7 +47,7 @@ export async function listFirstSteps(
 async function hasValidKey(principals: readonly Principal[], { tokens }: Store): Promise<boolean> {
   const now = new Date().toISOString();
   for (const { id } of principals.filter(({ kind }) => kind === 'agent')) {
-    const keys = await tokens.list({ principal: id });
+    const keys = (await tokens.list({ principal: id })).filter(({ isStartKey }) => !isStartKey);
     if (keys.some(({ revokedAt, expiresAt }) => revokedAt === null && expiresAt > now)) return true;
   }
   return false;

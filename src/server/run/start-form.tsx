@@ -1,126 +1,106 @@
-import type { Context } from 'hono';
-import { listStartable } from '../../activities/run/named-start.ts';
-import { MandateError } from '../../client/error.ts';
-import type { Json, JsonObject } from '../../contract/json.ts';
-import type { InputSpec } from '../../contract/run/pipeline.ts';
-import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { newRunId } from '../../lib/new-id.ts';
-import { parseTypedNumber, type Typed } from '../../values/typed-number.ts';
-import { parseJson } from '../approval/value-editors.ts';
+import type { Pipeline } from '../../contract/run/pipeline.ts';
+import { toLabel } from '../../values/label.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { INVALID_FIELD, InvalidFieldNote, type FieldError } from '../frame/field-error.tsx';
-import { BackLink, Frame } from '../frame/frame.tsx';
+import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { MessagePage, Notice } from '../frame/message.tsx';
-import type { Page, PageEnv, ServerOptions } from '../routes.ts';
-import { startNamedRun } from '../start-named.ts';
-import { runPath } from './run-text.ts';
+import { Notice } from '../frame/message.tsx';
+import { hasComputedDefault, type StartField } from './start-fields.ts';
 
-/** Adds the form that starts a pipeline. It carries the run's ID, so sending it twice starts one run. */
-export function addStartRoutes(app: Page, options: ServerOptions): void {
-  app.on(['GET', 'POST'], '/pipelines/:name', async (context: Context<PageEnv>) => {
-    const viewer = context.get('viewer');
-    const startable = await listStartable(viewer.person, options);
-    const { pipeline } = startable.find(({ name }) => name === context.req.param('name')) ?? {};
-    if (pipeline === undefined) {
-      const text = `You can't start this pipeline. Ask ${viewer.operators}.`;
-      return context.html(<MessagePage title="Not available" text={text} />, 404);
-    }
-    const isSent = context.req.method === 'POST';
-    const sent = Object.entries(isSent ? await context.req.parseBody() : {});
-    const form = Object.fromEntries(sent.filter((field): field is [string, string] => typeof field[1] === 'string'));
-    const runId = /^[\w.-]{1,100}$/.exec(form['run'] ?? '')?.[0] ?? `${pipeline.name}-${newRunId()}`;
-    const specs = Object.entries(pipeline.inputs);
-    const inputs: JsonObject = {};
-    let error: FieldError | undefined;
-    for (const [name, spec] of isSent ? specs : []) {
-      const text = form[`inputs.${name}`] ?? '';
-      // The default may be a template, which only the run can fill in.
-      if (spec.default !== undefined && text === formatValue(spec.default)) continue;
-      const typed = parseValue(spec, text);
-      if ('problem' in typed) error ??= { field: `inputs.${name}`, text: typed.problem };
-      else inputs[name] = typed.value;
-    }
-    if (isSent && error === undefined) {
-      try {
-        await startNamedRun({ pipeline: pipeline.name, inputs, requester: viewer.person }, runId, options);
-        return context.redirect(runPath(runId), 303);
-      } catch (thrown) {
-        if (!(thrown instanceof MandateError)) throw thrown;
-        const fault = thrown.faults.find(({ path }) => path.startsWith('inputs.'));
-        error = { field: fault?.path ?? '', text: capitalizeFirstLetter(fault?.message ?? thrown.message) };
-      }
-    }
-    const title = `Start ${pipeline.name}`;
-    const notice = error?.field === '' ? <Notice isBad>{error.text}</Notice> : undefined;
-    return context.html(
-      <Frame {...{ title, viewer, notice }} place="Runs" top={<BackLink href="/runs">Runs</BackLink>}>
-        <header class="head">
-          <h1>{title}</h1>
-          <p class="byline">{pipeline.description}</p>
-        </header>
-        <form class="card start-form" method="post">
-          <input type="hidden" name="form" value={viewer.formToken} />
-          <input type="hidden" name="run" value={runId} />
-          {specs.map(([name, spec]) => (
-            <Field {...{ name, spec, error }} text={form[`inputs.${name}`] ?? formatValue(spec.default ?? '')} />
-          ))}
-          <p>
-            <button class="button button-primary">Start</button>
-          </p>
-        </form>
-      </Frame>,
-      error === undefined ? 200 : 400,
-    );
-  });
+interface StartProps {
+  readonly viewer: Viewer;
+  readonly pipeline: Pipeline;
+  /** Sent with the form, so that a double click starts one run. */
+  readonly runId: string;
+  readonly fields: readonly StartField[];
+  /** Shown above the form if it names none of the fields. */
+  readonly error?: FieldError | undefined;
 }
 
-interface FieldProps {
-  readonly name: string;
-  readonly spec: InputSpec;
-  readonly text: string;
-  readonly error: FieldError | undefined;
+export function startPath(name: string): string {
+  return `/pipelines/${encodeURIComponent(name)}`;
 }
 
-function Field({ name, spec, text, error }: FieldProps): Html {
-  const problem = error?.field === `inputs.${name}` ? error.text : undefined;
-  const field = { name: `inputs.${name}`, required: spec.default === undefined, ...(problem && INVALID_FIELD) };
-  const choices = listChoices(spec)?.map(formatValue);
+export function StartPage({ viewer, pipeline: { name, description }, runId, fields, error }: StartProps): Html {
+  const title = `Start ${name}`;
+  const isGeneral = error !== undefined && !fields.some((field) => field.name === error.field);
+  const notice = isGeneral ? <Notice isBad>{error.text}</Notice> : undefined;
+  return (
+    <Frame {...{ title, viewer, notice }} place="Runs" top={<BackLink href="/runs">Runs</BackLink>}>
+      <header class="head">
+        <h1>{title}</h1>
+        {description !== undefined && <p class="byline">{escapeMisleadingCharacters(description)}</p>}
+      </header>
+      <form class="start-form" method="post" action={startPath(name)} autocomplete="off">
+        <input type="hidden" name="form" value={viewer.formToken} />
+        <input type="hidden" name="run" value={runId} />
+        {fields.map((field) => (
+          <Field field={field} problem={error?.field === field.name ? error.text : undefined} />
+        ))}
+        {fields.length > 0 && <p class="small">Everyone who can sign in can see what you enter.</p>}
+        <p>
+          <button class="button button-primary">Start</button>
+        </p>
+      </form>
+    </Frame>
+  );
+}
+
+function Field({ field, problem }: { field: StartField; problem: string | undefined }): Html {
+  const { input, name, spec } = field;
+  const hint = describeField(field);
+  const hintId = `hint-${name}`;
+  const describedBy = [hint !== '' && hintId, problem !== undefined && INVALID_FIELD['aria-describedby']];
+  const attributes = {
+    id: name,
+    name,
+    required: spec.default === undefined,
+    ...(problem !== undefined && INVALID_FIELD),
+    'aria-describedby': describedBy.filter(Boolean).join(' ') || undefined,
+  };
   return (
     <div>
-      <label class="field">
-        {capitalizeFirstLetter(name.replaceAll(/[_-]/g, ' '))}
-        {choices !== undefined ? (
-          <select {...field}>
-            {[...(field.required ? [''] : []), ...choices].map((choice) => (
-              <option selected={choice === text}>{choice}</option>
-            ))}
-          </select>
-        ) : spec.type === 'number' ? (
-          <input {...field} value={text} inputmode="decimal" autocomplete="off" />
-        ) : (
-          <textarea {...field} rows={2} placeholder={spec.type === 'string' ? undefined : 'JSON'}>
-            {text}
-          </textarea>
-        )}
-        {spec.description !== undefined && <small>{spec.description}</small>}
+      <label for={name}>
+        {toLabel(input)} {attributes.required && <small>(required)</small>}
       </label>
+      {hint !== '' && (
+        <p class="small" id={hintId}>
+          {escapeMisleadingCharacters(hint)}
+        </p>
+      )}
+      <Control field={field} attributes={attributes} />
       <InvalidFieldNote text={problem} />
     </div>
   );
 }
 
-function listChoices({ type, choices }: InputSpec): readonly Json[] | undefined {
-  return choices ?? (type === 'boolean' ? [true, false] : undefined);
+function Control({ field: { spec, text, choices }, attributes }: { field: StartField; attributes: object }): Html {
+  if (choices !== undefined) {
+    const hasBlank = spec.default === undefined || hasComputedDefault(spec);
+    return (
+      <select {...attributes}>
+        {hasBlank && <option value="">Choose…</option>}
+        {choices.map((choice) => (
+          <option value={choice.text} selected={choice.text === text}>
+            {choice.label}
+          </option>
+        ))}
+      </select>
+    );
+  }
+  // A phone's keyboard for decimals has no minus sign, so numbers get the usual one.
+  if (spec.type === 'number' || spec.pattern !== undefined) return <input {...attributes} value={text} />;
+  // Browsers drop the first line break.
+  return <textarea {...attributes} rows={3}>{`\n${text}`}</textarea>;
 }
 
-function formatValue(value: Json): string {
-  if (typeof value === 'boolean') return value ? 'Yes' : 'No';
-  return typeof value === 'string' ? value : JSON.stringify(value);
-}
-
-function parseValue(spec: InputSpec, text: string): Typed<Json> {
-  const choices = listChoices(spec);
-  if (choices !== undefined) return { value: choices.find((each) => formatValue(each) === text) ?? text };
-  if (spec.type === 'number') return parseTypedNumber(text, 0);
-  return spec.type === 'string' ? { value: text.replaceAll('\r\n', '\n') } : parseJson(text);
+function describeField({ spec, choices }: StartField): string {
+  const isJson = choices === undefined && (spec.type === 'list' || spec.type === 'object');
+  const sentences = [
+    spec.description && ensureEndPunctuation(spec.description),
+    isJson && `Enter ${spec.type === 'list' ? 'a list in JSON, such as ["a", "b"]' : 'an object in JSON'}.`,
+    hasComputedDefault(spec) && 'If you leave this empty, it is filled in for you.',
+  ];
+  return sentences.filter(Boolean).join(' ');
 }

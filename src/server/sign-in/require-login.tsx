@@ -114,5 +114,7 @@ function getPagePath({ req }: Context): string {
 /** Returns the permission that a request needs. Unknown forms need that of an operator. */
 function getPagePermission({ method, path }: { readonly method: string; readonly path: string }): RolePermission {
   if (method === 'GET' || method === 'HEAD' || path === '/sign-out' || path.startsWith('/rules/')) return 'read';
+  // The run itself checks who may cancel it.
+  if (/^\/runs\/[^/]+\/cancel$/.test(path)) return 'decide';
   return /^\/(requests|inbox|mandates|pipelines)(\/|$)/.test(path) ? 'decide' : 'operate';
 }

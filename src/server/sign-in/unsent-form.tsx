@@ -4,7 +4,7 @@ import { ownValue } from '../../values/own-value.ts';
 import { Document } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 
-// The fields in which people type, apart from edited arguments.
+// The fields in which people type, apart from edited arguments and a run's inputs.
 const LABELS: Readonly<Record<string, string>> = {
   reason: 'Your reason',
   rejection: 'Your reason',
@@ -56,5 +56,6 @@ export async function createUnsentFormPage({ req }: Context, props: Props): Prom
 }
 
 function labelField(name: string): string | undefined {
-  return name.startsWith('edit.') ? toLabel(name.slice('edit.'.length)) : ownValue(LABELS, name);
+  const [, typedValue] = /^(?:edit|inputs)\.(.*)/s.exec(name) ?? [];
+  return typedValue === undefined ? ownValue(LABELS, name) : toLabel(typedValue);
 }

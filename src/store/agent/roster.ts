@@ -2,6 +2,7 @@ import { sql, type Kysely, type RawBuilder } from 'kysely';
 import { IDLE_AFTER_MS, type AgentActivity, type AgentSort } from '../../contract/agent/roster.ts';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import { START_KEY_MARK } from '../../policy/approval/token.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isCodingClient } from '../../policy/approval/agent-call-request.ts';
 import { countWatched } from '../call/watched-calls.ts';
@@ -45,6 +46,11 @@ interface Details extends Record<'completed' | 'failed' | 'allowed' | 'asked' | 
   readonly hasStages: number | null;
   readonly hasKey: number | null;
 }
+
+// A name that only has start keys belongs to an application that starts runs.
+const IS_AGENT = sql`kind = 'agent' and coalesce((
+  select min(case when public_key like ${`${START_KEY_MARK}%`} then 1 else 0 end) from tokens
+  where tokens.principal = principals.id), 0) = 0`;
 
 const WEEK_MS = 7 * 86_400_000;
 // An agent can have thousands of stages that wait for people.
@@ -90,7 +96,7 @@ export function createRoster(database: Database) {
       select min(agent) as agent from agents where agent > ${last}
       union all select min(agent) from trust where agent > ${last}
       union all select min(${agentOfSession}) from agent_sessions where ${agentOfSession} > ${last}
-      union all select min(id) from principals where id > ${last} and kind = 'agent') as each)`;
+      union all select min(id) from principals where id > ${last} and ${IS_AGENT}) as each)`;
     return sql`
       with recursive known (agent) as (
         select ${selectNext(sql`${after}`)}
@@ -114,7 +120,7 @@ export function createRoster(database: Database) {
         (select id from agent_sessions where ${agentOfSession} = ${agent} order by last_call_at desc limit 1)
           as latest_session,
         (select 1 from agents where agent = ${agent} limit 1) as has_stages,
-        (select 1 from principals where id = ${agent} and kind = 'agent') as has_key
+        (select 1 from principals where id = ${agent} and ${IS_AGENT}) as has_key
       from (
         select count(*) filter (where status = 'COMPLETED') as completed,
           count(*) filter (where status in ('FAILED', 'REVOKED')) as failed

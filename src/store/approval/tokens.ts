@@ -1,6 +1,7 @@
 import type { Kysely } from 'kysely';
 import type { PrincipalKind, TokenRecord } from '../../contract/approval/principal.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
+import { readStartPublicKey } from '../../policy/approval/token.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
@@ -33,8 +34,8 @@ export type TokenRevoked =
   { readonly outcome: 'revoked' | 'already_revoked'; readonly token: TokenRecord } | { readonly outcome: 'unknown' };
 
 /**
- * Personal tokens, agent keys, and the tokens of sessions, which expire with their sessions. The ledger records issued and revoked
- * tokens in the run `principals`. The database does not contain the secrets of tokens.
+ * Personal tokens, agent keys, start keys, and the tokens of sessions, which expire with their sessions. The ledger
+ * records issued and revoked tokens in the run `principals`. The database does not contain their secrets.
  */
 export type Tokens = ReturnType<typeof createTokens>;
 
@@ -145,6 +146,6 @@ function limitToSessionExpiry({ usedAt, rememberedSeconds, ...token }: TokenWith
   return usedAt === null ? token : { ...token, expiresAt: getSessionEnd({ ...token, usedAt, rememberedSeconds }) };
 }
 
-function omitPublicKey({ publicKey: _key, ...token }: Tables['tokens']): TokenRecord {
-  return token;
+function omitPublicKey({ publicKey, ...token }: Tables['tokens']): TokenRecord {
+  return readStartPublicKey(publicKey) === undefined ? token : { ...token, isStartKey: true };
 }

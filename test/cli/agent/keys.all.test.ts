@@ -7,6 +7,7 @@ import { OPERATIONS, type Operation } from '../../../src/contract/api.ts';
 import { parseAgentKey, type PersonalToken } from '../../../src/policy/approval/token.ts';
 import { redactSecrets } from '../../../src/values/secrets.ts';
 import { authenticateAgent } from '../../../src/server/api/agent-key.ts';
+import { findStartKeyHolder } from '../../../src/server/api/start-key.ts';
 import { openStore, type Store } from '../../../src/store/open.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { tokenFor } from '../../support/tokens.ts';
@@ -60,6 +61,24 @@ it('creates, lists and revokes keys, and never shows a secret again', async () =
   expect(redactSecrets(`use ${key} here`)).toBe('use [removed] here');
 });
 
+it('creates, lists and revokes a start key, and never calls it an agent', async () => {
+  const key = (await cli.run(['keys', 'create', 'helpdesk', '--start-only'])).stdout.trim();
+  const { id } = parseAgentKey(key)!;
+  await create('clerk');
+  expect(await findStartKeyHolder(key, store)).toBe('helpdesk');
+
+  expect(await cli.json(['keys'])).toContainEqual(expect.objectContaining({ id, isStartKey: true, rules: null }));
+  const { stdout } = await cli.run(['keys']);
+  expect(stdout).toMatch(/helpdesk +start key.*\n.*clerk +agent key/);
+  expect(stdout).not.toContain('Rules for helpdesk');
+  expect((await cli.run(['people'])).stdout).toMatch(/helpdesk +start key/);
+  const agents = (await store.roster.listById({ limit: 100 })).map(({ agent }) => agent);
+  expect([agents.includes('clerk'), agents.includes('helpdesk')]).toEqual([true, false]);
+
+  expect((await cli.run(['keys', 'revoke', key])).stdout).toContain(`Revoked start key ${id}`);
+  await expect(findStartKeyHolder(key, store)).rejects.toThrow(`Start key ${id} was revoked`);
+});
+
 it('rejects a wrong, expired or personal key, and that of a disabled agent', async () => {
   const [{ key }, other] = [await create('billing'), await create('other')];
   const token = await tokenFor(store, 'ana');
@@ -81,6 +100,8 @@ it.each([
   [['create', 'a/b'], 'Usage'],
   [['create', 'x', '--expires', 'soon'], 'Usage'],
   [['create', 'gus'], 'NotAnAgent'],
+  [['create', 'gus', '--start-only'], 'NotAnAgent'],
+  [['create', 'x', '--start-only', '--rules', 'x.yaml'], 'Usage'],
   [['revoke', 'mdk_mistyped'], 'UnknownKey'],
 ])('refuses keys %j', async (args, type) => {
   await tokenFor(store, 'gus');

@@ -186,7 +186,7 @@ describeOnSqlite('a restore after the file has gone', () => {
     await mandate.work(['worker']);
 
     expect(accepted.error).toBeUndefined();
-    expect(await store.runs.get(lost)).toMatchObject({ status: 'completed', request: before?.request });
+    expect(await store.runs.get(lost)).toMatchObject({ status: 'completed', isNamed: true, request: before?.request });
     expect(await finish('ana', open)).toBe('completed');
   });
 });

@@ -1,0 +1,74 @@
+import type { Context } from 'hono';
+import { listStartable } from '../../activities/run/named-start.ts';
+import { MandateError } from '../../client/error.ts';
+import type { Pipeline } from '../../contract/run/pipeline.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { newRunId } from '../../lib/new-id.ts';
+import { asText } from '../../values/own-value.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import type { FieldError } from '../frame/field-error.tsx';
+import { MessagePage } from '../frame/message.tsx';
+import type { Page, PageEnv, ServerOptions } from '../routes.ts';
+import { createUnsentFormPage } from '../sign-in/unsent-form.tsx';
+import { startNamedRun, UsedRunId } from '../start-named.ts';
+import { runPath } from './run-text.ts';
+import { listStartFields, readStartFields } from './start-fields.ts';
+import { StartPage } from './start-form.tsx';
+
+const ALREADY_SENT =
+  'This form has already started a run, which you can find under Runs. To start another with these inputs, press Start.';
+
+/** Adds the form that starts a pipeline by name. */
+export function addStartRoutes(app: Page, options: ServerOptions): void {
+  app.on(['GET', 'POST'], '/pipelines/:name', async (context: Context<PageEnv>) => {
+    const viewer = context.get('viewer');
+    const startable = await listStartable(viewer.person, options);
+    const entry = startable.find(({ name }) => name === context.req.param('name'));
+    if (entry === undefined)
+      return sendUnavailable(context, `You can't start a pipeline with this name. Ask ${viewer.operators}.`, 404);
+    const { pipeline } = entry;
+    if (pipeline === undefined)
+      return sendUnavailable(
+        context,
+        `This pipeline is disabled until its file is fixed. Ask ${viewer.operators}.`,
+        503,
+      );
+    if (context.req.method === 'POST') return submitForm(context, pipeline, options);
+    const fields = listStartFields(pipeline);
+    return context.html(<StartPage {...{ viewer, pipeline, fields }} runId={createRunId(pipeline)} />);
+  });
+}
+
+async function submitForm(context: Context<PageEnv>, pipeline: Pipeline, options: ServerOptions): Promise<Response> {
+  const viewer = context.get('viewer');
+  const form = await context.req.parseBody();
+  const fields = listStartFields(pipeline, form);
+  const sentId = asText(form['run']) ?? '';
+  const showAgain = (error: FieldError, status: 400 | 409 | 503, runId = sentId): Response | Promise<Response> =>
+    context.html(<StartPage {...{ viewer, pipeline, runId, fields, error }} />, status);
+
+  const read = readStartFields(fields);
+  if ('error' in read) return showAgain(read.error, 400);
+  try {
+    await startNamedRun({ pipeline: pipeline.name, inputs: read.inputs, requester: viewer.person }, sentId, options);
+    return context.redirect(runPath(sentId), 303);
+  } catch (error) {
+    if (error instanceof UsedRunId) return showAgain({ field: '', text: ALREADY_SENT }, 409, createRunId(pipeline));
+    if (!(error instanceof MandateError)) throw error;
+    // The run may still start, so a second try has to keep its ID.
+    if (error.type === 'Unavailable' || error.type === 'NoWorker')
+      return showAgain({ field: '', text: error.message }, 503);
+    const fault = error.faults.find(({ path }) => fields.some(({ name }) => name === path));
+    const text = fault === undefined ? error.message : ensureEndPunctuation(capitalizeFirstLetter(fault.message));
+    return showAgain({ field: fault?.path ?? '', text }, 400, createRunId(pipeline));
+  }
+}
+
+async function sendUnavailable(context: Context<PageEnv>, why: string, status: 404 | 503): Promise<Response> {
+  if (context.req.method !== 'POST') return context.html(<MessagePage title="Not available" text={why} />, status);
+  return context.html(await createUnsentFormPage(context, { why, link: { href: '/runs', label: 'Runs' } }), status);
+}
+
+function createRunId({ name }: Pipeline): string {
+  return `${name}-${newRunId()}`;
+}
