@@ -10,6 +10,7 @@ import {
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Operators } from '../contract/run/order.ts';
 import { getApprovalId } from '../policy/call/call-request.ts';
+import { reportsRunTrouble } from '../policy/notification/run-trouble.ts';
 import { findActivePersonEmail } from '../store/approval/principals.ts';
 import type { Store } from '../store/open.ts';
 import { usesLinkedAddresses } from './channel.ts';
@@ -17,7 +18,7 @@ import type { Channels } from './channels.ts';
 import { findRoute, hasOwnAudience } from './route.ts';
 
 export interface RecipientDeps {
-  readonly store: Pick<Store, 'addresses' | 'notifications' | 'principals' | 'routes' | 'runs'>;
+  readonly store: Pick<Store, 'addresses' | 'ledger' | 'notifications' | 'principals' | 'routes' | 'runs'>;
   readonly channels: Channels;
   /** The configured operators. Channels that write to individual people notify them. */
   readonly operators: Operators | undefined;
@@ -25,17 +26,19 @@ export interface RecipientDeps {
 
 /**
  * Adds the recipients. The end of a request goes to everybody who was notified about it, over the same channels and
- * those of its own route. The end of a run that did not fail goes to the person who started it, and other notifications also to operators.
+ * those of its own route. The end of a run that did not fail goes to the person who started it, and other
+ * notifications also to operators.
  */
 export async function addRecipients(notification: Notification, deps: RecipientDeps): Promise<Notification> {
-  const { store, operators = [] } = deps;
+  const { store } = deps;
   if (!isForApprovers(notification.class)) {
-    const groups = operators.flatMap((each) => ('group' in each ? [each.group] : []));
-    const members = await store.principals.mapGroupsToActivePeople(groups);
-    const named = operators.flatMap((each) => ('group' in each ? (members.get(each.group) ?? []) : [each.id]));
+    const named = await listOperators(deps);
+    if (await isUnheardTrouble(notification, deps)) {
+      const { channels } = await findRoute({ class: 'run_failed' }, deps);
+      return { ...notification, severity: 'medium', channels: [...channels], to: [...new Set(named)] };
+    }
     const starter = (await store.runs.get(notification.run))?.request.requester;
     const { to = [] } = notification;
-    // Operators are only notified of failed runs. Other ends matter to the person who started the run.
     if (notification.class === 'run_ended' && starter !== undefined) return { ...notification, to: [starter] };
     return { ...notification, to: [...new Set([...to, ...named, ...(starter === undefined ? [] : [starter])])] };
   }
@@ -50,6 +53,21 @@ export async function addRecipients(notification: Notification, deps: RecipientD
   const { approvers = [], barred = [] } = notification.details as Partial<InboxItem>;
   const asked = earlier.length === 0 ? approvers.filter((id) => !barred.includes(id)) : to;
   return { ...notification, channels: [...new Set([...over, ...route.channels])], to: asked };
+}
+
+async function listOperators({ store, operators = [] }: RecipientDeps): Promise<string[]> {
+  const groups = operators.flatMap((each) => ('group' in each ? [each.group] : []));
+  const members = await store.principals.mapGroupsToActivePeople(groups);
+  return operators.flatMap((each) => ('group' in each ? (members.get(each.group) ?? []) : [each.id]));
+}
+
+/** Returns whether a run has left work undone, has asked nobody, and has neither a route nor a reachable requester. */
+async function isUnheardTrouble(notification: Notification, deps: RecipientDeps): Promise<boolean> {
+  if (!reportsRunTrouble(notification) || !(await findRoute(notification, deps)).isDefault) return false;
+  const { store, channels } = deps;
+  if ((await runEndDeliveries(notification, [], '', channels, store)).length > 0) return false;
+  const requests = await store.ledger.listEntries({ run: notification.run, type: 'approval.requested' });
+  return requests.every(({ body }) => body['allowedBy'] !== undefined);
 }
 
 /**

@@ -81,9 +81,8 @@ export class LedgerProofs {
     const trail = this.findInheritedTrail(entry) ?? followTrail(before, entry);
     if (trail !== undefined) this.trails.set(id, trail);
     const error =
-      entry.type === 'approval.decision'
-        ? this.checkDecision(id, entry, before)
-        : this.planLinks.checkEntry(id, entry, before);
+      (entry.type === 'approval.decision' ? this.checkDecision(id, entry, before) : undefined) ??
+      this.planLinks.checkEntry(id, entry, before);
     return error ?? (trail?.fault === undefined ? undefined : this.applyFault(trail.approvedIn ?? id, trail.fault));
   }
 

@@ -5,7 +5,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ApplicationFailure, Context } from '@temporalio/activity';
 import { requireAgentRecord } from '../../agent-runtime/agent-record.ts';
 import { Redirections } from '../../agent-runtime/clarified-plans.ts';
-import { namesSubject } from '../../contract/dispatch/subject.ts';
 import { TASK_QUEUES, turnWorkflowId } from '../../contract/ids.ts';
 import { newId } from '../../lib/new-id.ts';
 import { describeWorkflow } from '../../lib/read-workflows.ts';
@@ -34,11 +33,11 @@ import type { Recheck } from '../../policy/plan/state.ts';
 import type { Store } from '../../store/open.ts';
 import { hasActionStarted } from '../agent/turn/drafts.ts';
 import { isReadHeld } from '../agent/workflow/reads.ts';
+import { findLastPause } from './last-pause.ts';
 
 // Most rechecks end within this time, and so spare the plan a retry. The activity that opens a turn has 10 seconds.
 const WATCH_MS = 5_000;
 const FIRST_LOOK_MS = 20;
-const RECENT_TOOL_PAUSES = 100;
 
 type Change = (changing: AgentLifecycle) => void;
 
@@ -77,7 +76,7 @@ async function findNext(id: string, agent: AgentRecord, current: CurrentStep, st
   }
   if (recheck?.status === 'reading') return awaitReads(id, agent, current, recheck, store);
   // A whole pause may fit into the agent's turn.
-  const lastPause = await markPauses(agent, current.step.action.kind, store);
+  const { mark: lastPause } = await findLastPause(agent, current.step.action.kind, store);
   const isCurrent = recheck?.status !== 'outdated' && recheck?.lastPause === lastPause;
   if (recheck === undefined || !isCurrent || isTooOld(recheck, nowMs))
     return (changing) => startReading(changing, { id: newId(), sinceMs: nowMs, lastPause });
@@ -101,24 +100,6 @@ function isAtSamePoint(now: AgentRecord, before: AgentRecord, current: CurrentSt
 async function hasLostTurn(id: string, { workflowTurn }: AgentRecord): Promise<boolean> {
   const next = turnWorkflowId(id, (workflowTurn?.number ?? 0) + 1);
   return (await describeWorkflow(Context.current().client.workflow, next)) !== undefined;
-}
-
-/** Returns a mark that changes whenever a pause of the agent, or of an action of this kind, has ended. */
-async function markPauses({ spec }: AgentRecord, kind: string, store: Store): Promise<string> {
-  const agentId = spec.stage.agent.id;
-  const changedAt = await store.recovery.findLatestChange([
-    { kind: 'stop' },
-    { kind: 'pause', target: { scope: 'executors' } },
-    { kind: 'pause', target: { scope: 'run', run: spec.runId } },
-    { kind: 'pause', target: { scope: 'agent', agent: agentId } },
-  ]);
-  // A pause can name its tools with a pattern, so it can't be looked up by its target.
-  const latest = { beforePosition: Number.MAX_SAFE_INTEGER, limit: RECENT_TOOL_PAUSES };
-  const resumed = (await store.ledger.listEntries({ type: 'limits.resumed', ...latest })).find(
-    ({ agent, body: { tool } }) =>
-      (agent ?? agentId) === agentId && (typeof tool !== 'string' || namesSubject(tool, kind)),
-  );
-  return `${changedAt ?? ''}/${resumed?.position ?? ''}`;
 }
 
 async function awaitReads(

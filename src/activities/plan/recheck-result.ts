@@ -9,7 +9,7 @@ import type { RequestDeps } from '../approval/request-deps.ts';
 import { finishList } from './finish-list.ts';
 
 const NO_DECISION =
-  "returned nothing, so its approved plan didn't run. When turn.rechecksPlan is set, call keepPlan or clearPlan.";
+  "returned nothing, so its plan didn't run. When turn.rechecksPlan is set, call keepPlan or clearPlan.";
 
 /** Returns the result of a turn about changed reads that has ended without an error or a new list. Safe to repeat. */
 export async function takeRecheckResult(

@@ -50,7 +50,7 @@ async function tryRecordingApprovalEnd(workflow: CompletedWorkflow, { store, lim
       rebuildQuestion(
         request,
         startedMs,
-        result.decisions.map(({ by }) => by),
+        result.allowedBy ? listNamed(request) : result.decisions.map(({ by }) => by),
       )),
   };
   let isWritten = true;
@@ -72,6 +72,11 @@ async function tryRecordingApprovalEnd(workflow: CompletedWorkflow, { store, lim
     },
   );
   return isWritten;
+}
+
+/** A plan that the rules allowed has no voters to stand in for terms that can't be rebuilt. */
+function listNamed({ approvers }: ApprovalRequest): string[] {
+  return approvers.map((each) => ('group' in each ? each.group : each.id));
 }
 
 async function tryRecordingRunEnd(workflow: CompletedWorkflow, { store }: RecoveryDeps): Promise<boolean> {

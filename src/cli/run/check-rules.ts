@@ -7,6 +7,7 @@ import { findAppliedSource } from '../../policy/rule-source.ts';
 import { listAllStages } from '../../policy/run/stage-paths.ts';
 import { warnAboutActionRules } from '../../rules/lint/lint-file.ts';
 import { loadActionsFile, readRulesIfPossible } from '../rules/agent-rules.ts';
+import { warnOfMissingAllowRules } from './check-allowed.ts';
 
 /** Missing rules are only a warning, because they may be applied on a server that this shell doesn't know. */
 export async function listRulesWarnings(pipeline: Pipeline, config: Config): Promise<string[]> {
@@ -19,5 +20,8 @@ export async function listRulesWarnings(pipeline: Pipeline, config: Config): Pro
   const ruled = used.filter((kind) => kinds.ruled.includes(kind));
   const sources = ruled.length === 0 ? [] : (await readRulesIfPossible(config)).sources;
   const { file, faults, loaded } = findAppliedSource(sources, ALL_AGENTS) ?? loadActionsFile(config);
-  return warnAboutActionRules(basename(file ?? ''), { ...loaded, faults: faults ?? undefined }, used, kinds);
+  return [
+    ...warnAboutActionRules(basename(file ?? ''), { ...loaded, faults: faults ?? undefined }, used, kinds),
+    ...(faults ? [] : warnOfMissingAllowRules(stages, loaded.rules.lines, kinds.ruled)),
+  ];
 }

@@ -124,7 +124,8 @@ export class Watcher {
     const { type, body, position } = event;
     this.reportedCause = undefined;
     const run = applyEvent(this.run, event);
-    const isPrompted = type === 'approval.requested' && isBrief && decider !== undefined;
+    const isAsking = type === 'approval.requested' && body.allowedBy === undefined;
+    const isPrompted = isAsking && isBrief && decider !== undefined;
     const text = isPrompted ? undefined : eventText(event, run, isBrief);
     const isAboutStep = 'draftId' in body && run.steps.some(({ id }) => id === body.draftId);
     // The tree shows the rest.
@@ -132,9 +133,8 @@ export class Watcher {
       screen.printLine(text);
     this.trackProposal(event);
     // Each of these can change who may decide.
-    if (type === 'approval.requested' || type === 'approval.edited' || type === 'approval.escalated')
-      this.open.add(body.requestId);
-    if (type === 'approval.requested') await this.announceToOthers(mandate, body.requestId);
+    if (isAsking || type === 'approval.edited' || type === 'approval.escalated') this.open.add(body.requestId);
+    if (isAsking) await this.announceToOthers(mandate, body.requestId);
     const about = 'requestId' in body ? body.requestId : undefined;
     const shown = typeof about === 'string' ? this.shown.get(about) : undefined;
     if (shown !== undefined) await this.dropOutdatedPrompt(mandate, shown.item);

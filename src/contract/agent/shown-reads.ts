@@ -45,6 +45,8 @@ export const ShownReads = z.object({
   count: z.int(),
   /** Whether Mandate repeats the reads before the first step. */
   areRepeated: z.boolean(),
+  /** Set if it only does so after a pause or a delay, because the rules allowed the plan. */
+  onlyIfDelayed: z.literal(true).exactOptional(),
   /** Oldest first. Identical reads are listed once. */
   reads: z.array(ShownRead).readonly(),
   /** The differences for which the plan before this one was withdrawn. */

@@ -89,6 +89,8 @@ export const ApprovalResult = z.object({
   digests: Strings,
   decisions: z.array(DecisionRecord).readonly(),
   endedAt: z.string(),
+  /** Set if nobody was asked, because the rules allowed every step of an exact plan. */
+  allowedBy: z.literal('rules').exactOptional(),
 });
 export type ApprovalResult = Readonly<z.infer<typeof ApprovalResult>>;
 
@@ -149,6 +151,8 @@ export const InboxItem = z.object({
   sharesComments: z.boolean().exactOptional(),
   /** Set for an agent's question. The reason of a vote to approve is the answer, and approves no action. */
   isQuestion: z.literal(true).exactOptional(),
+  /** Set if nobody was asked, because the rules allowed every step of an exact plan. */
+  allowedBy: z.literal('rules').exactOptional(),
   /** Whether an open call, action or plan can be sent back with the reason `Request changes: ...`. Absent in lists. */
   mayRequestChanges: z.boolean().exactOptional(),
   /** Set if the rules file's approvers are asked about an action that Mandate executes. */

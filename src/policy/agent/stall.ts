@@ -41,7 +41,7 @@ export function trackOutage(changing: AgentLifecycle, nowMs: number): void {
   changing.agent = changeTurn(changing.agent, { outage: { ...turn.outage, isAlerted: true } });
   const [subject, suspects] =
     turn.stall === 'recheck_waiting'
-      ? ['An approved plan', 'your executor and its MCP servers']
+      ? ['A plan', 'your executor and its MCP servers']
       : [`The workflow ${spec.stage.agent.workflow}`, 'your worker'];
   const message = `${subject} has been held up for ${ALERT_AFTER_MINUTES} minutes, because ${ALERT_CAUSES[turn.stall]}. Check ${suspects}, and open the run for details.`;
   changing.addFact('agent.event', { phase, event: 'still_stalled', code: turn.stall, message });

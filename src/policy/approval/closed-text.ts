@@ -1,7 +1,9 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 
-interface ClosedRequest extends Pick<InboxItem, 'status' | 'deadline' | 'requester' | 'isQuestion'> {
+export const ALLOWED_BY_RULES = 'allowed by the rules';
+
+interface ClosedRequest extends Pick<InboxItem, 'status' | 'deadline' | 'requester' | 'isQuestion' | 'allowedBy'> {
   readonly default?: string | undefined;
   readonly votes: readonly Pick<InboxItem['votes'][number], 'by' | 'verdict' | 'reason'>[];
 }
@@ -13,6 +15,7 @@ export function explainClosedRequest(name: string, request: ClosedRequest): stri
 
 function describeClosing(request: ClosedRequest): string {
   const { status, default: applied, deadline, requester } = request;
+  if (request.allowedBy !== undefined) return `was ${ALLOWED_BY_RULES}, so it needs no decision.`;
   if (status === 'approved' && request.isQuestion) return `was already answered${nameDeciders(request)}.`;
   if (status === 'approved' || status === 'rejected') return `was already ${status}${nameDeciders(request)}.`;
   if (status === 'superseded') return 'was replaced by a newer one.';

@@ -45,7 +45,7 @@ export function toInboxItem(
     votes: toVoteRecords(approval),
     status,
     ...omitUndefined({ default: approval.default, lastRefusal, withdrawal, warningCode: question.warnings?.[0]?.code }),
-    ...omitUndefined({ sharesComments }),
+    ...omitUndefined({ sharesComments, allowedBy: approval.allowedBy }),
     ...markQuestion(action),
     ...(converted && { isRuled: true, converted }),
     overdue: status === 'suspended',
@@ -58,7 +58,7 @@ export function toApprovalResult({ requestId }: RequestIdentity, { approval }: A
   return {
     requestId,
     status,
-    ...omitUndefined({ default: approval.default }),
+    ...omitUndefined({ default: approval.default, allowedBy: approval.allowedBy }),
     action,
     digest,
     digests,

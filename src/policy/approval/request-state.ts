@@ -13,7 +13,7 @@ import type { NewNotification } from '../../contract/notification.ts';
 import { markQuestion } from '../../contract/approval/question.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { describeVote } from '../review/requested-changes.ts';
-import { explainClosedRequest } from './closed-text.ts';
+import { ALLOWED_BY_RULES, explainClosedRequest } from './closed-text.ts';
 
 /** The state of a request as plain JSON: the question to people and the action to execute. */
 export interface RequestState {
@@ -139,11 +139,14 @@ export function requestStatusText({
   status,
   default: applied,
   isQuestion,
+  allowedBy,
 }: {
+  readonly allowedBy?: 'rules' | undefined;
   readonly status: string;
   readonly isQuestion?: boolean | undefined;
   readonly default?: string | undefined;
 }): string {
+  if (allowedBy !== undefined) return ALLOWED_BY_RULES;
   if (isQuestion && status === 'approved') return 'answered';
   if (isQuestion && status === 'rejected') return 'stopped';
   return status === 'expired' && applied === 'approve' ? 'approved automatically' : status;

@@ -61,7 +61,7 @@ export function requestText(
     ['risk', escapeOptional(item.risk)],
     ['reversible', isListedPlan ? undefined : reversibleText(item)],
     ['WARNING', nonDelegable === undefined ? undefined : restrictedEffectsWarning(nonDelegable, item.digest)],
-    [item.isQuestion ? 'asked' : 'approvers', deciders],
+    [item.isQuestion ? 'asked' : 'approvers', item.allowedBy === undefined ? deciders : undefined],
     ['needs', isOpen(item) ? missingVotesText(item) : undefined],
     ['groups', groups.length === 0 ? undefined : groups.map(escapeControls).join(', ')],
     ['editable', editable.length === 0 || isListedPlan ? undefined : editable.map(escapeControls).join(', ')],

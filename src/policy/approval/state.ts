@@ -27,6 +27,8 @@ export interface ApprovalState {
   /** The latest time that the request has seen. It never decreases. */
   readonly clockMs: number;
   readonly endedAtMs?: number;
+  /** Set if it ended as it opened, without votes, because the rules allowed every step of an exact plan. */
+  readonly allowedBy?: 'rules';
   /** The valid approvals in order. */
   readonly approvals: readonly Vote[];
   readonly rejections: readonly Vote[];

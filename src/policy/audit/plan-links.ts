@@ -12,6 +12,8 @@ interface ApprovedPlan {
   readonly run: string;
   /** False if retention or a restore has taken the list from the ledger. */
   readonly hasList: boolean;
+  /** Set if nobody approved it, so that each step needs an `allow` verdict. */
+  readonly needsVerdicts: boolean;
 }
 
 interface StepDigests {
@@ -29,9 +31,13 @@ interface StepLink {
   readonly hasStarted?: boolean;
 }
 
-/** Verifies that each action that names a plan is one of its ticked steps, and that no step is used twice. */
+/**
+ * Verifies that each action that names a plan is one of its ticked steps, that no step is used twice, and that a
+ * step of a plan without votes was allowed by a rule.
+ */
 export class PlanLinks {
   private readonly plans: Lookup<ApprovedPlan>;
+  private readonly voted: Lookup<true>;
   private readonly ticked: Lookup<StepDigests>;
   /** The ID of each step's action. */
   private readonly used: Lookup<string>;
@@ -39,6 +45,7 @@ export class PlanLinks {
 
   constructor(createLookup: <Value>(name: string) => Lookup<Value>) {
     this.plans = createLookup('plans');
+    this.voted = createLookup('voted');
     this.ticked = createLookup('ticked');
     this.used = createLookup('used');
     this.links = createLookup('links');
@@ -46,6 +53,8 @@ export class PlanLinks {
 
   /** Takes the next entry of a request, with the request's trail before it. Returns an error if a link is wrong. */
   checkEntry(id: string, entry: LedgerEntry, trail: ActionTrail | undefined): string | undefined {
+    const isVote = entry.type === 'approval.decision' && entry.body['verdict'] === 'approve';
+    if (isVote && trail?.action?.kind === 'plan') this.voted.set(id, true);
     if (entry.type === 'approval.ended' && entry.body['status'] === 'approved') this.addPlan(id, entry, trail);
     const planId = asText(entry.body['approvedIn']);
     if (planId === undefined) return undefined;
@@ -57,13 +66,15 @@ export class PlanLinks {
   private addPlan(id: string, { run, body }: LedgerEntry, trail: ActionTrail | undefined): void {
     const isRestored = body['source'] === 'workflow';
     if (trail === undefined ? !isRestored : trail.action?.kind !== 'plan') return;
+    // A restore brings back a plan's end without its votes.
+    const needsVerdicts = body['allowedBy'] !== undefined || (!isRestored && this.voted.get(id) === undefined);
     const plan = readExactPlan({ payload: {}, ...trail?.action } as Action);
     if (plan === undefined) {
-      if (trail === undefined || trail.fault === 'erased') this.plans.set(id, { run, hasList: false });
+      if (trail === undefined || trail.fault === 'erased') this.plans.set(id, { run, hasList: false, needsVerdicts });
       return;
     }
 
-    this.plans.set(id, { run, hasList: true });
+    this.plans.set(id, { run, hasList: true, needsVerdicts });
     // A lost edit may have ticked any step again.
     const skip = isRestored && body['digest'] !== trail?.digest ? [] : plan.skip;
     for (const [index, { digest, action, adjustments }] of plan.steps.entries())
@@ -97,10 +108,12 @@ export class PlanLinks {
   }
 
   /** Only applies to a step without a request of its own, in which approvers could have edited it. */
-  private checkClaim(id: string, planId: string, { body: { digest } }: LedgerEntry): string | undefined {
+  private checkClaim(id: string, planId: string, { body: { digest, verdict } }: LedgerEntry): string | undefined {
     const link = this.links.get(id);
     if (link?.planId !== planId) return `action ${id} is not a step of plan ${planId}`;
     if (link.hasStarted) return `${link.name} is used twice, because action ${id} started again`;
+    if (this.plans.get(planId)?.needsVerdicts && verdict !== 'allow')
+      return `nobody approved ${link.name}, and no rule allowed it`;
     this.links.set(id, { ...link, hasStarted: true });
     const hasOtherDigest = link.digest !== undefined && digest !== REMOVED && digest !== link.digest;
     return hasOtherDigest || link.hasOtherValues ? `action ${id} differs from ${link.name}` : undefined;

@@ -86,7 +86,7 @@ export function awaitCheck(changing: DraftLifecycle, deferral: Deferral, nowMs: 
 
   const { id, kind } = changing.name;
   const { error } = deferral;
-  const message = `An approved plan is waiting at step ${step.number} (${kind} ${id}), which can't be checked. ${error}`;
+  const message = `A plan is waiting at step ${step.number} (${kind} ${id}), which can't be checked. ${error}`;
   changing.addNotification('plan_waiting', id, message, { kind, error, planId: step.planId, step: step.number });
 }
 

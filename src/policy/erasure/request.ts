@@ -93,6 +93,7 @@ function emptyApproval(approval: ApprovalState): ApprovalState {
     deadlineMs: 'keep',
     clockMs: 'keep',
     endedAtMs: 'keep',
+    allowedBy: 'keep',
     approvals: (votes) => votes.map(emptyVote),
     rejections: (votes) => votes.map(emptyVote),
     takenBackBy: 'keep',

@@ -4,6 +4,7 @@ import type { AgentRecord } from '../agent/record.ts';
 import { describeApprovedPlans, numberLines, type PlanHistory } from './history-prompt.ts';
 import { explainListing, quoteExplanation } from './prompt.ts';
 import { mayReplan } from './replan.ts';
+import { ALLOWED_BY_RULES } from '../approval/closed-text.ts';
 
 // These texts follow the rules in `model-messages.ts`.
 
@@ -24,7 +25,10 @@ export function askForRecheck(kinds: readonly string[], agent: AgentRecord, hist
   const since = planProgress?.recheck?.kept === undefined ? 'you made the plan' : 'you last checked and kept it';
   return [
     ...describeEarlierPlans(history),
-    ['Your latest plan was approved, and none of it has run yet. Its actions are:', ...numberLines(steps)].join('\n'),
+    [
+      `Your latest plan was ${planProgress?.allowedBy ? ALLOWED_BY_RULES : 'approved'}, and none of it has run yet. Its actions are:`,
+      ...numberLines(steps),
+    ].join('\n'),
     ...quoteExplanation(plan, 'this plan'),
     quoteChanges(`Time has passed since ${since}, so your reads were repeated.`, history.changes ?? []),
     DECIDE,

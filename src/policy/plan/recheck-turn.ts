@@ -27,7 +27,7 @@ const ALREADY_WITHDRAWN =
   "This turn has already withdrawn the plan, for example by clearing it or by calling an action's tool. If steps should still run, add them all to the new plan.";
 
 export const NO_PLAN_LEFT = refuse(
-  "The approved plan is withdrawn, and this stage allows no further one. Call no other action's tool, and reply with what has changed.",
+  "The plan is withdrawn, and this stage allows no further one. Call no other action's tool, and reply with what has changed.",
 );
 
 /** Only notes the agent's choice, because a later event of the turn can still withdraw the plan. Safe to repeat. */
@@ -56,6 +56,7 @@ export function listReturnedSteps(agent: AgentRecord): RecordedStep[] {
     if (proposal === undefined) return [];
     const {
       asks: _asks,
+      needsPerson: _needsPerson,
       change: _change,
       was: _was,
       resembles: _resembles,

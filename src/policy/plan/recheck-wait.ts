@@ -19,7 +19,7 @@ const SLOW = 'No executor has finished them yet. If none is running, start one w
 
 export const PAUSED: Stall = {
   code: 'recheck_paused',
-  message: "The approved plan waits for a pause to end. The agent's reads are repeated after that.",
+  message: "The plan waits for a pause to end. The agent's reads are repeated after that.",
 };
 
 /** Returns why the plan waits, once that's worth telling. */
@@ -30,7 +30,7 @@ export function findRecheckStall({ sinceMs, obstacle }: Recheck, nowMs: number):
 }
 
 function toWaitingStall(cause: string): Stall {
-  const message = `The approved plan waits until the agent's reads have been repeated. ${cause}`;
+  const message = `The plan waits until the agent's reads have been repeated. ${cause}`;
   return { code: 'recheck_waiting', message };
 }
 
@@ -77,6 +77,6 @@ export function hasTooManySlowTurns({ slowTurns = 0 }: Recheck): boolean {
 
 export function failAfterSlowTurns(changing: AgentLifecycle): void {
   changing.markAsFailing(
-    `The approved plan didn't run. The agent kept it ${MAX_SLOW_TURNS} times, but each time it took over five minutes, and its reads then changed again or couldn't be repeated. Use a faster model, or reads that change less often. ${RESTART_HINT} ${restartStageCommand(changing.agent.spec.runId)}`,
+    `The plan didn't run. The agent kept it ${MAX_SLOW_TURNS} times, but each time it took over five minutes, and its reads then changed again or couldn't be repeated. Use a faster model, or reads that change less often. ${RESTART_HINT} ${restartStageCommand(changing.agent.spec.runId)}`,
   );
 }

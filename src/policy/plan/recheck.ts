@@ -8,6 +8,8 @@
 // A pause, or five minutes, make `changed` and `passed` outdated, and the reads are repeated again. Only `passed` lets
 // step 1 be proposed, so whatever fails or gets lost, the plan doesn't run unchecked. A withdrawal stops the plan at
 // once, and nothing starts a stopped plan again.
+//
+// A plan that the rules allow hasn't waited for anyone, so it begins at `passed`, as of the agent's last read.
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { AgentLifecycle } from '../agent/agent-lifecycle.ts';

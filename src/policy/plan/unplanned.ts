@@ -15,7 +15,7 @@ export function explainUnplanned(agent: AgentRecord, action: Action): { text: st
   const unticked = listSimilarUnticked(agent, action).map(({ step }) => `“${redactSecrets(step.title)}”`);
   const more = unticked.length > MAX_NAMED ? ` and ${unticked.length - MAX_NAMED} more` : '';
   const sentences = [
-    "The plan's approval doesn't cover this action.",
+    `The ${agent.planProgress?.allowedBy ? 'plan' : "plan's approval"} doesn't cover this action.`,
     mentionStop(agent),
     unticked.length > 0 && `The plan was approved without ${unticked.slice(0, MAX_NAMED).join(', ')}${more}.`,
   ];

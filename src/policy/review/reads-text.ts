@@ -21,7 +21,7 @@ const RECHECK_ENDINGS: Partial<Record<ShownRecheck['outcome'], string>> = {
 };
 
 /** Says what the reads are worth, or why they aren't shown. */
-export function introduceReads({ access, count, areRepeated }: ShownReads): string {
+export function introduceReads({ access, count, areRepeated, onlyIfDelayed }: ShownReads): string {
   if (count === 0)
     return `The agent read nothing through Mandate for this plan${areRepeated ? ', so there is nothing to repeat before step 1' : ''}.`;
   const reads = countText(count, 'read');
@@ -31,7 +31,9 @@ export function introduceReads({ access, count, areRepeated }: ShownReads): stri
     access === 'shown'
       ? `The agent chose ${count === 1 ? 'this read' : `these ${reads}`} itself, so it may have missed something.`
       : `The agent made ${reads}, which only the plan's approvers and operators can see.`,
-    describeRepetition(areRepeated, them),
+    onlyIfDelayed
+      ? `The plan was allowed by the rules, so Mandate only repeats ${them} before step 1 after a pause, or if five minutes have passed since the last read.`
+      : describeRepetition(areRepeated, them),
   ].join(' ');
 }
 

@@ -7,6 +7,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 
 type Ending = readonly [code: RunWarning['code'], words: string];
 
+const LEFT_OVER = "its plan stopped first and no later plan included it, so it didn't run";
 const ENDINGS: Partial<Record<ProposedAction['status'] | NonNullable<ProposedAction['flaw']>, Ending>> = {
   completed_with_error: ['action_failed', 'failed'],
   terminal_unrecoverable: ['action_failed', 'failed'],
@@ -15,10 +16,7 @@ const ENDINGS: Partial<Record<ProposedAction['status'] | NonNullable<ProposedAct
   cancelled: ['action_not_run', "was withdrawn, so it didn't run"],
   verify_failed: ['action_not_run', "was refused, so it didn't run"],
   refused: ['action_not_run', "was refused, so it didn't run"],
-  dropped: [
-    'action_not_run',
-    "was approved, but its plan stopped first and no later plan included it, so it didn't run",
-  ],
+  dropped: ['action_not_run', `was approved, but ${LEFT_OVER}`],
   invalid: ['action_not_run', "was invalid, so it didn't run"],
   unreadable: ['action_not_run', "was invalid, so it didn't run"],
   sent_back: ['action_not_run', "was sent back for changes, so it didn't run"],
@@ -27,6 +25,7 @@ const ENDINGS: Partial<Record<ProposedAction['status'] | NonNullable<ProposedAct
 // A later plan's approvers saw the failure, so the job isn't listed as failed. The warning stays, because Mandate can't
 // tell a correction with another target from an unrelated step.
 const REPLANNED: Ending = ['action_not_run', 'failed without an effect, and the job continued with another plan'];
+const ALLOWED_DROPPED: Ending = ['action_not_run', `was allowed by the rules, but ${LEFT_OVER}`];
 const UNFINISHED: Ending = ['action_unfinished', 'had no known outcome when the stage ended'];
 
 /** Warns of a finished stage's actions that didn't run, or ran again. `all` has the actions of the whole run. */
@@ -63,7 +62,8 @@ export function listActionWarnings(
     // A retry doesn't make this harmless, because both may have run.
     if (status !== 'refused' && status !== 'dropped' && !isFinalStatus(status)) return UNFINISHED;
     if (action.isUnticked === true && ['refused', 'dropped', 'rejected'].includes(status)) return undefined;
-    const ending = own.some((other) => mayReplace(other, action)) ? REPLANNED : ENDINGS[flaw ?? status];
+    const usual = status === 'dropped' && action.allowedBy ? ALLOWED_DROPPED : ENDINGS[flaw ?? status];
+    const ending = own.some((other) => mayReplace(other, action)) ? REPLANNED : usual;
     if (plannedRuns !== undefined && plannedRuns.length < timesPlanned) {
       const others = completed.filter((other) => !plannedRuns.includes(other));
       return findCorrected([action], others).size > 0 ? undefined : ending;

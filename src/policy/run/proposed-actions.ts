@@ -18,6 +18,8 @@ export interface ProposedAction extends Attempt {
   readonly actionId?: string;
   /** `dropped` is an approved step that never started, and that the stage's later plans don't list. */
   readonly status: DraftStatus | 'refused' | 'dropped';
+  /** Set for a dropped step, if nobody was asked about its plan. */
+  readonly allowedBy?: 'rules';
   /** With `dropped`: its number in the plan. */
   readonly number?: number;
   /** How often the approved plans of its stage want it to run. */

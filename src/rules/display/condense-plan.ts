@@ -1,6 +1,6 @@
 import { canonicalize } from '../../contract/canonical.ts';
 import { toValueText } from '../../judge/display/shown-values.ts';
-import { groupBy, type CountedStep } from '../../policy/plan/summary.ts';
+import { ATTENTION_MARK, groupBy, type CountedStep } from '../../policy/plan/summary.ts';
 import type { StepDetails, StepNote, StepRow } from './step-details.ts';
 
 // With fewer steps, there's little to save, and a value may be in each title by chance.
@@ -12,7 +12,7 @@ export interface SharedDetails extends StepDetails {
   readonly heading: string;
 }
 
-type Step = CountedStep & StepDetails;
+type Step = CountedStep & StepDetails & { readonly marks: readonly string[] };
 
 /**
  * Marks what each step's row doesn't need to say: the values in its title, and what all steps of its kind share.
@@ -138,10 +138,10 @@ function markRepeated<Shown extends Step>(step: Shown, repeated: ReadonlySet<Det
   const mark = <Item extends Detail>(items: readonly Item[]): Item[] =>
     items.map((item) => (repeated.has(item) ? { ...item, isRepeated: true } : item));
   const { values, added, facts, notes, traits } = step;
-  // The summary already names a step that needs another approval.
-  const hasOwnRequest = notes.some(({ about }) => about === 'asks');
+  // The summary already names a step that needs another approval, and a mark already points at this one.
+  const isPointedOut = notes.some(({ about }) => about === 'asks') || step.marks.includes(ATTENTION_MARK);
   const reasons = notes
-    .filter((note) => note.about === 'why' && !repeated.has(note) && !hasOwnRequest)
+    .filter((note) => note.about === 'why' && !repeated.has(note) && !isPointedOut)
     .map(({ text }) => text.replace(/\.$/, ''));
   const flags = [...traits.flags, ...reasons, ...outlierFlags];
   return {

@@ -34,7 +34,8 @@ export async function showReads(
 
   const { count, areRepeated } = stored;
   const recorded = await loadRechecks(item, store);
-  const withheld = { count, areRepeated, reads: [], changes: [], rechecks: recorded.map(omitSetName) };
+  const delay = areRepeated && item.allowedBy !== undefined && ({ onlyIfDelayed: true } as const);
+  const withheld = { count, areRepeated, ...delay, reads: [], changes: [], rechecks: recorded.map(omitSetName) };
   if (isErased(item)) return { access: 'erased', ...withheld };
   if (!maySeeReads(person, await store.principals.get(person), state.question, source))
     return { access: 'restricted', ...withheld };

@@ -69,6 +69,7 @@ function Verdict({ state }: { state: RequestState }): Html {
 
 function Votes({ item, person }: { item: InboxItem; person: string }): Html {
   const { approvers, barred, votes, needs } = item;
+  if (item.allowedBy !== undefined) return <>Nobody was asked.</>;
   if (!isOpen(item))
     return escapeMisleadingCharacters(
       votes.map((vote) => `${vote.by} ${describeVote(vote, item.isQuestion).verb}`).join(', ') || 'Nobody decided.',

@@ -45,7 +45,7 @@ export function DecisionHistory({ item, state, viewer: { clock }, setting, attem
         <dt>{clock.formatDateTime(item.createdAt)}</dt>
         <dd>
           {escapeMisleadingCharacters(nameAgent(findAuthor(state) ?? findAgentNamedInRequest(item) ?? item.requester))}{' '}
-          asked
+          {item.allowedBy === undefined ? 'asked' : 'made this plan, and it was allowed by the rules'}
         </dd>
         {accepted.map(({ decision, atMs }, index) => {
           const { by, edits } = decision;

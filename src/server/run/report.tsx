@@ -3,7 +3,12 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
-import { createReportTables, formatEffectApprovers, OTHER_STEPS } from '../../policy/run/report-tables.ts';
+import {
+  createReportTables,
+  describeAllowedStep,
+  formatEffectApprovers,
+  OTHER_STEPS,
+} from '../../policy/run/report-tables.ts';
 import { getRunStanding } from '../../policy/run/standing.ts';
 import { Values } from '../approval/values.tsx';
 import { requestPath } from '../approval/request-summary.ts';
@@ -183,7 +188,7 @@ function outcomeHtml(outcome: ShownOutcome, viewer: Viewer): Html {
 }
 
 function approversHtml(effect: Omit<EffectRecord, 'kind'>): Html {
-  const approvers = formatEffectApprovers(effect);
+  const approvers = formatEffectApprovers(effect) ?? describeAllowedStep(effect);
   if (approvers === undefined) return <></>;
   return <a href={requestPath(effect.approvedIn ?? effect.draftId)}>{escapeNonAscii(approvers)}</a>;
 }

@@ -24,6 +24,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { readChangedRoutes } from './routes.ts';
+import { reportsRunTrouble } from '../../policy/notification/run-trouble.ts';
 
 /** A notification and the state of its deliveries. */
 export interface StoredNotification {
@@ -108,7 +109,7 @@ export function createNotifications(
     const { routes, hasLinkedAddresses } = await readCachedRoutes(tx);
     if (!isForApprovers(its)) {
       const mayReachRequester = its === 'run_ended' && (hasLinkedAddresses || approvalsOver.length > 0);
-      return routes.has(its) || mayReachRequester ? notice : undefined;
+      return routes.has(its) || mayReachRequester || reportsRunTrouble(notice) ? notice : undefined;
     }
     const over = routes.get(`${its}/${priority}`) ?? routes.get(its) ?? approvalsOver;
     const someoneAsked = [...routes.keys()].some((route) => isForApprovers(getNotificationClass(route as RouteName)));

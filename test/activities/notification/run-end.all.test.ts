@@ -17,14 +17,19 @@ const CHANGER = { by: 'root', time: '2026-01-01T00:00:00.000Z' };
 describeOnSqlite('the end of a run', (fresh) => {
   /** Ends a run of gus, and returns who was told over which channel. */
   async function endRun(
-    status: 'completed' | 'failed',
+    status: 'completed' | 'failed' | 'rejected',
     options: {
       readonly requester?: string;
       readonly notify?: readonly string[];
       readonly route?: readonly string[];
+      readonly warns?: boolean;
+      /** The default channels for alerts, with gus as the operator. */
+      readonly alertsTo?: readonly string[];
+      /** The body of a request's first entry. */
+      readonly request?: { readonly allowedBy?: 'rules' };
     } = {},
   ): Promise<string[]> {
-    const { requester = 'gus', notify = ['mail'], route } = options;
+    const { requester = 'gus', notify = ['mail'], route, warns, request } = options;
     const store = await (await fresh()).open(notify);
     await store.migrate();
     await store.principals.add({ id: 'gus', kind: 'person', groups: [], email: 'gus@example.org' }, CHANGER);
@@ -49,7 +54,9 @@ describeOnSqlite('the end of a run', (fresh) => {
         ...more,
         async send({ to, summary, text }) {
           told.push(`${name} ${to.map(({ person }) => person).join()}`);
-          expect(summary).toMatch(/^(Completed|Failed): release\. Read .* with: mandate report r1$/);
+          expect(summary).toMatch(
+            /^(Completed.*|Failed|Not approved|Rejected): release\. Read .* with: mandate report r1$/,
+          );
           expect(text).toContain('Stages:\n- accept, gate');
           return undefined;
         },
@@ -62,15 +69,25 @@ describeOnSqlite('the end of a run', (fresh) => {
         channel('phone', {}),
         channel('mail', { findAddress: async (_person, email) => email }),
       ]),
-      defaults: ['log'],
+      defaults: options.alertsTo ?? ['log'],
       approvals: { notify, requireChannels: {} },
       hostsByChannel: {},
     };
     const run = new RunOnStore(store, 'r1');
     await run.open({ pipeline: PIPELINE, requester });
-    await run.end({ 'stages[0]': status === 'failed' ? { status, run: status, error: 'broken' } : { status } });
+    if (request !== undefined) {
+      const body = { requestId: 'p1', title: 'Plan', ...request };
+      await store.ledger.append([
+        { entryId: 'p1', run: 'r1', agent: null, type: 'approval.requested', time: CHANGER.time, body },
+      ]);
+    }
+    const warnings = warns ? [{ code: 'read_failed', stage: 'accept', text: 'A read failed.' } as const] : [];
+    await run.end({
+      'stages[0]': status === 'completed' ? { status, warnings } : { status: 'failed', run: status, error: 'broken' },
+    });
 
-    const activities = createNotificationActivities({ store, channels, artifacts: NO_FILES, operators: undefined });
+    const operators = options.alertsTo && [{ id: 'gus' }];
+    const activities = createNotificationActivities({ store, channels, artifacts: NO_FILES, operators });
     const before = new Date(Date.now() + 1_000).toISOString();
     for (const notice of await store.notifications.listDueIds({ before, limit: 10 }))
       await createActivityEnvironment().run(() => activities.tell({ notice }));
@@ -89,6 +106,31 @@ describeOnSqlite('the end of a run', (fresh) => {
 
   it('is not sent if a program started the run', async () => {
     expect(await endRun('completed', { requester: 'github:octocat', notify: ['ops', 'mail'] })).toEqual([]);
+  });
+
+  const BY_KEY = { requester: 'tickets', notify: [], alertsTo: ['mail', 'ops'] };
+
+  it.each([
+    ['has failed', 'failed', {}],
+    ['was refused by the rules', 'rejected', { request: { allowedBy: 'rules' } }],
+    ['has a warning', 'completed', { warns: true }],
+    ['has a warning after an allowed plan', 'completed', { warns: true, request: { allowedBy: 'rules' } }],
+  ] as const)(
+    "reaches the operators once if it asked nobody, %s, and its requester can't be told",
+    async (_case, status, more) => {
+      expect(await endRun(status, { ...BY_KEY, ...more })).toEqual(['mail gus', 'ops ']);
+    },
+  );
+
+  it('is logged in that case if no operator can be told either', async () => {
+    expect(await endRun('completed', { requester: 'tickets', warns: true })).toEqual(['log ']);
+  });
+
+  it("doesn't bother operators with a warning if somebody else hears of it, or was asked", async () => {
+    expect(await endRun('completed', { ...BY_KEY, requester: 'ada', warns: true })).toEqual(['phone ada']);
+    expect(await endRun('completed', { ...BY_KEY, warns: true, route: ['ops'] })).toEqual(['ops ']);
+    expect(await endRun('completed', { ...BY_KEY, warns: true, request: {} })).toEqual([]);
+    expect(await endRun('completed', BY_KEY)).toEqual([]);
   });
 
   it('is sent only over the channels of its route, if it has one', async () => {

@@ -33,6 +33,7 @@ interface Setup {
   /** Default: Lea. */
   readonly plan?: object;
   readonly replan?: boolean;
+  readonly runIfAllowed?: boolean;
   /** The stage's terms for `pay_invoice`. Default: the rules. */
   readonly terms?: object;
   readonly stage?: object;
@@ -62,7 +63,7 @@ export async function openPaymentRuns({
     agentWorkflows: [{ name: 'clerk', taskQueue: 'books' }],
   } as unknown as WorkflowAgentDeps;
 
-  async function start({ plan = by('lea'), replan, terms, stage, input }: Setup = {}) {
+  async function start({ plan = by('lea'), replan, runIfAllowed, terms, stage, input }: Setup = {}) {
     const runId = randomUUID();
     const id = agentWorkflowId(runId, 'pay');
     const spec = AgentRunInput.parse({
@@ -75,7 +76,7 @@ export async function openPaymentRuns({
         kind: 'agent',
         name: 'pay',
         agent: { id: 'clerk', workflow: 'clerk', objective: 'Pay the open invoices.' },
-        plan: { agent: true, exact: true, replan, approval: plan },
+        plan: { agent: true, exact: true, replan, runIfAllowed, approval: plan },
         actions: [{ kind: 'pay_invoice', approval: 'rules', ...terms }],
         ...stage,
       },

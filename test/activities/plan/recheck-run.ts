@@ -75,8 +75,8 @@ export async function openRechecks(location?: StoreLocation) {
     await executor.repeat(order);
   }) as never);
 
-  async function start() {
-    const plan = { agent: true, exact: true, replan: true, recheck: true, approval: by('lea') };
+  async function start(more: object = {}) {
+    const plan = { agent: true, exact: true, replan: true, recheck: true, approval: by('lea'), ...more };
     const run = await runs.start({ stage: { plan, reads: ['books'] } });
 
     /** Stores a read of the open turn, as an executor does. */

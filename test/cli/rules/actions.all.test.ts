@@ -294,3 +294,18 @@ it('creates no key for the owner of all actions', async () => {
 
   expect(await run(`keys create ${ACTIONS_OWNER}`)).toMatchObject({ exitCode: 2 });
 });
+
+it.each([
+  ['no allow rule', 'version: 2\nask: [{ tool: pay_invoice, approvers: [lea] }]', 'pay_invoice', true],
+  ["an allow rule for a kind that rules.kinds doesn't list", 'version: 2\nallow: [{ tool: refund }]', 'refund', true],
+  ['an allow rule', ALLOW, 'pay_invoice', false],
+])('check says whether runIfAllowed has an effect with %s', async (_case, rules, kind, isWarned) => {
+  const { write, run } = await openProject(rules);
+  write('mandate.yaml', `${KINDS}\nrules: { kinds: [pay_invoice] }\nworkflows: [{ name: clerk, taskQueue: books }]`);
+  const pipeline = { name: 'pay', workflow: 'clerk', objective: 'Pay.', actions: [kind], approvers: ['lea'] };
+  write('pipeline.yaml', JSON.stringify({ ...pipeline, runIfAllowed: true }));
+  const { all } = await run('check pipeline.yaml');
+
+  expect(all).toContain('exact plan');
+  expect(all.includes('runIfAllowed has no effect')).toBe(isWarned);
+});

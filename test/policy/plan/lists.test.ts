@@ -80,6 +80,7 @@ it.each([
   [/needs approvers/, { plan: { agent: true, exact: true } }],
   [/timeout/, { plan: { ...plan, approval: { ...approval, onTimeout: 'approve' } } }],
   [/kinds/, { actions: [] }],
+  [/rules can only allow/, { plan: { agent: true, runIfAllowed: true, approval } }],
   [/set plan.exact/, { plan: { agent: true, replan: true, approval } }],
 ])('an exact plan is refused with the cause: %s', (cause, change: object) => {
   const { stage } = anAgentInput({ agent: { id: 'a', objective: 'o', workflow: 'w' }, plan, ...change });
