@@ -8,6 +8,7 @@ import type { ApprovalRequestInput } from '../../../src/contract/approval/reques
 import { approvalWorkflowId } from '../../../src/contract/ids.ts';
 import { nextAgentStep } from '../../../src/policy/agent/next.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
+import { getRequestOutcome } from '../../../src/server/record/outcome.ts';
 import { openGap } from '../../support/gap.ts';
 import { aMandate, grantIn } from '../../support/mandates.ts';
 import { invoice, openPaymentRuns } from './payment-run.ts';
@@ -207,6 +208,13 @@ describe('a step of an allowed plan', () => {
 
     expect(opened ? await run.readRequest(opened) : await run.apply()).toMatchObject({ status: 'pending' });
     expect(run.bank.paid).toEqual([1]);
+  });
+
+  it("isn't called approved while it waits for an executor", async () => {
+    const run = await payFirstStep();
+    const { state } = (await run.desk.store.requests.get((await run.openStep())!.draftId))!;
+
+    expect(getRequestOutcome(state).text).toBe('Allowed by the rules, not executed yet');
   });
 
   it('asks during a gap', async () => {
