@@ -24,16 +24,27 @@ export interface RecipientDeps {
   readonly operators: Operators | undefined;
 }
 
+/** What has become of a notification's deliveries so far. */
+interface Attempts {
+  /** Set if none has arrived, and it's too late to wait for one. */
+  readonly haveFailed: boolean;
+  readonly tried: readonly Pick<Delivery, 'to'>[];
+}
+
 /**
  * Adds the recipients. The end of a request goes to everybody who was notified about it, over the same channels and
  * those of its own route. The end of a run that did not fail goes to the person who started it, and other
  * notifications also to operators.
  */
-export async function addRecipients(notification: Notification, deps: RecipientDeps): Promise<Notification> {
+export async function addRecipients(
+  notification: Notification,
+  attempts: Attempts,
+  deps: RecipientDeps,
+): Promise<Notification> {
   const { store } = deps;
   if (!isForApprovers(notification.class)) {
     const named = await listOperators(deps);
-    if (await isUnheardTrouble(notification, deps)) {
+    if (await isUnheardTrouble(notification, attempts, deps)) {
       const { channels } = await findRoute({ class: 'run_failed' }, deps);
       return { ...notification, severity: 'medium', channels: [...channels], to: [...new Set(named)] };
     }
@@ -62,10 +73,16 @@ async function listOperators({ store, operators = [] }: RecipientDeps): Promise<
 }
 
 /** Returns whether a run has left work undone, has asked nobody, and has neither a route nor a reachable requester. */
-async function isUnheardTrouble(notification: Notification, deps: RecipientDeps): Promise<boolean> {
+async function isUnheardTrouble(
+  notification: Notification,
+  { haveFailed, tried }: Attempts,
+  deps: RecipientDeps,
+): Promise<boolean> {
   if (!reportsRunTrouble(notification) || !(await findRoute(notification, deps)).isDefault) return false;
   const { store, channels } = deps;
-  if ((await runEndDeliveries(notification, [], '', channels, store)).length > 0) return false;
+  const [own] = await runEndDeliveries(notification, [], '', channels, store);
+  // Once operators have been tried, their remaining deliveries must stay due.
+  if (own !== undefined && !haveFailed && tried.every(({ to }) => to === own.to)) return false;
   const requests = await store.ledger.listEntries({ run: notification.run, type: 'approval.requested' });
   return requests.every(({ body }) => body['allowedBy'] !== undefined);
 }

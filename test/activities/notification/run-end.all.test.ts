@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Channel } from '../../../src/notifications/channel.ts';
+import { Undeliverable, type Channel } from '../../../src/notifications/channel.ts';
 import type { Channels } from '../../../src/notifications/channels.ts';
 import { createNotificationActivities } from '../../../src/activities/notification/notification-activities.ts';
 import type { RunRequest } from '../../../src/client.ts';
@@ -23,6 +23,8 @@ describeOnSqlite('the end of a run', (fresh) => {
       readonly notify?: readonly string[];
       readonly route?: readonly string[];
       readonly warns?: boolean;
+      /** The person whose addresses refuse every message. */
+      readonly bounces?: string;
       /** The default channels for alerts, with gus as the operator. */
       readonly alertsTo?: readonly string[];
       /** The body of a request's first entry. */
@@ -53,6 +55,7 @@ describeOnSqlite('the end of a run', (fresh) => {
         name,
         ...more,
         async send({ to, summary, text }) {
+          if (to.some(({ person }) => person === options.bounces)) throw new Undeliverable('No such address');
           told.push(`${name} ${to.map(({ person }) => person).join()}`);
           expect(summary).toMatch(
             /^(Completed.*|Failed|Not approved|Rejected): release\. Read .* with: mandate report r1$/,
@@ -89,8 +92,11 @@ describeOnSqlite('the end of a run', (fresh) => {
     const operators = options.alertsTo && [{ id: 'gus' }];
     const activities = createNotificationActivities({ store, channels, artifacts: NO_FILES, operators });
     const before = new Date(Date.now() + 1_000).toISOString();
-    for (const notice of await store.notifications.listDueIds({ before, limit: 10 }))
-      await createActivityEnvironment().run(() => activities.tell({ notice }));
+    for (const notice of await store.notifications.listDueIds({ before, limit: 10 })) {
+      const tell = () => createActivityEnvironment().run(() => activities.tell({ notice }));
+      if (options.bounces !== undefined) await expect(tell()).rejects.toMatchObject({ type: 'NotDelivered' });
+      await tell();
+    }
     expect(await store.notifications.listDueIds({ before, limit: 10 })).toEqual([]);
     return told.sort();
   }
@@ -122,7 +128,13 @@ describeOnSqlite('the end of a run', (fresh) => {
     },
   );
 
-  it('is logged in that case if no operator can be told either', async () => {
+  it("reaches the operators once if its warning has bounced at its requester's address", async () => {
+    const told = await endRun('completed', { ...BY_KEY, requester: 'ada', bounces: 'ada', warns: true });
+
+    expect(told).toEqual(['log ', 'mail gus', 'ops ']);
+  });
+
+  it('is logged if it has a warning, and no operator can be told either', async () => {
     expect(await endRun('completed', { requester: 'tickets', warns: true })).toEqual(['log ']);
   });
 
