@@ -19,7 +19,7 @@ export function listRequiredEndings({ rechecksPlan }: Turn): Ending[] {
   return [
     createEnding(
       KEEP_PLAN,
-      'Lets the approved plan run as it is, and ends this turn. Only use it if every step is still right after the differences, and your explanation still true. Call it by itself.',
+      'Lets the latest plan run as it is, and ends this turn. Only use it if every step is still right after the differences, and your explanation still true. Call it by itself.',
       "Why the differences don't matter for the plan's steps.",
       keepPlan,
     ),
@@ -29,7 +29,7 @@ export function listRequiredEndings({ rechecksPlan }: Turn): Ending[] {
 /** Returns the ways in which this turn can end. */
 export function listEndings(turn: Turn): Ending[] {
   const endings = listRequiredEndings(turn);
-  const aboutPlan = turn.rechecksPlan ? " The approved plan doesn't run." : '';
+  const aboutPlan = turn.rechecksPlan ? " The latest plan doesn't run." : '';
   if (mayBeLast(turn))
     endings.push(
       createEnding(

@@ -63,7 +63,7 @@ export const DONE_IN_OTHER_SESSION =
 
 export function confirmClearing(removed: readonly string[], hasHole: boolean, isWithdrawal: boolean): EventAnswer {
   const message = joinSentences(
-    isWithdrawal ? 'Withdrawn: the approved plan will not run, and can no longer be kept.' : undefined,
+    isWithdrawal ? 'Withdrawn: the plan will not run, and can no longer be kept.' : undefined,
     removed.length === 0
       ? 'Cleared: the plan had no steps.'
       : `Cleared: these steps were removed, and did not run: ${quoteTitles(removed)}.`,

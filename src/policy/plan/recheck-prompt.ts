@@ -9,8 +9,8 @@ import { ALLOWED_BY_RULES } from '../approval/closed-text.ts';
 // These texts follow the rules in `model-messages.ts`.
 
 const DECIDE = [
-  'Decide whether the plan should still run exactly as approved. Many differences are noise, or concern something else. One matters if a step would now be wrong, would undo or overwrite what someone else did, or has lost its reason, or if your explanation is no longer true, because that is what the approver relied on. If you are unsure, use your read tools first. If you still cannot tell, withdraw the plan.',
-  "To let it run, call keep_plan by itself, with one or two sentences on why the differences don't matter. Nobody is asked again, and people can read your reason later.",
+  'Decide whether the plan should still run exactly as listed. Many differences are noise, or concern something else. One matters if a step would now be wrong, would undo or overwrite what someone else did, or has lost its reason, or if your explanation is no longer true, because people rely on it. If you are unsure, use your read tools first. If you still cannot tell, withdraw the plan.',
+  "To let it run, call keep_plan by itself, with one or two sentences on why the differences don't matter. It then runs without asking anyone, and people can read your reason later.",
   "To withdraw it, call clear_plan. Then none of it runs. Calling an action's tool, asking a question or giving up withdraws it too, even if you also call keep_plan.",
   "If you only reply, the plan doesn't run either.",
 ].join('\n- ');
@@ -63,8 +63,8 @@ const NO_REPLACEMENT =
 
 function askForReplacement(kinds: readonly string[], agent: AgentRecord): string {
   return [
-    'After clear_plan, make a new plan if something should still be done. It needs a new approval:',
-    'The new list starts empty, so add every action that it should have, including those that stay the same. Leave out what an approver removed.',
+    'After clear_plan, make a new plan if something should still be done. It needs approval:',
+    'The new list starts empty, so add every action that it should have, including those that stay the same. Leave out any that is marked as removed.',
     ...explainListing(kinds, agent),
     'Start your reply with what has changed. If nothing should be done any more, add no action, and only reply with the reason.',
   ].join('\n- ');

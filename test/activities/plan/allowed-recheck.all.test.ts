@@ -88,6 +88,9 @@ describe('a plan that nobody was asked about', () => {
     expect(await run.readPlan()).toMatchObject({ allowedBy: 'rules' });
     expect([turn?.rechecksPlan, run.bank.paid]).toEqual([true, []]);
     expect(turn?.prompt).toContain('was allowed by the rules');
+    expect(turn?.prompt).not.toMatch(
+      /as approved|approver relied|asked again|new approval|approver removed|plan needs a/,
+    );
   });
 });
 
@@ -111,6 +114,12 @@ describe('after a recheck', () => {
     await run.nextTurn();
 
     expect(run.bank.paid).toEqual([1, 2, 3]);
+  });
+
+  it("that the agent ends with clear_plan, it isn't told that the plan was approved", async () => {
+    const run = await reachRecheckTurn();
+
+    expect(await run.send(CLEAR)).toMatchObject({ message: expect.stringContaining('Withdrawn: the plan will not') });
   });
 
   it.each<[string, number[], (run: Run) => ReturnType<Run['submit']>]>([

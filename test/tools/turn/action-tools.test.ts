@@ -32,7 +32,7 @@ describe('a turn that rechecks a plan', () => {
   });
 
   it('is told that clear_plan withdraws the approved plan', () => {
-    expect(actionTools(RECHECK)['clear_plan']?.description).toContain('Withdraws the approved plan');
+    expect(actionTools(RECHECK)['clear_plan']?.description).toContain('Withdraws the latest plan');
     expect(actionTools(NEXT_TURN)['clear_plan']?.description).not.toContain('approved');
   });
 
