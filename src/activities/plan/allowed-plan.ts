@@ -49,7 +49,8 @@ export async function judgeList(
     steps.push(needsPerson === undefined ? listed : { ...listed, step: { ...listed.step, needsPerson } });
   }
 
-  const cause = (await findRunCause(agent, deps)) ?? findEarlierCause(agent);
+  const cause =
+    (await findRunCause(agent, deps)) ?? findEarlierCause(agent) ?? (await findEarlierRequest(agent, store));
   if (cause !== undefined) return { ...list, steps, needsPerson: toPlanNeed(cause) };
   if (steps.some(({ step }) => step.needsPerson !== undefined)) return { ...list, steps };
   return { ...list, allowed: hasRecheck(agent) ? await dateReads(id, agent, first.step.action.kind, store) : {} };
@@ -59,6 +60,13 @@ async function findRunCause({ spec }: AgentRecord, deps: RequestDeps): Promise<P
   if ((await findContinuedRun(spec.runId, deps.store)) !== undefined) return 'restarted';
   if ((await readClarifiedPlans(spec.runId, deps.store)).length > 0) return 'redirected';
   return (await isRunRequesterTrusted(spec.runId, deps)) ? undefined : 'unproven';
+}
+
+/** The agent's record doesn't show that a step had its own request, if that was approved as it was. */
+async function findEarlierRequest({ spec }: AgentRecord, { ledger }: Store): Promise<'asked' | undefined> {
+  const requests = await ledger.listEntries({ run: spec.runId, type: 'approval.requested' });
+  const hasAsked = requests.some(({ body }) => body['stage'] === spec.stage.name && body['allowedBy'] === undefined);
+  return hasAsked ? 'asked' : undefined;
 }
 
 /** Goes by the times of the reads, because an outage may have delayed this very activity. */

@@ -14,6 +14,7 @@ const PLAN_CAUSES: Readonly<Record<PlanNeed['code'], string>> = {
   stopped: 'the last plan stopped early',
   edited: 'a person has changed a step of the last plan',
   answered: 'a person has answered the agent, and an answer approves no action',
+  asked: 'something earlier in this stage has needed a decision',
   redirected: 'the agent was given new instructions',
   restarted: 'this run restarts another',
   unproven: 'nothing proves who started the run',

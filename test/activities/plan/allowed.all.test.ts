@@ -251,6 +251,7 @@ describe('an allowed list needs a person, and so does the one after it,', () => 
     ['an untick', 'decided', (run) => decide(run, { edits: { skip: [2] } })],
     ['a plan that was sent back', 'decided', (run) => decide(run, { verdict: 'reject', reason: 'Request changes: x' })],
     ['a failed step', 'stopped', async (run) => run.decline((await run.list([invoice(1)])).steps.length)],
+    ['a step that a person approved', 'asked', async (run) => run.approve(await askAboutStep(run), 'lea')],
     ['an edited step', 'edited', async (run) => run.approve(await askAboutStep(run), 'lea', { amount: 7 })],
     [
       'a rejected step',
