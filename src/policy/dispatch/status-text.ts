@@ -1,7 +1,7 @@
 import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { DraftStatus, Deferral } from '../../contract/dispatch/dispatch.ts';
 import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
-import type { DraftState } from './draft-state.ts';
+import { isAllowedStep, type DraftState, type PlanApproval } from './draft-state.ts';
 
 /** The states of tool calls that say more than the status of their draft. */
 type CallDetail = 'waits_for_agent' | 'interrupted' | 'failed_temporarily' | 'allowed';
@@ -31,14 +31,21 @@ export const STATUS_LABELS: Readonly<Record<DraftStatus | ApprovalStatus | CallD
 export interface StatusCause {
   readonly errorCause?: ErrorCause | undefined;
   readonly deferred?: Pick<Deferral, 'awaits'> | undefined;
+  /** A report's entry has `allowedBy`, and a stored action has `planApproval`. */
+  readonly allowedBy?: 'rules' | undefined;
+  readonly planApproval?: PlanApproval | undefined;
 }
 
 /** An approval ends a request, but not an action. */
-export function actionLabel(status: DraftStatus, { errorCause, deferred }: StatusCause = {}): string {
+export function actionLabel(status: DraftStatus, cause: StatusCause = {}): string {
+  const { errorCause, deferred, allowedBy } = cause;
   if (deferred?.awaits === 'rules') return 'Waiting to be checked';
   if (deferred?.awaits === 'key') return 'Waiting for another action';
   if (errorCause?.code === 'denied') return 'Denied';
   if (errorCause?.code === 'key_used' || errorCause?.code === 'key_held') return STATUS_LABELS.verify_failed;
+  // A report lists an action as pending until it's claimed.
+  const isUnclaimed = status === 'approved' || status === 'pending';
+  if (isUnclaimed && (allowedBy !== undefined || isAllowedStep(cause))) return 'Allowed by the rules, not executed yet';
   return status === 'approved' ? `${STATUS_LABELS.approved}, not executed yet` : STATUS_LABELS[status];
 }
 

@@ -3,12 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { checkWorkflowTurn } from '../../../src/activities/agent/workflow/check-turn.ts';
 import { judgeMessages } from '../../../src/activities/approval/judge-messages.ts';
 import { openApprovalRequest } from '../../../src/activities/approval/open-request.ts';
+import { readRunReport } from '../../../src/activities/run/read-report.ts';
 import type { ExactPlan } from '../../../src/contract/agent/exact-plan.ts';
 import type { ApprovalRequestInput } from '../../../src/contract/approval/request.ts';
 import { approvalWorkflowId } from '../../../src/contract/ids.ts';
 import { nextAgentStep } from '../../../src/policy/agent/next.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
-import { getRequestOutcome } from '../../../src/server/record/outcome.ts';
+import { getDraftOutcome, getRequestOutcome, readRequestOutcome } from '../../../src/server/record/outcome.ts';
 import { openGap } from '../../support/gap.ts';
 import { aMandate, grantIn } from '../../support/mandates.ts';
 import { invoice, openPaymentRuns } from './payment-run.ts';
@@ -212,16 +213,21 @@ describe('a step of an allowed plan', () => {
 
   it("isn't called approved while it waits for an executor", async () => {
     const run = await payFirstStep();
-    const { state } = (await run.desk.store.requests.get((await run.openStep())!.draftId))!;
+    const { store } = run.desk;
+    const { state } = (await store.requests.get((await run.openStep())!.draftId))!;
+    const { effects } = await readRunReport(run.runId, store);
+    const outcomes = [getRequestOutcome(state), readRequestOutcome(state), getDraftOutcome(effects[1]!)];
 
-    expect(getRequestOutcome(state).text).toBe('Allowed by the rules, not executed yet');
+    expect(outcomes.map(({ text }) => text)).toEqual(Array(3).fill('Allowed by the rules, not executed yet'));
   });
 
   it('asks during a gap', async () => {
     const run = await payFirstStep();
     await openGap(run.desk.store);
+    const step = await run.apply();
 
-    expect(await run.apply()).toMatchObject({ status: 'pending' });
+    expect(step).toMatchObject({ status: 'pending' });
+    expect(JSON.stringify(step)).toContain('this step can no longer run without approval');
     expect(run.bank.paid).toEqual([1]);
   });
 
