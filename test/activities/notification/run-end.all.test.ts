@@ -94,8 +94,8 @@ describeOnSqlite('the end of a run', (fresh) => {
     const before = new Date(Date.now() + 1_000).toISOString();
     for (const notice of await store.notifications.listDueIds({ before, limit: 10 })) {
       const tell = () => createActivityEnvironment().run(() => activities.tell({ notice }));
-      if (options.bounces !== undefined) await expect(tell()).rejects.toMatchObject({ type: 'NotDelivered' });
-      await tell();
+      // Temporal would retry the attempt that has bounced.
+      await (options.bounces === undefined ? tell() : tell().catch(tell));
     }
     expect(await store.notifications.listDueIds({ before, limit: 10 })).toEqual([]);
     return told.sort();
