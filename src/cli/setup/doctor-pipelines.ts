@@ -83,7 +83,7 @@ function warnOfUnwatchedText({ name, pipeline, starters = [] }: NamedPipeline): 
   );
   if (inputs.length === 0 || !skipsApproval) return [];
   const detail = `the pipeline ${name} has runIfAllowed and takes free text (${inputs.join(', ')}), so a starter can steer its agent to do anything that the rules allow, without approval`;
-  return [warningWithFix(detail, 'give these inputs choices, or remove runIfAllowed')];
+  return [warningWithFix(detail, 'use only numbers and inputs with choices, or remove runIfAllowed')];
 }
 
 function warnOfInvitedStarters({ pipelines }: Config, known: Known | undefined): CheckOutcome[] {

@@ -5,8 +5,10 @@ import { listAllStages, toPipelineSegments } from './stage-paths.ts';
 import { listPlaceholders, listTexts } from './template.ts';
 import { toWrittenFaults } from './written-faults.ts';
 
+const LABELS: readonly unknown[] = ['title', 'risk'];
+
 /** Fields that people or agents only read, and expressions. Any other field could change what a run may do. */
-const OPEN_FIELDS: readonly unknown[] = ['title', 'risk', 'objective', 'task', 'text', 'condition', 'if', 'in'];
+const OPEN_FIELDS: readonly unknown[] = [...LABELS, 'objective', 'task', 'text', 'condition', 'if', 'in'];
 
 /** The members of a stage's result that Mandate writes itself. */
 const OWN_RESULTS = ['status', 'startedAt', 'endedAt', 'agentId', 'artifacts'];
@@ -14,9 +16,12 @@ const OWN_RESULTS = ['status', 'startedAt', 'endedAt', 'agentId', 'artifacts'];
 /** Returns whether a starter could put any text into the value with this name, such as `inputs.note`. */
 type FreeTest = (name: string) => boolean;
 
-/** Returns the names of the inputs that take any text. */
-export function listFreeInputs({ inputs }: Pipeline): string[] {
-  return Object.entries(inputs).flatMap(([name, spec]) => (isFreeInput(spec, '') ? [name] : []));
+/** Returns the names of the inputs that take any text or, without those, `run.id` if an agent is shown it. */
+export function listFreeInputs(pipeline: Pipeline): string[] {
+  // Every agent is sent all inputs, whether or not its stage names them.
+  const names = Object.entries(pipeline.inputs).flatMap(([name, spec]) => (isFreeInput(spec, '') ? [name] : []));
+  if (names.length > 0) return names;
+  return listFreeUses(pipeline, false).some(({ place }) => !LABELS.includes(place.at(-1))) ? ['run.id'] : [];
 }
 
 /**
@@ -27,17 +32,25 @@ export function findFreeTextFaults(pipeline: Pipeline): Fault[] {
   const paths = Object.entries(pipeline.inputs)
     .filter(([, spec]) => hasFreePath(spec))
     .map(([name]) => createFault(['inputs', name], 'a starter could name any file on the server; add choices'));
-  // Every agent is sent all inputs, whether or not its stage names them.
-  const areOutputsFree = listFreeInputs(pipeline).length > 0 || listFreeUses(pipeline, false).length > 0;
+  const areOutputsFree =
+    listFreeInputs(pipeline).length > 0 || listFreeUses(pipeline, false).length > 0 || asksStarter(pipeline);
   const uses = listFreeUses(pipeline, areOutputsFree)
-    .filter(({ place }) => !OPEN_FIELDS.includes(place.at(-1)))
+    // A scope names the fields of a target, which may be called `task` or `title` too.
+    .filter(({ place }) => place.includes('scope') || !OPEN_FIELDS.includes(place.at(-1)))
     .map(({ place, name }) => createFault(place, explainFreeUse(name)));
   return toWrittenFaults(pipeline, [...paths, ...uses]);
 }
 
+/** Returns whether a starter can answer an agent's questions, which they do in their own words. */
+function asksStarter(pipeline: Pipeline): boolean {
+  return listAllStages(pipeline, 1).some(
+    ({ stage }) => stage.kind === 'agent' && stage.plan?.replan === true && stage.agent.budget.overseer === undefined,
+  );
+}
+
 function explainFreeUse(name: string): string {
   return name.startsWith('stages')
-    ? `a starter could steer {{${name}}}, because its agent gets their text; give the inputs choices, or make them numbers`
+    ? `a starter could steer {{${name}}}, because its agent gets their text; give the inputs choices or make them numbers, and let an overseer answer the agent's questions`
     : `a starter could put any text into {{${name}}}; use an input with choices, or a number`;
 }
 

@@ -72,6 +72,16 @@ describe('as an approver', () => {
     expect(findFaults([withAgent({ objective: '{{run.id}}' }), ask], { inputs: BOUNDED })).toHaveLength(1);
   });
 
+  it("a stage's output is refused if the starter can answer an agent's questions", () => {
+    const approval = { approvers: [{ id: 'ana' }] };
+    const plan = { agent: true, exact: true, replan: true, approval };
+    const find = (budget: object) =>
+      findFaults([{ ...withAgent({ budget }), plan }, askFor('stages.work.outputs.owner')], { inputs: BOUNDED });
+
+    expect(find({})).toHaveLength(1);
+    expect(find({ overseer: approval })).toEqual([]);
+  });
+
   it('an entry is as free as its list', () => {
     const forEach = (list: string) => ({ kind: 'forEach', name: 'all', in: list, stages: [askFor('item')] });
 
@@ -90,6 +100,7 @@ const NOTE = '{{inputs.note}}';
 
 it.each([
   ['scope', anAgentStage([], { scope: [{ repo: NOTE }] })],
+  ['scope[0].task', anAgentStage([], { scope: [{ task: NOTE }] })],
   ['command', withAgent({ command: ['echo', NOTE] })],
   ['environment', withAgent({ environment: [NOTE] })],
   ['workflow', withAgent({ workflow: NOTE })],
