@@ -31,7 +31,7 @@ export async function listStartablePipelines(starter: string, options: ServerOpt
 
 /** Starts a run for an authenticated requester, unless they already have. Returns its current status. */
 export async function startNamedRun(request: NamedStart, runId: string, options: ServerOptions): Promise<NamedRun> {
-  await requireStartable(request, options).catch(rethrowForClient);
+  await requireStartable(request, runId, options).catch(rethrowForClient);
   if ((await findRun(request, runId, options)) === undefined) {
     try {
       await startNewRun(request, runId, options);

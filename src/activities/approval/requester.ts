@@ -3,6 +3,7 @@ import { digestOf, canCanonicalize } from '../../contract/canonical.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import { createFailure } from '../../failures.ts';
 import { parseTokenProof } from '../../policy/approval/token.ts';
+import { SCHEDULED_AT } from '../../policy/run/run-id.ts';
 import { warnOfUnprovenStart } from '../../policy/run/unproven-start.ts';
 import { GITHUB_ISSUER, readLogin, toGithubName } from '../../contract/github-login.ts';
 import type { Store } from '../../store/open.ts';
@@ -20,9 +21,6 @@ export interface ResolvedRequest {
   /** The owner of the token that signed the request. */
   readonly signer?: string;
 }
-
-// The server appends the time to the workflow id of a scheduled run.
-const SCHEDULED_AT = /-\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/;
 
 /**
  * Replaces the requester by the owner of the token that signed the request. Fails as InvalidInput for an invalid proof.

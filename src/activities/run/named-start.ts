@@ -4,7 +4,8 @@ import { NamedStart, type NamedPipeline } from '../../contract/run/named-pipelin
 import type { RunInput } from '../../contract/run/run.ts';
 import { createFailure } from '../../failures.ts';
 import { toTrustedUnregisteredPerson, type Roles } from '../../policy/roles.ts';
-import { mayStart, validateNamedRunId } from '../../policy/run/named-start.ts';
+import { mayStart, validateNamedRunId, type Starter } from '../../policy/run/named-start.ts';
+import { SCHEDULED_AT } from '../../policy/run/run-id.ts';
 import type { Store } from '../../store/open.ts';
 import { createInvalidRunError } from './invalid-run.ts';
 
@@ -14,21 +15,28 @@ type Deps = Roles & { readonly store: Pick<Store, 'accessSettings' | 'principals
 export async function listStartable(id: string, deps: Deps): Promise<NamedPipeline[]> {
   const pipelines = await listNamedPipelines(deps);
   if (pipelines.length === 0) return [];
-  const starter = (await deps.store.principals.get(id)) ?? toTrustedUnregisteredPerson(id);
+  const starter = await readStarter(id, deps);
   return pipelines.filter((each) => mayStart(starter, each, deps));
 }
 
 /** Fails unless the requester may start the pipeline. Doesn't reveal whether it exists. */
-export async function requireStartable(given: NamedStart, deps: Deps): Promise<NamedPipeline> {
+export async function requireStartable(given: NamedStart, runId: string, deps: Deps): Promise<NamedPipeline> {
   const { data, error } = NamedStart.safeParse(given);
   if (error !== undefined) {
     const faults = listFaults(error, given);
     throw createInvalidRunError(summarizeFaults(faults), faults);
   }
   const found = (await listStartable(data.requester, deps)).find(({ name }) => name === data.pipeline);
-  if (found !== undefined) return found;
-  const advice = 'Check the name, or ask an operator to add you to its starters.';
-  throw createFailure('NotAllowed', `${data.requester} can't start a pipeline named ${data.pipeline}. ${advice}`);
+  if (found === undefined) {
+    const advice = 'Check the name, or ask an operator to add you to its starters.';
+    throw createFailure('NotAllowed', `${data.requester} can't start a pipeline named ${data.pipeline}. ${advice}`);
+  }
+  // A schedule would find its run's ID taken, and start nothing.
+  if (SCHEDULED_AT.test(runId) && !mayStart(await readStarter(data.requester, deps), { starters: [] }, deps)) {
+    const message = `${data.requester} isn't an operator, and run IDs that end with a time are reserved for operators' schedules. Choose a different ID.`;
+    throw createFailure('NotAllowed', message);
+  }
+  return found;
 }
 
 /** Returns the whole request for a new run. The run keeps this copy of the pipeline. */
@@ -43,7 +51,7 @@ export interface AdmittedStart {
 }
 
 export async function admitNamedStart(given: NamedStart, runId: string, deps: Deps): Promise<AdmittedStart> {
-  const { name, file, pipeline, maxOpenRuns } = await requireStartable(given, deps);
+  const { name, file, pipeline, maxOpenRuns } = await requireStartable(given, runId, deps);
   const wrongId = validateNamedRunId(runId, name, await listNamedPipelines(deps));
   if (wrongId !== undefined) throw createInvalidRunError(wrongId);
   if (pipeline === undefined) {
@@ -63,4 +71,8 @@ export function createFullError(name: string, maxOpenRuns: number): Error {
 
 async function listNamedPipelines({ store }: Deps): Promise<readonly NamedPipeline[]> {
   return (await store.accessSettings.getLimits())?.pipelines ?? [];
+}
+
+async function readStarter(id: string, { store }: Deps): Promise<Starter> {
+  return (await store.principals.get(id)) ?? toTrustedUnregisteredPerson(id);
 }

@@ -4,6 +4,9 @@ import { quoteInvalidValue } from '../../values/plain-text.ts';
 
 const RunId = Line.min(1).max(200);
 
+/** Temporal appends the time to the workflow ID of a scheduled run. */
+export const SCHEDULED_AT = /-\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/;
+
 const ADVICE = 'Start the run with a different ID.';
 
 /** Returns why a new run cannot have this workflow id, or undefined if it can. */

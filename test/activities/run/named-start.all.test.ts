@@ -99,6 +99,21 @@ describeOnEachDatabase('a start by name', (fresh) => {
     await expect(open('sam', START, runId)).rejects.toMatchObject({ type: 'InvalidInput' });
   });
 
+  it('leaves the ID of a scheduled run to operators', async () => {
+    const runId = 'erasure-nightly-2030-01-01T02:00:00Z';
+
+    await expect(open('sam', START, runId)).rejects.toMatchObject({ type: 'NotAllowed' });
+    await expect(open('olga', START, runId)).resolves.toBeDefined();
+  });
+
+  it("doesn't ask for a new ID during a global stop", async () => {
+    await store.globalStops.stopEverything({ ...by(), orderId: 'stop', reason: 'drill' });
+    const refusal = { type: 'Frozen', message: expect.stringContaining('Start the run again after') };
+
+    await expect(open('sam')).rejects.toMatchObject(refusal);
+    await expect(requireCanStart(sign('sam', START), 'erasure-1', createDeps())).rejects.toMatchObject(refusal);
+  });
+
   it('returns the same run when repeated, even if the file has changed or become invalid', async () => {
     const first = await open('sam', ENDS_AT_ONCE);
     const changed = ExpandedPipeline.parse({ name: 'erasure', stages: [aGate()] });
