@@ -1,6 +1,8 @@
+import { WorkflowFailedError } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { expandNamedStart, listStartable, requireStartable } from '../activities/run/named-start.ts';
 import { createInvalidInputError, MandateError, rejectLargeIntegers } from '../client/error.ts';
+import { isRefusal } from '../client/run/refused-start.ts';
 import type { AnswerOf } from '../contract/api.ts';
 import { runWorkflowId } from '../contract/ids.ts';
 import type { Fault } from '../contract/issues.ts';
@@ -41,7 +43,7 @@ export async function startNamedRun(request: NamedStart, runId: string, options:
     }
   }
   // Waits until a worker has opened the run, and throws the reason if it refuses.
-  await options.mandate.show(runId);
+  await options.mandate.show(runId).catch(rethrowRefusal);
   requireSameStart(request, runId, await findRun(request, runId, options));
   return describeRun(runId, options);
 }
@@ -94,6 +96,12 @@ async function describeRun(runId: string, { mandate }: ServerOptions): Promise<N
   const report = endedAt === undefined ? undefined : await mandate.report(runId);
   const result = omitUndefined({ answer: report && findFinalAnswer(report), warnings: report?.warnings });
   return { runId, workflowId: runWorkflowId(runId), status, ...result };
+}
+
+/** A refusal has the same status whether the check before the start gave it, or the workflow. */
+function rethrowRefusal(error: unknown): never {
+  const failure = error instanceof MandateError && error.cause instanceof WorkflowFailedError && error.cause.cause;
+  return rethrowForClient(failure instanceof ApplicationFailure && isRefusal(failure.type) ? failure : error);
 }
 
 function rethrowForClient(error: unknown): never {

@@ -2,11 +2,15 @@ import type { Client } from '@temporalio/client';
 import type { FailureType } from '../../failures.ts';
 import { getGrpcCode, GRPC } from '../../lib/grpc-status.ts';
 
-// Not `Frozen`, because the ledger records that refusal under the run's ID.
-const REFUSALS: readonly unknown[] = ['InvalidInput', 'NotAllowed', 'Unavailable'] satisfies FailureType[];
+const REFUSALS: readonly unknown[] = ['InvalidInput', 'NotAllowed', 'Unavailable', 'Frozen'] satisfies FailureType[];
 
 // A refused start has about ten.
 const MAX_EVENTS = 100;
+
+/** Returns whether a failure of this type means that a worker has refused to open a run. */
+export function isRefusal(type: unknown): boolean {
+  return REFUSALS.includes(type);
+}
 
 /** Returns whether the latest workflow with this ID failed because a worker refused to open its run. */
 export async function wasStartRefused(client: Client, workflowId: string): Promise<boolean> {
@@ -21,5 +25,5 @@ export async function wasStartRefused(client: Client, workflowId: string): Promi
   const opening = events.find(
     (event) => event.activityTaskCompletedEventAttributes ?? event.activityTaskFailedEventAttributes,
   );
-  return REFUSALS.includes(opening?.activityTaskFailedEventAttributes?.failure?.applicationFailureInfo?.type);
+  return isRefusal(opening?.activityTaskFailedEventAttributes?.failure?.applicationFailureInfo?.type);
 }

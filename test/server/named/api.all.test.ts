@@ -94,6 +94,17 @@ describe('a start by name', () => {
     expect((await post(body, RUNS, desk.proof('gus'))).status).toBe(200);
   });
 
+  it('answers 503 to those who lose the race for the last place', async () => {
+    const ids = Array.from({ length: 8 }, () => newId('single'));
+    const answers = await Promise.all(ids.map((runId) => post({ runId }, '/pipelines/single/runs')));
+    const statuses = answers.map(({ status }) => status);
+    const winner = new Run(desk, ids[statuses.indexOf(200)]!);
+    await desk.as('gus').operate(winner.id, { order: 'cancel' });
+    await winner.result();
+
+    expect(statuses.filter((status) => status !== 200)).toEqual(Array(7).fill(503));
+  });
+
   it('answers 503 for a disabled or full pipeline, and leaves the ID free', async () => {
     const path = '/pipelines/single/runs';
     const first = await desk.startByName(desk.keys.helpdesk, 'single', {});

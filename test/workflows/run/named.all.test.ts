@@ -129,6 +129,23 @@ describeOnPostgresql('a named pipeline with proofs', (fresh) => {
     await expect(as('sam').result(await start(START, terminated))).rejects.toMatchObject({ type: 'RunFailed' });
   });
 
+  it('frees the ID of a start that a global stop has refused', async () => {
+    const runId = newRunId();
+    const { globalStops } = mandate.store;
+    const createOrder = () => ({ orderId: randomUUID(), by: 'olga', reason: 'drill', time: new Date().toISOString() });
+    await globalStops.stopEverything(createOrder());
+    const options = { taskQueue: 'mandate', workflowId: `run/${runId}`, args: [START] };
+    await expect(mandate.client.workflow.execute('governedRun', options)).rejects.toHaveProperty(
+      'cause.type',
+      'Frozen',
+    );
+    while ((await globalStops.getGlobalStop()) !== undefined) await globalStops.resumeNextStep(createOrder());
+
+    expect(await finish('ana', await start(START, runId))).toBe('completed');
+    expect(await as('sam').report(runId)).toMatchObject({ status: 'completed', requester: 'sam' });
+    expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+  });
+
   it('runs on a schedule that an operator sets, with the current file', async () => {
     const terms = { name: newRunId(), cron: '0 2 1 1 *' };
     const request = { ...START, requester: 'olga' };
