@@ -99,7 +99,7 @@ export function validateTokenOwner({ id }: StoredToken, owner: Principal | undef
 }
 
 function validateActivePerson({ id, kind, disabledAt }: Principal): string | undefined {
-  if (kind !== 'person') return `${id} is an agent, but only people can decide. Use the name or token of a person.`;
+  if (kind !== 'person') return `${id} isn't a person, and only people can decide. Use the name or token of a person.`;
   if (disabledAt === null) return undefined;
   return `The user ${id} was disabled at ${disabledAt}. An operator can enable them with: mandate people enable ${id}`;
 }

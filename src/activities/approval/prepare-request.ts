@@ -191,7 +191,7 @@ async function validateQuorum(
   const agents = all.filter(({ id }) => known.get(id)?.kind === 'agent').map(({ id }) => id);
   if (agents.length > 0) {
     return createRefusedResult(
-      `approvers: ${agents.join(', ')} is an agent, but only people can decide; name a person`,
+      `approvers: ${agents.join(', ')} isn't a person, and only people can decide; name a person`,
     );
   }
   const able = approvers.filter(({ id }) => {

@@ -72,7 +72,7 @@ describeOnEachDatabase('a request that is prepared', (fresh) => {
 
   it.each([
     ['an empty group', { approvers: [{ group: 'lawyers' }] }, /the group lawyers has no members.*people change/],
-    ['an agent', { approvers: [{ id: 'ana' }, { id: 'bot' }] }, /bot is an agent, but only people can decide/],
+    ['an agent', { approvers: [{ id: 'ana' }, { id: 'bot' }] }, /bot isn't a person, and only people can decide/],
     ['a channel that is not there', { channels: ['fax'] }, /fax is not configured.*log, .*ops, pager, ops2/],
     [
       'a single channel for a critical request',
@@ -139,7 +139,7 @@ describeOnEachDatabase('a request that is prepared', (fresh) => {
         /the group Owners has no members \(similar group: owners\); add a person/,
       ],
       [{ approvers: [{ group: 'lawyers' }] }, 'stages[1].approval.approvers', /^the group lawyers has no members; add/],
-      [{ approvers: [{ id: 'bot' }] }, 'stages[1].approval.approvers', /^bot is an agent/],
+      [{ approvers: [{ id: 'bot' }] }, 'stages[1].approval.approvers', /^bot isn't a person/],
     ])('is refused with its place: %j', async (settings, path, message) => {
       expect(await planned(settings)).toMatchObject([{ path, message: expect.stringMatching(message) }]);
     });

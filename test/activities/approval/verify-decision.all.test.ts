@@ -210,7 +210,7 @@ describeOnSqlite('a decision with a proof', (fresh) => {
     const { verify, sent, execute } = await aWorld(fresh);
     await execute(`update tokens set principal = 'bot'`);
 
-    expect(await verify(sent())).toEqual(refused('NotAnApprover', /bot is an agent, but only people can decide/));
+    expect(await verify(sent())).toEqual(refused('NotAnApprover', /bot isn't a person, and only people can decide/));
     await execute(`update tokens set principal = 'nobody'`);
     expect(await verify(sent())).toEqual(refused('NotAnApprover', /owner of token .* was not found/));
   });
@@ -309,7 +309,9 @@ describeOnSqlite('a decision without a proof', (fresh) => {
     const deps = { trustNamespace: true };
     await store.principals.update('ada', { active: false }, BY);
 
-    expect(await verify({ by: 'bot', verdict: 'approve' }, { deps })).toEqual(refused('NotAnApprover', /is an agent/));
+    expect(await verify({ by: 'bot', verdict: 'approve' }, { deps })).toEqual(
+      refused('NotAnApprover', /isn't a person/),
+    );
     expect(await verify({ by: 'ada', verdict: 'approve' }, { deps })).toEqual(
       refused('NotAnApprover', /was disabled at/),
     );

@@ -135,7 +135,7 @@ it('lets a key use no operation of people, sign in nowhere, and prove no message
     const times = { createdAtMs: now, arrivedAtMs: now };
     expect(await authenticateAuthor(claim, times, { store, trustNamespace: true })).toMatchObject({
       ok: false,
-      message: expect.stringContaining('is an agent'),
+      message: expect.stringContaining("isn't a person"),
     });
   }
 });

@@ -12,7 +12,7 @@ it('does not call a run rejected, whose request may have expired', () => {
   expect(describeEntry(entry as LedgerEntry, NAMES).text).toMatch(/^The run .* was not approved$/);
 });
 
-it.each<[LedgerEntryType, JsonObject, string, string]>([
+it.each<[LedgerEntryType, JsonObject, string | undefined, string]>([
   ['agent.ended', { status: 'COMPLETED', phase: 'EXIT' }, 'done', 'The agent Claude Code completed'],
   ['effect.settled', { status: 'completed_with_error', draftId: 'r1' }, 'failed', 'The action Refund 7 failed'],
   ['approval.decision', { by: 'root', verdict: 'reject', requestId: 'r2' }, 'rejected', 'root rejected a request'],
@@ -20,6 +20,7 @@ it.each<[LedgerEntryType, JsonObject, string, string]>([
   ['call.denied', { call: 'rm \u202E-rf' }, 'rejected', 'Claude Code was not allowed to call rm U+202E-rf'],
   ['effect.settled', { draftId: 'r1', retryAt: '2021-03-01' }, 'failed', 'The action Refund 7 failed temporarily'],
   ['call.withdrawn', { call: 'pay', result: 'too_late' }, 'unknown', 'Claude Code withdrew pay after it had started'],
+  ['token.issued', { principal: 'desk', publicKey: 'starts:abc' }, undefined, 'desk received a start key'],
   // A pruned entry lacks its texts.
   ['call.denied', {}, 'rejected', 'Call denied'],
 ])('describes %s with %j', async (type, body, kind, text) => {
