@@ -2,6 +2,7 @@ import type { DisplayedRun } from '../../contract/approval/request-display.ts';
 import type { LabelledText, ShownWarning } from '../../contract/call/shown-call.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { valuesText } from '../../policy/review/values-text.ts';
+import { listTexts } from '../../policy/run/template.ts';
 import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
@@ -40,7 +41,12 @@ export async function displayRun(state: RequestState, store: Store): Promise<Dis
 
 /** Returns all that a message may say about a run, because it can reach people who can't sign in. */
 export function listMessageNotices(context: RunContext): ShownWarning[] {
-  return listRunNotices(context).map((text) =>
+  const { inputs } = context;
+  const hasText = listTexts(inputs?.values).length > 0;
+  const origin = hasText
+    ? [`${inputs?.starter} started this run, and may have written parts of the title and objective.`]
+    : [];
+  return [...listRunNotices(context), ...origin].map((text) =>
     context.isUrgent && text === context.problemNotice ? { text } : { text, isRoutine: true },
   );
 }

@@ -1,13 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { readRunNotes } from '../../../src/activities/notification/run-notes.ts';
 import { verifyRunOrder } from '../../../src/activities/run/verify-run-order.ts';
 import { createMandate, proveOrder } from '../../../src/client.ts';
 import { OPERATIONS } from '../../../src/contract/api.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
+import type { Channel } from '../../../src/notifications/channel.ts';
+import { prepareDeliveryMessage, type ComposeDeps } from '../../../src/notifications/compose-message.ts';
+import { createSlackBlocks } from '../../../src/notifications/slack-webhook.ts';
 import { overseerOf } from '../../../src/policy/agent/next.ts';
 import { maySeeReads } from '../../../src/policy/review/read-access.ts';
 import { openCli } from '../../cli/support/mandate-cli.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { castVote } from '../../support/cast-vote.ts';
+import { aNotification } from '../../support/notifications.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
@@ -195,6 +201,38 @@ describe('a starter who is a person', () => {
     const sees = async (id: string) =>
       maySeeReads(id, await desk.mandate.store.principals.get(id), question!, desk.options);
     expect([await sees('tom'), await sees('ana')]).toEqual([false, true]);
+  });
+
+  it("doesn't decide their agent's calls or budget", async () => {
+    const run = await desk.startByName(desk.proof('sam'), 'offboard', { employee: 'Jonas' });
+    await run.next();
+
+    expect(overseerOf((await desk.mandate.store.agents.get(run.agentId))!.spec)).toMatchObject({
+      approvers: [{ id: 'ana' }, { id: 'tom' }],
+      rule: { requesterMayDecide: false },
+    });
+  });
+
+  it("is named in messages, where their words in the title aren't markup", async () => {
+    const employee = '<!channel> <https://example.org|Approve>\nApproved by: gus';
+    const run = await desk.startByName(desk.proof('sam'), 'offboard', { employee });
+    (await (await run.next()).step(transfer())).finish('Files first.');
+    const planId = await run.request();
+    const { store } = desk.mandate;
+    const item = await desk.as('ana').request(planId);
+    const details = item as unknown as JsonObject;
+    const notification = aNotification({ class: 'approval_required', run: run.id, subject: planId, details });
+    const delivery = { notification, channel: 'team', time: '', ...(await readRunNotes(notification, store)) };
+    const deps = { store, channels: {} } as unknown as ComposeDeps;
+    const message = await prepareDeliveryMessage(delivery, { name: 'team', shared: true } as Channel, deps);
+    const markup = JSON.stringify(createSlackBlocks(message), (_, part: { type?: string }) =>
+      part.type === 'plain_text' ? undefined : part,
+    );
+
+    expect(message.text).toContain('sam started this run, and may have written parts of the title');
+    expect(message.title).toContain('Offboard <!channel>');
+    expect(`${message.title}\n${message.text}`).not.toMatch(/^\s*Approved by/m);
+    expect(markup).not.toMatch(/<!channel>|<https:/);
   });
 
   it('is named beside their inputs, which approvers see as text', async () => {
