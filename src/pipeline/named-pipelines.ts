@@ -4,6 +4,7 @@ import type { NamedPipeline, PipelineEntry } from '../contract/run/named-pipelin
 import type { Pipeline } from '../contract/run/pipeline.ts';
 import { validatePipelineWithoutInputs } from '../policy/run/admission.ts';
 import { findFreeTextFaults } from '../policy/run/free-text.ts';
+import { findMissingOverseers } from '../policy/run/named-start.ts';
 import { readCheckedPipeline, validateHandler } from './load-pipeline.ts';
 import { InvalidPipelineFile } from './pipeline-file.ts';
 
@@ -32,17 +33,22 @@ export async function readNamedPipelines(
   return named;
 }
 
-async function readEntry({ name, file }: PipelineEntry, config: Config): Promise<Pipeline> {
-  if (config.pipelines.filter((each) => each.name === name).length > 1)
+async function readEntry(entry: PipelineEntry, config: Config): Promise<Pipeline> {
+  if (config.pipelines.filter(({ name }) => name === entry.name).length > 1)
     throw new InvalidPipelineFile('The configuration file lists this name more than once. Keep one entry.');
-  return readCheckedPipeline(file, (pipeline) => listPipelineFaults(pipeline, name, config));
+  return readCheckedPipeline(entry.file, (pipeline) => listPipelineFaults(pipeline, entry, config));
 }
 
-function listPipelineFaults(pipeline: Pipeline, name: string, config: Config): readonly Fault[] {
+function listPipelineFaults(
+  pipeline: Pipeline,
+  { name, starters = [] }: PipelineEntry,
+  config: Config,
+): readonly Fault[] {
   if (pipeline.name !== name)
     return [createFault(['pipeline', 'name'], `must be ${name}, as in the configuration file`)];
   if (JSON.stringify(pipeline).length > MAX_CHARACTERS)
     return [createFault(['pipeline'], `must have at most ${MAX_CHARACTERS} characters; pass long texts as files`)];
   const faults = [...validateHandler(pipeline, config), ...validatePipelineWithoutInputs(pipeline, config)];
-  return faults.length > 0 ? faults : findFreeTextFaults(pipeline);
+  if (faults.length > 0) return faults;
+  return [...findFreeTextFaults(pipeline), ...(starters.length > 0 ? findMissingOverseers(pipeline) : [])];
 }

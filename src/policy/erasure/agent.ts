@@ -62,6 +62,7 @@ const SPEC: Erasure<AgentRunInput> = {
   path: 'keep',
   stage: emptyAgentStage,
   requester: 'keep',
+  isNamed: 'keep',
   isRequesterKey: 'keep',
   inputs: () => ({}),
   artifacts: 'keep',

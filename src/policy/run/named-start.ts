@@ -24,6 +24,16 @@ export function validateNamedRunId(runId: string, name: string, listed: readonly
   return owner && `Run IDs that start with "${owner.name}-" belong to another pipeline. Choose a different ID.`;
 }
 
+/** Finds the coding agents whose calls and budget a starter would decide, because their stage names nobody else. */
+export function findMissingOverseers(pipeline: Pipeline): Fault[] {
+  return listAllStages(pipeline, 1).flatMap(({ path, stage }) => {
+    if (stage.kind !== 'agent' || stage.agent.adapter === 'command') return [];
+    if (stage.agent.budget.overseer !== undefined || stage.plan?.approval !== undefined) return [];
+    const message = "a starter would approve this agent's calls and budget; set budget.overseer";
+    return createFault([...toPipelineSegments(path), 'agent'], message);
+  });
+}
+
 /** Compares with the run's own copy of the pipeline, because the file may have changed since. */
 export function isSameNamedStart(start: NamedStart, { runId, request }: RunRecord): boolean {
   const { data } = NamedStart.safeParse(start);

@@ -127,11 +127,13 @@ describe('check and doctor', () => {
         rules: { kinds: 'all' },
         pipelines: [
           { name: 'erasure', file: 'erasure.yaml', starters },
-          ...['twice', 'twice', 'missing', 'renamed', 'free', 'fixed', 'clerk', 'bounded'].map((name) => ({
-            name,
-            file: `${name}.yaml`,
-            starters: [{ id: 'sam' }],
-          })),
+          ...['twice', 'twice', 'missing', 'renamed', 'free', 'fixed', 'clerk', 'bounded', 'ticket', 'coding'].map(
+            (name) => ({
+              name,
+              file: `${name}.yaml`,
+              starters: [{ id: 'sam' }],
+            }),
+          ),
         ],
       },
       'erasure.yaml': ERASURE,
@@ -139,6 +141,11 @@ describe('check and doctor', () => {
       'renamed.yaml': ERASURE,
       'free.yaml': { ...ERASURE, name: 'free', stages: [aGate({ approvers: [{ id: '{{inputs.note}}' }] })] },
       'clerk.yaml': { ...unwatched, actions: ['pay_invoice'], inputs: ERASURE.inputs },
+      'ticket.yaml': { ...unwatched, actions: ['pay_invoice'], name: 'ticket', objective: 'Pay {{run.id}}.' },
+      'coding.yaml': {
+        name: 'coding',
+        stages: [{ kind: 'agent', name: 'fix', agent: { id: 'coder', adapter: 'claude', objective: 'Fix it.' } }],
+      },
       'bounded.yaml': { ...unwatched, actions: ['pay_invoice'], name: 'bounded', inputs: { n: { type: 'number' } } },
     });
     onTestFinished(() => folder.remove());
@@ -159,10 +166,12 @@ describe('check and doctor', () => {
       /disable the pipeline missing.*file not found/,
       /disable the pipeline renamed.*renamed\.yaml:1/,
       /disable the pipeline free.*inputs\.note/,
+      /disable the pipeline coding.*overseer/,
       /erasure include typo/,
       /erasure include the group empty/,
       /fixed is valid here/,
       /clerk has runIfAllowed and takes free text \(note\)/,
+      /ticket has runIfAllowed and takes free text \(run\.id\)/,
     ];
     expect(findings.filter(({ check }) => check === 'pipelines').map(({ detail }) => detail)).toEqual(
       [...expected, /invited starters \(sam\)/].map((pattern) => expect.stringMatching(pattern)),
