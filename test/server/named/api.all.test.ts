@@ -90,6 +90,15 @@ describe('a start by name', () => {
     expect(await post({ runId: 'free', inputs })).toEqual(taken);
   });
 
+  it("doesn't mistake a run from a file for one of the listed pipeline", async () => {
+    const runId = newId();
+    await desk.as('gus').start(aRunRequest([aGate()], { name: 'erasure' }), { runId });
+    await desk.client.show(runId);
+
+    expect((await post({ runId }, RUNS, desk.proof('gus'))).status).toBe(409);
+    expect((await desk.send(desk.proof('gus'), `${RUNS}/${runId}`)).status).toBe(404);
+  });
+
   it('refuses everyone but starters and operators', async () => {
     const body = { runId: newId(), inputs };
     const agentKey = await issueAgentKey(desk.mandate.store, 'helpdesk');
