@@ -11,6 +11,7 @@ import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Operators } from '../contract/run/order.ts';
 import { getApprovalId } from '../policy/call/call-request.ts';
 import { reportsRunTrouble } from '../policy/notification/run-trouble.ts';
+import { SCHEDULED_AT } from '../policy/run/run-id.ts';
 import { findActivePersonEmail } from '../store/approval/principals.ts';
 import type { Store } from '../store/open.ts';
 import { usesLinkedAddresses } from './channel.ts';
@@ -72,7 +73,7 @@ async function listOperators({ store, operators = [] }: RecipientDeps): Promise<
   return operators.flatMap((each) => ('group' in each ? (members.get(each.group) ?? []) : [each.id]));
 }
 
-/** Returns whether a run has left work undone, has asked nobody, and has neither a route nor a reachable requester. */
+/** Returns whether a run that nobody watches has left work undone, and has neither a route nor a reachable requester. */
 async function isUnheardTrouble(
   notification: Notification,
   { haveFailed, tried }: Attempts,
@@ -83,6 +84,9 @@ async function isUnheardTrouble(
   const [own] = await runEndDeliveries(notification, [], '', channels, store);
   // Once operators have been tried, their remaining deliveries must stay due.
   if (own !== undefined && !haveFailed && tried.every(({ to }) => to === own.to)) return false;
+  // Approvers aren't told how a run has ended, and nobody follows one that a key or a schedule has started.
+  const isUnwatched = SCHEDULED_AT.test(notification.run) || (await store.runs.get(notification.run))?.isNamed === true;
+  if (isUnwatched && notification.details['status'] === 'completed') return true;
   const requests = await store.ledger.listEntries({ run: notification.run, type: 'approval.requested' });
   return requests.every(({ body }) => body['allowedBy'] !== undefined);
 }

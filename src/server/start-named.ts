@@ -51,7 +51,10 @@ export async function startNamedRun(request: NamedStart, runId: string, options:
 /** Doesn't reveal whether someone else has a run with this ID. */
 export async function readOwnRun(owner: Owner, runId: string, options: ServerOptions): Promise<NamedRun> {
   if (isOwnRun(owner, await findRun(owner, runId, options))) return describeRun(runId, options);
-  throw new MandateError('UnknownRun', "You haven't started a run of this pipeline with this ID. Check both.");
+  throw new MandateError(
+    'UnknownRun',
+    'Mandate has no run of this pipeline from you with this ID. Check both, or send the start again.',
+  );
 }
 
 async function startNewRun(request: NamedStart, runId: string, options: ServerOptions): Promise<void> {
@@ -91,10 +94,12 @@ function requireSameStart(request: NamedStart, runId: string, run: RunRecord | u
   if (!isSameNamedStart(request, run)) throw new UsedRunId(runId, 'It has other inputs.');
 }
 
-async function describeRun(runId: string, { mandate }: ServerOptions): Promise<NamedRun> {
+async function describeRun(runId: string, { mandate, store }: ServerOptions): Promise<NamedRun> {
   const { status, endedAt } = await mandate.show(runId);
   const report = endedAt === undefined ? undefined : await mandate.report(runId);
-  const result = omitUndefined({ answer: report && findFinalAnswer(report), warnings: report?.warnings });
+  // If a restore has lost the run, only its record has the answer again.
+  const answer = report && (findFinalAnswer(report) ?? findFinalAnswer((await store.runs.get(runId)) ?? report));
+  const result = omitUndefined({ answer, warnings: report?.warnings });
   return { runId, workflowId: runWorkflowId(runId), status, ...result };
 }
 

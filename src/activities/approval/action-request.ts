@@ -140,8 +140,11 @@ async function findTerms(
 
   const isStated = typeof approval === 'object';
   const byRequester = { approvers: [{ id: requester }], rule: { requesterMayDecide: true } };
-  const terms = isStated ? approval : ActionApproval.parse(toApprovalSettings(minimum) ?? byRequester);
-  return { ok: true, value: needsOperators ? await askOperators(terms, isStated, deps) : terms };
+  const configured = toApprovalSettings(minimum);
+  const terms = isStated ? approval : ActionApproval.parse(configured ?? byRequester);
+  // A starter only decides where the pipeline says so.
+  const asksStarter = !isStated && configured === undefined && (await deps.store.runs.get(input.run))?.isNamed === true;
+  return { ok: true, value: needsOperators || asksStarter ? await askOperators(terms, isStated, deps) : terms };
 }
 
 /** Adds the same fields as a tool call's request has. */

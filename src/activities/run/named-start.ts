@@ -19,7 +19,7 @@ export async function listStartable(id: string, deps: Deps): Promise<NamedPipeli
   return pipelines.filter((each) => mayStart(starter, each, deps));
 }
 
-/** Fails unless the requester may start the pipeline. Doesn't reveal whether it exists. */
+/** Fails unless the requester may start the pipeline. Only operators learn whether it exists. */
 export async function requireStartable(given: NamedStart, runId: string, deps: Deps): Promise<NamedPipeline> {
   const { data, error } = NamedStart.safeParse(given);
   if (error !== undefined) {
@@ -27,12 +27,15 @@ export async function requireStartable(given: NamedStart, runId: string, deps: D
     throw createInvalidRunError(summarizeFaults(faults), faults);
   }
   const found = (await listStartable(data.requester, deps)).find(({ name }) => name === data.pipeline);
+  const isOperator = mayStart(await readStarter(data.requester, deps), { starters: [] }, deps);
+  if (found === undefined && isOperator)
+    throw createInvalidRunError(`The configuration lists no pipeline named ${data.pipeline}. Check its "pipelines".`);
   if (found === undefined) {
     const advice = 'Check the name, or ask an operator to add you to its starters.';
     throw createFailure('NotAllowed', `${data.requester} can't start a pipeline named ${data.pipeline}. ${advice}`);
   }
   // A schedule would find its run's ID taken, and start nothing.
-  if (SCHEDULED_AT.test(runId) && !mayStart(await readStarter(data.requester, deps), { starters: [] }, deps)) {
+  if (SCHEDULED_AT.test(runId) && !isOperator) {
     const message = `${data.requester} isn't an operator, and run IDs that end with a time are reserved for operators' schedules. Choose a different ID.`;
     throw createFailure('NotAllowed', message);
   }

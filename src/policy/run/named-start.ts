@@ -7,6 +7,7 @@ import { isAmong, roleOf, type RoleHolder, type Roles } from '../roles.ts';
 import { resolveInputs } from './inputs.ts';
 import type { RunRecord } from './record.ts';
 import { listAllStages, toPipelineSegments } from './stage-paths.ts';
+import { toWrittenFaults } from './written-faults.ts';
 
 export type Starter = RoleHolder & Partial<Pick<Principal, 'kind' | 'disabledAt'>>;
 
@@ -26,12 +27,13 @@ export function validateNamedRunId(runId: string, name: string, listed: readonly
 
 /** Finds the coding agents whose calls and budget a starter would decide, because their stage names nobody else. */
 export function findMissingOverseers(pipeline: Pipeline): Fault[] {
-  return listAllStages(pipeline, 1).flatMap(({ path, stage }) => {
+  const faults = listAllStages(pipeline, 1).flatMap(({ path, stage }) => {
     if (stage.kind !== 'agent' || stage.agent.adapter === 'command') return [];
     if (stage.agent.budget.overseer !== undefined || stage.plan?.approval !== undefined) return [];
     const message = "a starter would approve this agent's calls and budget; set budget.overseer";
     return createFault([...toPipelineSegments(path), 'agent'], message);
   });
+  return toWrittenFaults(pipeline, faults);
 }
 
 /** Compares with the run's own copy of the pipeline, because the file may have changed since. */

@@ -23,6 +23,7 @@ describeOnSqlite('the end of a run', (fresh) => {
       readonly notify?: readonly string[];
       readonly route?: readonly string[];
       readonly warns?: boolean;
+      readonly isNamed?: true;
       /** The person whose addresses refuse every message. */
       readonly bounces?: string;
       /** The default channels for alerts, with gus as the operator. */
@@ -78,6 +79,12 @@ describeOnSqlite('the end of a run', (fresh) => {
     };
     const run = new RunOnStore(store, 'r1');
     await run.open({ pipeline: PIPELINE, requester });
+    if (options.isNamed)
+      await store.runs.upsert({ id: 'r1', seen: Infinity, call: 'named', nowMs: Date.now() }, (known) => ({
+        run: { ...known!, isNamed: true },
+        facts: [],
+        answer: null,
+      }));
     if (request !== undefined) {
       const body = { requestId: 'p1', title: 'Plan', ...request };
       await store.ledger.append([
@@ -127,6 +134,12 @@ describeOnSqlite('the end of a run', (fresh) => {
       expect(await endRun(status, { ...BY_KEY, ...more })).toEqual(['mail gus', 'ops ']);
     },
   );
+
+  it('reaches the operators if a key has started it by name and it has a warning, although people were asked', async () => {
+    const told = await endRun('completed', { ...BY_KEY, isNamed: true, warns: true, request: {} });
+
+    expect(told).toEqual(['mail gus', 'ops ']);
+  });
 
   it("reaches the operators once if its warning has bounced at its requester's address", async () => {
     const told = await endRun('completed', { ...BY_KEY, requester: 'ada', bounces: 'ada', warns: true });

@@ -1,4 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
+import { requireOwnRun } from '../../../src/activities/run/judge-run.ts';
 import { openRun, requireCanStart } from '../../../src/activities/run/open-run.ts';
 import { signRequest } from '../../../src/client/sign-request.ts';
 import type { NamedPipeline } from '../../../src/contract/run/named-pipeline.ts';
@@ -11,6 +12,7 @@ import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { BUILT_IN_HANDLERS } from '../../support/enforcement.ts';
 import { ERASURE } from '../../support/named-pipelines.ts';
 import { aGate, anAgentStage } from '../../support/pipelines.ts';
+import { RequestOnStore } from '../../support/requests.ts';
 import { tokenFor } from '../../support/tokens.ts';
 
 const channels = createChannels({ webhooks: [], defaults: ['log'], approvals: { notify: [], requireChannels: {} } });
@@ -106,9 +108,38 @@ describeOnEachDatabase('a start by name', (fresh) => {
     await expect(open('olga', START, runId)).resolves.toBeDefined();
   });
 
+  it.each([
+    ['is disabled', [ENTRY]],
+    ['is no longer listed', []],
+  ])('alerts operators if a scheduled pipeline %s', async (_, pipelines) => {
+    const runId = 'erasure-2030-01-01T02:00:00Z';
+    await list(...pipelines);
+
+    await expect(open('olga', START, runId)).rejects.toThrow('erasure');
+    expect(await store.notifications.listAbout(runId)).toMatchObject([{ class: 'run_failed' }]);
+  });
+
+  it('alerts operators if a restore has lost an open run', async () => {
+    const call = { workflowId: 'run/erasure-9', call: newId(), nowMs: Date.now() };
+
+    await expect(requireOwnRun('erasure-9', call, store)).rejects.toMatchObject({ type: 'RequestLost' });
+    expect(await store.notifications.listAbout('erasure-9')).toMatchObject([{ class: 'run_failed' }]);
+  });
+
+  it('asks operators, and not the starter, about an action for which nobody is named', async () => {
+    await open('sam');
+    const draftId = newId();
+    const request = new RequestOnStore(store, ROLES, `action/${draftId}`);
+    const action = { kind: 'webhook', target: { url: 'https://example.org/hook' }, payload: { body: {} } };
+    const proposal = { draftId, action, agent: 'bot', run: 'erasure-1', requester: 'sam', approval: 'none' };
+    await request.open({ ...proposal, concern: 'It may be a mistake.' }, 'action');
+
+    expect(await request.item()).toMatchObject({ approvers: ['olga'] });
+  });
+
   it("doesn't ask for a new ID during a global stop", async () => {
     await store.globalStops.stopEverything({ ...by(), orderId: 'stop', reason: 'drill' });
-    const refusal = { type: 'Frozen', message: expect.stringContaining('Start the run again after') };
+    const refusal = { type: 'Frozen', message: expect.stringContaining('again with the same ID') };
 
     await expect(open('sam')).rejects.toMatchObject(refusal);
     await expect(requireCanStart(sign('sam', START), 'erasure-1', createDeps())).rejects.toMatchObject(refusal);

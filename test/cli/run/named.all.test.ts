@@ -166,7 +166,7 @@ describe('check and doctor', () => {
       /disable the pipeline missing.*file not found/,
       /disable the pipeline renamed.*renamed\.yaml:1/,
       /disable the pipeline free.*inputs\.note/,
-      /disable the pipeline coding.*overseer/,
+      /disable the pipeline coding.*stages\[0\]\.agent.*overseer/,
       /erasure include typo/,
       /erasure include the group empty/,
       /fixed is valid here/,

@@ -177,3 +177,16 @@ it.each<[string, (changing: AgentLifecycle) => void]>([
   expect(await refusal).toBeTypeOf('string');
   expect(calls.allowed).toBe(0);
 });
+
+it("doesn't let the starter of a named run approve its agent's call, although a rule names them", async () => {
+  const { id, deps, agent: stored } = await prepareStage('');
+  const agent = { ...stored, spec: { ...stored.spec, requester: 'ana', isNamed: true as const } };
+  const { coding } = agent;
+  if (coding === undefined) throw new Error('The stage has no clone.');
+  const events = { updateAgent: (change: (changing: AgentLifecycle) => void) => deps.store.agents.update(id, change) };
+  const call = { session_id: id, cwd: coding.tree, tool_name: 'Bash', tool_input: { command: 'make deploy' } };
+  const calls = new TurnCalls({ adapter: 'claude', agent, coding, events, deps });
+
+  expect(await calls.answer(JSON.stringify(call), WORK.signal)).toContain('none of the approvers may decide');
+  expect(calls.allowed).toBe(0);
+});

@@ -123,11 +123,13 @@ export class TurnCalls {
     const { agent, events, deps } = this.options;
     const { runId: run, stage, requester } = agent.spec;
     const named = decision.terms?.approvers;
+    // A starter mustn't approve the commands of an agent that they steer.
+    const rule = { requesterMayDecide: agent.spec.isNamed !== true };
     const {
       title: _title,
       approvers,
       ...settings
-    } = named === undefined ? overseerOf(agent.spec) : { approvers: named, rule: { requesterMayDecide: true } };
+    } = named === undefined ? overseerOf(agent.spec) : { approvers: named, rule };
     const repository = path.basename(foldersOf(agent.spec, deps).checkout);
     const terms = {
       approvers,
