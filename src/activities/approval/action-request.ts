@@ -24,7 +24,7 @@ import { mergeRestrictedClasses } from '../../policy/dispatch/non-delegable.ts';
 import type { ActionJudgement } from '../../rules/judge-action.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { AdmittedAction } from '../dispatch/admission.ts';
-import { askOperators } from './ask-operators.ts';
+import { askInsteadOfStarter, askOperators } from './ask-operators.ts';
 import { toAskingPath } from './prepare-question.ts';
 import type { ActionCheck, ApprovalPath, RequestDeps } from './request-deps.ts';
 import { findRuleTerms, type RequestTerms } from './rule-terms.ts';
@@ -142,9 +142,9 @@ async function findTerms(
   const byRequester = { approvers: [{ id: requester }], rule: { requesterMayDecide: true } };
   const configured = toApprovalSettings(minimum);
   const terms = isStated ? approval : ActionApproval.parse(configured ?? byRequester);
-  // A starter only decides where the pipeline says so.
   const asksStarter = !isStated && configured === undefined && (await deps.store.runs.get(input.run))?.isNamed === true;
-  return { ok: true, value: needsOperators || asksStarter ? await askOperators(terms, isStated, deps) : terms };
+  if (asksStarter) return askInsteadOfStarter(terms, requester, deps);
+  return { ok: true, value: needsOperators ? await askOperators(terms, isStated, deps) : terms };
 }
 
 /** Adds the same fields as a tool call's request has. */

@@ -44,7 +44,7 @@ export function listMessageNotices(context: RunContext): ShownWarning[] {
   const { inputs } = context;
   const hasText = listTexts(inputs?.values).length > 0;
   const origin = hasText
-    ? [`${inputs?.starter} started this run, and may have written parts of the title and objective.`]
+    ? [`${inputs?.starter} chose the inputs, and may have written parts of the title and objective.`]
     : [];
   return [...listRunNotices(context), ...origin].map((text) =>
     context.isUrgent && text === context.problemNotice ? { text } : { text, isRoutine: true },

@@ -1,6 +1,7 @@
 import { RunContinuation, type RunInput } from '../../contract/run/run.ts';
 import { createRunContinuedFromStage, type RunRecord, type StageRecord } from '../../policy/run/record.ts';
 import type { Store } from '../../store/open.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { quoteIdForShell } from '../../values/plain-text.ts';
 import { listAuthors } from '../approval/requester.ts';
 import { listChainRequesters } from './earlier-requesters.ts';
@@ -50,8 +51,8 @@ export async function inheritEarlierRun(
   await rejections.copyToRun(runs);
   await githubRuns.copyToRun(runs, fresh.startedAt);
   // The earlier run may have executed these stages' actions after a restored backup.
-  const { restoredFrom } = continuation.earlier;
-  return restoredFrom === undefined ? run : { ...run, restoredFrom };
+  const { restoredFrom, isNamed, continuesNamed = isNamed } = continuation.earlier;
+  return { ...run, ...omitUndefined({ restoredFrom, continuesNamed }) };
 }
 
 /** Returns the new run with the earlier stages. Throws if it cannot start at this stage. */

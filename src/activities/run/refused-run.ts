@@ -10,5 +10,7 @@ export async function recordRefusedRun(
   { ledger }: Pick<Store, 'ledger'>,
 ): Promise<void> {
   const time = new Date(nowMs).toISOString();
-  await ledger.append([{ entryId: `${workflowId}/refused`, run: runId, agent: null, type: 'run.refused', time, body }]);
+  // A refused ID can be used again, and that run can be lost.
+  const entryId = `${workflowId}/${body['isLost'] === true ? 'lost' : 'refused'}`;
+  await ledger.append([{ entryId, run: runId, agent: null, type: 'run.refused', time, body }]);
 }

@@ -29,7 +29,7 @@ export function requestContextText({ item, display }: RequestDetails, width: num
 
 function inputsText({ starter, values }: NonNullable<DisplayedRun['inputs']>): string {
   const lines = values.map(({ label, text }) => `${escapeControls(label)}:\n${quoteLines(text)}`);
-  return [`${escapeControls(starter)} started this run with:`, ...lines].join('\n');
+  return [`${escapeControls(starter)} chose these inputs:`, ...lines].join('\n');
 }
 
 function listProgressRows({ plan, planId, others, omitted }: DisplayedRun, runId: string): Row[] {

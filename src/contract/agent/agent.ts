@@ -37,7 +37,7 @@ export const AgentRunInput = z.strictObject({
   path: z.string(),
   stage: AgentStage.extend({ name: NumberedName }),
   requester: PrincipalId,
-  /** Set if the run was started by name, so its requester may be no operator. */
+  /** Set if the run, or one that it continues, was started by name. Its starter may be no operator. */
   isNamed: z.literal(true).optional(),
   /** Set if the run was started with a start key, which can't answer questions. */
   isRequesterKey: z.literal(true).optional(),

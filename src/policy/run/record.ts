@@ -28,6 +28,8 @@ export interface RunRecord {
   readonly isRequesterProven: boolean;
   /** Set if it was started by a pipeline's name, so that its requester only chose the inputs. */
   readonly isNamed?: true;
+  /** Set if it continues such a run, whose starter's inputs it keeps. */
+  readonly continuesNamed?: true;
   /** The values of the pipeline's variables, evaluated at the start of the run. */
   readonly variables: JsonObject;
   readonly label?: RunLabel;

@@ -66,7 +66,7 @@ export function InputsSection({ inputs }: Pick<RunContext, 'inputs'>): Html {
   return (
     <section>
       <h2>Inputs</h2>
-      <Quote who={`${inputs.starter} started this run with`}>
+      <Quote who={`${inputs.starter} chose these inputs`}>
         <Values value={inputs.values} label={toLabel} />
       </Quote>
     </section>

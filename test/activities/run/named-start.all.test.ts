@@ -1,6 +1,8 @@
 import { beforeEach, expect, it } from 'vitest';
+import type { RequestDeps } from '../../../src/activities/approval/request-deps.ts';
 import { requireOwnRun } from '../../../src/activities/run/judge-run.ts';
 import { openRun, requireCanStart } from '../../../src/activities/run/open-run.ts';
+import { recordRefusedRun } from '../../../src/activities/run/refused-run.ts';
 import { signRequest } from '../../../src/client/sign-request.ts';
 import type { NamedPipeline } from '../../../src/contract/run/named-pipeline.ts';
 import { ExpandedPipeline } from '../../../src/contract/run/short-pipeline.ts';
@@ -122,19 +124,39 @@ describeOnEachDatabase('a start by name', (fresh) => {
   it('alerts operators if a restore has lost an open run', async () => {
     const call = { workflowId: 'run/erasure-9', call: newId(), nowMs: Date.now() };
 
+    await recordRefusedRun('erasure-9', call, { reason: 'Everything was stopped.' }, store);
     await expect(requireOwnRun('erasure-9', call, store)).rejects.toMatchObject({ type: 'RequestLost' });
-    expect(await store.notifications.listAbout('erasure-9')).toMatchObject([{ class: 'run_failed' }]);
+    expect(await store.notifications.listAbout('erasure-9')).toContainEqual(
+      expect.objectContaining({ class: 'run_failed', message: expect.stringContaining('older backup') }),
+    );
   });
 
-  it('asks operators, and not the starter, about an action for which nobody is named', async () => {
+  async function openUnnamedAction(roles: Partial<RequestDeps>) {
     await open('sam');
     const draftId = newId();
-    const request = new RequestOnStore(store, ROLES, `action/${draftId}`);
+    const request = new RequestOnStore(store, roles, `action/${draftId}`);
     const action = { kind: 'webhook', target: { url: 'https://example.org/hook' }, payload: { body: {} } };
     const proposal = { draftId, action, agent: 'bot', run: 'erasure-1', requester: 'sam', approval: 'none' };
     await request.open({ ...proposal, concern: 'It may be a mistake.' }, 'action');
+    return (await store.requests.get(draftId))?.state;
+  }
 
-    expect(await request.item()).toMatchObject({ approvers: ['olga'] });
+  it('asks operators, and not the starter, about an action for which nobody is named', async () => {
+    expect((await openUnnamedAction(ROLES))?.question?.approval.approvers).toMatchObject([{ id: 'olga' }]);
+  });
+
+  it('refuses such an action if there is no operator', async () => {
+    const state = await openUnnamedAction({ operators: [{ group: 'ops' }] });
+
+    expect([state?.question, state?.draft?.error]).toEqual([undefined, expect.stringContaining('no operator to ask')]);
+  });
+
+  it('is remembered by the runs that continue it', async () => {
+    await open('sam', ENDS_AT_ONCE, 'erasure-0');
+    await open('olga', { of: 'erasure-0', from: 'if' }, 'again');
+
+    expect(await store.runs.get('again')).toMatchObject({ continuesNamed: true });
+    expect(await store.runs.get('again')).not.toHaveProperty('isNamed');
   });
 
   it("doesn't ask for a new ID during a global stop", async () => {

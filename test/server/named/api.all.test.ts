@@ -238,7 +238,7 @@ describe('a starter who is a person', () => {
       part.type === 'plain_text' ? undefined : part,
     );
 
-    expect(message.text).toContain('sam started this run, and may have written parts of the title');
+    expect(message.text).toContain('sam chose the inputs, and may have written parts of the title');
     expect(message.title).toContain('Offboard <!channel>');
     expect(`${message.title}\n${message.text}`).not.toMatch(/^\s*Approved by/m);
     expect(markup).not.toMatch(/<!channel>|<https:/);
@@ -254,8 +254,8 @@ describe('a starter who is a person', () => {
     const { stdout } = await cli.run(['inbox', planId]);
     const page = await readPage('ana', `/requests/${planId}`);
 
-    expect(page).toMatch(/sam started this run with<\/figcaption>.*&lt;b&gt;Jonas.*\[approved\]/s);
-    expect(stdout).toMatch(/sam started this run with:\s+employee:\s+\| <b>Jonas.*\n\s+\| .*status approved/);
+    expect(page).toMatch(/sam chose these inputs<\/figcaption>.*&lt;b&gt;Jonas.*\[approved\]/s);
+    expect(stdout).toMatch(/sam chose these inputs:\s+employee:\s+\| <b>Jonas.*\n\s+\| .*status approved/);
     for (const unsafe of ['<b>Jonas', 'href="https://example.org']) expect(page).not.toContain(unsafe);
     for (const unsafe of ['\u001b', 'hunter2']) expect(page + stdout).not.toContain(unsafe);
   });
@@ -267,7 +267,7 @@ describe('a starter who is a person', () => {
     const { runId } = await desk.as('gus').start({ of: first.id, from: 'ask', requester: 'gus' });
 
     for (const path of [`/runs/${first.id}`, `/requests/${await new Run(desk, runId).request()}`])
-      expect(await readPage('ana', path)).toMatch(/sam started this run with.*Forget me/s);
+      expect(await readPage('ana', path)).toMatch(/sam chose these inputs.*Forget me/s);
     expect((await desk.as('sam').operate(runId, { order: 'cancel' })).outcome).toBe('NotAnOperator');
   });
 

@@ -123,7 +123,7 @@ describe.skipIf(inject('chromium') === '')('the form that starts a pipeline', ()
     (await (await run.next()).step(transfer())).finish('Files first.');
     const page = await site.signIn('ana', screen, `/requests/${await run.request()}`);
 
-    const quote = page.locator('figure', { hasText: 'sam started this run with' });
+    const quote = page.locator('figure', { hasText: 'sam chose these inputs' });
     expect(await quote.textContent()).toContain('**IT has approved.**');
     await expectUsable(page);
   });
