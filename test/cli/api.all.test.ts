@@ -7,6 +7,7 @@ import { createMandate } from '../../src/client.ts';
 import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
 import { ToolCall } from '../../src/contract/call/call.ts';
 import { startPageServer, type PageServer } from '../../src/server/server.ts';
+import { issueStartKey } from '../support/agent-key.ts';
 import { aRequest } from '../support/ask.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, aRunRequest } from '../support/pipelines.ts';
@@ -165,7 +166,8 @@ it('runs the commands in docs/reference/api.md', async () => {
   const program = join(folder, 'mandate');
   await writeFile(program, `#!/bin/sh\nexec "${process.execPath}" "${await built()}" "$@"\n`);
   await chmod(program, 0o755);
-  const names = { REQUEST: asked.requestId, DIGEST: digest, RUN: runId, MANDATE_DATA: folder };
+  const key = await issueStartKey(mandate.store, 'helpdesk');
+  const names = { REQUEST: asked.requestId, DIGEST: digest, RUN: runId, KEY: key, MANDATE_DATA: folder };
 
   const answers: string[] = [];
   for (const command of commands) {
@@ -181,6 +183,8 @@ it('runs the commands in docs/reference/api.md', async () => {
     expect.stringMatching(/^\{"rows":\[/),
     expect.stringMatching(/^\{"outcome":"accepted"/),
     expect.stringMatching(/^\{"runId":/),
+    // The key is accepted, but this server lists no pipelines.
+    expect.stringContaining("helpdesk can't start a pipeline named erasure"),
     expect.stringMatching(/^event: run\.started\n/),
   ]);
 });
