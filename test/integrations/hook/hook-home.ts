@@ -30,7 +30,8 @@ export class HookHome {
     for (const folder of clientFolders) mkdirSync(this.path(`home/${folder}`), { recursive: true });
     this.git('init', '--quiet', this.project);
     onTestFinished(async () => {
-      if (existsSync(this.path('data/judge'))) await this.mandate(['dev', '--stop']);
+      // A test may have moved the project.
+      if (existsSync(this.path('data/judge'))) await this.mandate(['dev', '--stop'], { cwd: '.' });
       rmSync(this.root, { recursive: true, force: true, maxRetries: 3 });
     });
   }
