@@ -7,6 +7,7 @@ import type { AgentRecord } from '../../policy/agent/record.ts';
 import { groupBySession, keepsResultsOf, toKeptRead } from '../../policy/plan/kept-reads.ts';
 import { isReadingDue } from '../../policy/plan/recheck.ts';
 import type { RecheckObstacle } from '../../policy/plan/state.ts';
+import type { ReadPair } from '../../policy/read-diff/describe-changes.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toSafeText } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
@@ -26,8 +27,6 @@ interface Reader {
   readonly agent: AgentRecord;
   readonly signal: AbortSignal;
 }
-
-export type ReadPair = readonly [before: KeptRead, now: KeptRead];
 
 /** Repeats reads under the current rules. Returns them in their order, or why one of them has to wait. */
 export async function readAgain(

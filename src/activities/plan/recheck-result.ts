@@ -19,8 +19,8 @@ export async function takeRecheckResult(
   deps: RequestDeps,
 ): Promise<TurnResult> {
   const { store } = deps;
-  const reply = readTurnResult('EXECUTE', end);
   if (isPlanKept(before)) return { isKept: true };
+  const reply = readTurnResult('EXECUTE', end);
   const { output = '' } = reply;
   // A model that was cut off or filtered returns nothing.
   const isSilent = typeof output === 'string' && output.trim() === '';

@@ -15,7 +15,7 @@ const SHRINKING = 0.8;
 const NOT_SHOWN = 'NOT SHOWN. Read it again.';
 const NOT_CHECKED = 'NOT CHECKED.';
 
-type ReadPair = readonly [before: KeptRead, now: KeptRead];
+export type ReadPair = readonly [before: KeptRead, now: KeptRead];
 
 interface Entry {
   readonly tool: string;
