@@ -40,8 +40,11 @@ export function scriptedReply(messages: Message[]): Reply {
     .filter(({ source }) => !removed.some((line) => line.includes(JSON.stringify(source))));
   // The first plan forgets that a new supplier has no folder yet.
   const steps = moves.flatMap((move): Call[] => {
-    const step: Call = ['files__move_file', move];
-    return failures > 0 ? [['files__create_directory', { path: posix.dirname(move.destination) }], step] : [step];
+    const path = posix.dirname(move.destination);
+    const filing = `Files ${posix.basename(move.source)} under its supplier, ${path}.`;
+    const step: Call = ['files__move_file', { ...move, note_for_approver: filing }];
+    const creating = `Makes sure that ${path} has a folder for its invoice.`;
+    return failures > 0 ? [['files__create_directory', { path, note_for_approver: creating }], step] : [step];
   });
   const callsMade = afterListing.length - files.length;
 
