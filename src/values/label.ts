@@ -1,3 +1,6 @@
+const ACRONYM =
+  /(?<=^| )(api|cpu|crm|csv|db|dns|html|https?|id|ip|json|mr|pdf|pr|sha|sku|sms|ssh|uri|url|uuid|vm|xml|yaml)(s?)(?= |$)/gi;
+
 /** Returns `Paid with` for `paidWith` and `paid_with`. Other names stay as they are. */
 export function toLabel(name: string): string {
   if (!/^[a-z][a-z\d]*(?:_[a-z\d]+|[A-Z][a-z\d]+)*$/.test(name)) return name;
@@ -18,5 +21,10 @@ export function nameToolInWords(tool: string, amount?: string): string {
   // Notion's tools have names such as `API-post-page`.
   const [, hyphenated] = /^(?:API-)?([a-z\d]+(?:-[a-z\d]+)+)$/.exec(label) ?? [];
   const words = hyphenated === undefined ? label : toLabel(hyphenated.replaceAll('-', '_'));
-  return [words, amount, server && `in ${server}`].filter((part) => part !== undefined).join(' ');
+  return [capitalizeAcronyms(words), amount, server && `in ${server}`].filter((part) => part !== undefined).join(' ');
+}
+
+/** Returns `Merge PRs` for `Merge prs`. `toLabel` knows fewer, because stored titles are found by rendering them again. */
+export function capitalizeAcronyms(words: string): string {
+  return words.replace(ACRONYM, (_, acronym: string, plural: string) => acronym.toUpperCase() + plural);
 }

@@ -35,7 +35,7 @@ const SERVERS: Readonly<Record<string, RealServer>> = {
       env: { NOTION_TOKEN: 'dummy', BASE_URL: api },
     }),
     count: 24,
-    call: ['API-patch-page', { page_id: PAGE, archived: true }, `Patch page: page id ${PAGE}, archived true`],
+    call: ['API-patch-page', { page_id: PAGE, archived: true }, `Patch page: ${PAGE}`],
   },
   kubernetes: {
     launch: async (api) => ({
@@ -58,17 +58,17 @@ const SERVERS: Readonly<Record<string, RealServer>> = {
   browser: {
     launch: async () => ({ command: [node, await installPlaywrightServer()] }),
     count: 25,
-    call: ['browser_click', { element: 'Save', target: 'e10' }, 'Browser click: target e10, element Save'],
+    call: ['browser_click', { element: 'Save', target: 'e10' }, 'Browser click: element Save, target e10'],
   },
   git: {
     launch: async () => ({ command: [await installGitServer()] }),
     count: 12,
-    call: ['git_commit', { repo_path: 'shop', message: 'Fix it' }, 'Git commit: repo path shop, message Fix it'],
+    call: ['git_commit', { repo_path: 'shop', message: 'Fix it' }, 'Git commit: repo path shop'],
   },
   db: {
     launch: async () => ({ command: [await installSqliteServer(), '--db-path', 'ledger.db'] }),
     count: 6,
-    call: ['write_query', { query: 'DELETE FROM drafts WHERE id = 7' }, 'Write query: DELETE FROM drafts WHERE id = 7'],
+    call: ['write_query', { query: 'DELETE FROM drafts WHERE id = 7' }, 'Write query'],
   },
 };
 

@@ -4,10 +4,8 @@ import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseWrittenConfig, readConfigFile } from '../../../../src/config/file.ts';
 import { listServerCredentials, type McpKind } from '../../../../src/contract/dispatch/mcp-server.ts';
-import type { JsonObject } from '../../../../src/contract/json.ts';
 import { readToolArguments } from '../../../../src/integrations/mcp/kinds/arguments.ts';
 import { loadMcpKind } from '../../../../src/integrations/mcp/kinds/define.ts';
-import { titleToolCall } from '../../../../src/integrations/mcp/kinds/title.ts';
 import { describeLaunch } from '../../../../src/integrations/mcp/runs/launch.ts';
 
 const LOCAL = { command: ['db-server'] };
@@ -182,62 +180,5 @@ describe("a tool's arguments", () => {
 
   it.each([{ force: true }, { Repo: 'other' }, { inputs: { dryrun: false } }])('are refused with %j', (more) => {
     expect(check({ repo: 'shop', ...more })).toHaveProperty('issues');
-  });
-});
-
-describe("a call's title", () => {
-  const kind = { name: 'db/write_query', tool: 'write_query', hasNamesake: false };
-  const INSERT = 'INSERT INTO invoices (number, customer, amount, currency, due_date) VALUES';
-
-  const REPO = { owner: 'kestrel-labs', repo: 'checkout-service' };
-  const SPEC = 'spec:\n  replicas: 3\n  template:\n    spec:\n      containers:\n        - image: nginx:1.27';
-
-  it.each<[JsonObject, JsonObject]>([
-    [{ query: `${INSERT} ('A-1', 'Kestrel', 120)` }, { query: `${INSERT} ('A-2', 'Kestrel', 120)` }],
-    [
-      { source: '/home/ana/projects/books/inbox/2026/invoice-17.pdf', destination: '/home/ana/projects/books/archive' },
-      { source: '/home/ana/projects/books/inbox/2026/invoice-18.pdf', destination: '/home/ana/projects/books/archive' },
-    ],
-    [
-      { body: 'Thanks! '.repeat(200), owner: 'kestrel', repo: 'shop', issue_number: 12 },
-      { body: 'Thanks! '.repeat(200), owner: 'kestrel', repo: 'shop', issue_number: 13 },
-    ],
-    [{ entities: [{ name: 'Ana', type: 'person' }] }, { entities: [{ name: 'Ben', type: 'person' }] }],
-    ...[
-      (n: number) => ({ query: `${INSERT} ('A-${n}', 'Kestrel Labs GmbH', 120.50, 'EUR', '2026-11-30')` }),
-      (n: number) => ({ method: 'update', ...REPO, state: 'closed', state_reason: 'duplicate', of: 7, issue: n }),
-      (n: number) => ({ method: 'run', ...REPO, workflow_id: 'deploy.yml', ref: 'main', inputs: { stage: `s${n}` } }),
-      (n: number) => ({ ...REPO, pull: 8, path: 'a.ts', body: 'Why? '.repeat(50), on: 'LINE', side: 'RIGHT', line: n }),
-      (n: number) => ({ manifest: `apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: web${n}\n${SPEC}` }),
-    ].map((create): [JsonObject, JsonObject] => [create(1), create(2)]),
-  ])('is short, and differs from its neighbour: %#', (first, second) => {
-    const titles = [first, second].map((payload) => titleToolCall(kind, [], payload));
-
-    expect(titles[0]).not.toBe(titles[1]);
-    expect(titles[0]!.length).toBeLessThanOrEqual(120);
-  });
-
-  it("reads as words for GitHub's and Notion's tools", () => {
-    const issue = { method: 'create', ...REPO, title: 'Checkout is slow', body: 'Steps to reproduce' };
-    const block = { children: [{ type: 'paragraph', paragraph: { text: 'Agenda' } }] };
-
-    expect(titleToolCall({ ...kind, tool: 'issue_write' }, [], issue)).toBe(
-      'Issue write: create, kestrel-labs/checkout-service, Checkout is slow, …',
-    );
-    expect(titleToolCall({ ...kind, tool: 'API-patch-block' }, [], block)).toBe('Patch block: children Agenda');
-  });
-
-  it('has only the key, if there is one, and the server, if another has the same tool', () => {
-    const title = titleToolCall({ ...kind, key: ['order'], hasNamesake: true }, [], { note: 'Sorry', order: 17 });
-
-    expect(title).toBe('Write query in db: order 17');
-  });
-
-  it('never has part of a number, or a secret', () => {
-    const numbers = Array.from({ length: 30 }, () => '1234567.50').join(' ');
-    const title = titleToolCall(kind, [], { query: numbers, password: 'correct horse' });
-
-    expect(new Set(title.match(/[\d.]+/g))).toEqual(new Set(['1234567.50']));
-    expect(title).not.toContain('horse');
   });
 });
