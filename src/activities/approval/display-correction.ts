@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { diffArrays } from 'diff';
 import type { DisplayedCorrection } from '../../contract/approval/request-display.ts';
 import type { ShownArgument } from '../../contract/call/shown-call.ts';
 import type { Audience } from '../../judge/display/show-call.ts';
@@ -9,6 +8,7 @@ import { isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import { readCallToShow } from '../../policy/call/call-to-show.ts';
 import { resembles } from '../../policy/call/match-correction.ts';
 import { readGuidance } from '../../policy/call/sent-back.ts';
+import { formatChangedLines } from '../../policy/review/changed-lines.ts';
 import { valuesText } from '../../policy/review/values-text.ts';
 import { showCalls } from '../../rules/display/show-calls.ts';
 import type { Store } from '../../store/open.ts';
@@ -16,7 +16,6 @@ import { findSentBack } from './sent-back-calls.ts';
 
 // Comparing hundreds of long texts takes seconds.
 const MAX_CHANGES = 30;
-const MAX_EDITED_LINES = 200;
 
 /** Compares a call with the draft that was sent back, for the terminal. */
 export async function displayCorrection(
@@ -71,13 +70,5 @@ function compare(old: ShownArgument | undefined, now: ShownArgument | undefined)
     if (row?.value === undefined) return [];
     return (looksSame || typeof row.value === 'object' ? valuesText(row.value) : row.text).split('\n');
   };
-  const [was, is] = [toLines(old), toLines(now)];
-  const parts = diffArrays(was, is, { maxEditLength: MAX_EDITED_LINES }) ?? [
-    { value: was, added: false, removed: true },
-    { value: is, added: true, removed: false },
-  ];
-  return parts
-    .filter(({ added, removed }) => added || removed)
-    .flatMap(({ value, added }) => value.map((line) => `${added ? '+' : '-'} ${line}`))
-    .join('\n');
+  return formatChangedLines(toLines(old), toLines(now));
 }

@@ -8,21 +8,26 @@ import type { RequestDetails } from './request-view.ts';
 
 type Row = readonly [string, string | undefined];
 
-/** Formats what led to a request: its run, or the draft that it corrects. */
-export function requestContextText({ item, display }: RequestDetails, width: number): string {
+type Part = 'notices' | 'background';
+
+/** Formats what led to a request: its run, or the draft that it corrects. A plan's steps go between the two parts. */
+export function requestContextText({ item, display }: RequestDetails, width: number, only?: Part): string {
   const { run, correction, plan, runNames = [] } = display ?? {};
   const name = runNames[0]?.name;
   // An exact plan's list has the objective.
   const objective = plan === undefined ? run?.objective : undefined;
-  const rows: Row[] = [
+  const notices: Row[] = [
     [run?.isUrgent === false ? 'note' : 'warning', run?.notices.map(escapeControls).join('\n')],
     ['problems', labelledValuesText(run?.problems ?? [])],
+  ];
+  const background: Row[] = [
     ['part of', name && escapeControls(name)],
     ['objective', objective && !name?.endsWith(objective) ? quoteLines(objective) : undefined],
     ['inputs', run?.inputs && inputsText(run.inputs)],
     ...(run === undefined ? [] : listProgressRows(run, item.runId ?? '')),
     ...(correction === undefined ? [] : listCorrectionRows(correction)),
   ];
+  const rows = only === undefined ? [...notices, ...background] : { notices, background }[only];
   const filled = rows.filter(([, text]) => text);
   return filled.length === 0 ? '' : formatFields(filled, width);
 }

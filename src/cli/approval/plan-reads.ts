@@ -27,12 +27,6 @@ const MAX_BRIEF_CHANGES = 2_000;
 
 const ELSEWHERE = 'Open the plan in the web UI, or connect with MANDATE_URL.';
 
-/** What surrounds a plan's steps in the terminal. */
-export interface BriefReads {
-  readonly beforeSteps: string;
-  readonly afterSteps: string;
-}
-
 /** Reads never pass through Temporal, whose history would keep them. */
 async function fetchReads(requestId: string, config: Config, as?: string): Promise<ShownReads | undefined> {
   const api = getApiAccessRequiringToken(config);
@@ -74,7 +68,7 @@ export async function printReads(requestId: string, as: string | undefined, json
 }
 
 /** Never throws, because the plan can be shown and decided without its reads. */
-export async function fetchBriefReads(item: InboxItem, config: Config, as?: string): Promise<BriefReads | undefined> {
+export async function fetchBriefReads(item: InboxItem, config: Config, as?: string): Promise<string | undefined> {
   const stored = readRequestedPlan(item)?.reads;
   const isErased = item.kind === 'plan' && Object.keys(item.action.payload).length === 0;
   if (stored === undefined && !isErased) return undefined;
@@ -85,10 +79,10 @@ export async function fetchBriefReads(item: InboxItem, config: Config, as?: stri
 
   const withheld = formatIntroduction({ ...stored, access: 'restricted', reads: [], changes: [], rechecks: [] });
   const advice = fitText('', `This terminal can't show them. Open the plan in the web UI, or see why with: ${command}`);
-  return { beforeSteps: '', afterSteps: stored.count === 0 ? withheld : `${withheld}\n${advice}` };
+  return stored.count === 0 ? withheld : `${withheld}\n${advice}`;
 }
 
-function formatBriefly(shown: ShownReads, command: string): BriefReads {
+function formatBriefly(shown: ShownReads, command: string): string {
   const { reads } = shown;
   const formatStart = (changes: readonly ShownChange[]): string => {
     const whole = changes.map(formatInFull).join('\n');
@@ -101,7 +95,7 @@ function formatBriefly(shown: ShownReads, command: string): BriefReads {
     reads.length > MAX_BRIEF_READS && `  and ${countText(reads.length - MAX_BRIEF_READS, 'more read')}`,
     reads.length > 0 && fitText('', `See the results with: ${command}`),
   ];
-  return { beforeSteps: formatChanges(shown, formatStart), afterSteps: lines.filter(Boolean).join('\n') };
+  return joinParts([formatChanges(shown, formatStart), lines.filter(Boolean).join('\n')]);
 }
 
 function formatIntroduction(shown: ShownReads): string {

@@ -4,7 +4,7 @@ import { TOOL_CALL } from '../../contract/call/call.ts';
 import { parseReversibility, getReversibility, type Reversibility } from '../../contract/dispatch/kinds.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
-import { cannotBeUndone } from '../plan/step-undo.ts';
+import { cannotBeUndone, IRREVERSIBLE_MARK, UNKNOWN_UNDO_MARK } from '../plan/step-undo.ts';
 
 type Asked = Pick<InboxItem, 'action' | 'context' | 'irreversible' | 'requestId' | 'workflowId'>;
 
@@ -47,5 +47,5 @@ export const UNDO_UNKNOWN = "Mandate doesn't know whether this can be undone.";
 
 /** Returns the badge of an action that is treated as irreversible. */
 export function labelFinality(undo: Reversibility | undefined): string {
-  return undo?.isUnknown ? 'May be permanent' : 'Cannot be undone';
+  return undo?.isUnknown ? UNKNOWN_UNDO_MARK : IRREVERSIBLE_MARK;
 }

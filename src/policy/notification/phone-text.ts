@@ -75,13 +75,9 @@ export function phoneText(
 function listKindLines(request: MessageRequest): (string | undefined)[] {
   const { shownPlan, shownCall, kind } = request;
   if (shownPlan === undefined) return [formatLine('Action: ', shownCall?.toolName ?? nameToolInWords(kind), MAX_NAME)];
-  const { kinds, undoNote } = summarizeDisplayedPlan(shownPlan, request);
+  const { kinds } = summarizeDisplayedPlan(shownPlan, request);
   const more = kinds.length > MAX_KINDS ? `- ${countText(kinds.length - MAX_KINDS, 'more kind')} of action` : undefined;
-  return [
-    ...kinds.slice(0, MAX_KINDS).map((each) => formatLine('- ', formatKindCount(each), MAX_KIND_LINE)),
-    more,
-    undoNote,
-  ];
+  return [...kinds.slice(0, MAX_KINDS).map((each) => formatLine('- ', formatKindCount(each), MAX_KIND_LINE)), more];
 }
 
 function describeUndo(request: MessageRequest): string | undefined {

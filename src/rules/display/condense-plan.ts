@@ -7,6 +7,8 @@ import type { StepDetails, StepNote, StepRow } from './step-details.ts';
 const MIN_SHARING = 3;
 // With fewer steps, one that differs from the others is no surprise.
 const MIN_FOR_OUTLIER = 6;
+// A longer reason is only in the step's row.
+const MAX_FLAG = 50;
 
 export interface SharedDetails extends StepDetails {
   readonly heading: string;
@@ -79,7 +81,7 @@ function findSame(step: Step, common: StepDetails): Detail[] {
 
 /**
  * Returns the values that the titles show. A title is free text, so `scope: user` is in "Delete user ana" by chance. A
- * field only counts if each step's title has its value, and another title of the kind doesn't.
+ * field only counts if each step's title has its value, and the values differ. All steps of a kind keep the same rows.
  */
 function findInTitles(steps: readonly Step[]): StepRow[] {
   if (steps.length < MIN_SHARING) return [];
@@ -89,10 +91,9 @@ function findInTitles(steps: readonly Step[]): StepRow[] {
   );
   return fields
     .filter((field) => field.length === steps.length && field.every(({ step, text }) => hasWords(step.title, text)))
-    .flat()
-    .filter(({ text }) => steps.some(({ title }) => !hasWords(title, text)))
-    .filter(({ step, row, text }) => isPlain(row, text) && !isInOtherValue(row, text, step))
-    .map(({ row }) => row);
+    .filter((field) => field.every(({ text }) => steps.some(({ title }) => !hasWords(title, text))))
+    .filter((field) => field.every(({ step, row, text }) => isPlain(row, text) && !isInOtherValue(row, text, step)))
+    .flatMap((field) => field.map(({ row }) => row));
 }
 
 /** A title has no link and no old value, and doesn't reveal look-alike letters as a target's row does. */
@@ -116,10 +117,10 @@ function hasWords(title: string, text: string): boolean {
   return false;
 }
 
-/** Returns the summary's flags for each step that is the only one of its kind with another value. */
+/** Returns the labels of the values in which a step is the only one of its kind to differ. */
 function findOutliers(steps: readonly Step[]): Map<Step, string[]> {
-  const flags = new Map<Step, string[]>();
-  if (steps.length < MIN_FOR_OUTLIER) return flags;
+  const outliers = new Map<Step, string[]>();
+  if (steps.length < MIN_FOR_OUTLIER) return outliers;
   const labels = new Map(steps.flatMap(({ values }) => values.map(({ path = '', label }) => [path, label] as const)));
   for (const [path, label] of labels) {
     const variants = groupBy(steps, ({ values }) =>
@@ -129,12 +130,12 @@ function findOutliers(steps: readonly Step[]): Map<Step, string[]> {
         .join(),
     );
     const [only] = (variants.length === 2 && variants.find(({ length }) => length === 1)) || [];
-    if (only !== undefined) flags.set(only, [...(flags.get(only) ?? []), `Different “${label}”`]);
+    if (only !== undefined) outliers.set(only, [...(outliers.get(only) ?? []), label]);
   }
-  return flags;
+  return outliers;
 }
 
-function markRepeated<Shown extends Step>(step: Shown, repeated: ReadonlySet<Detail>, outlierFlags: string[]): Shown {
+function markRepeated<Shown extends Step>(step: Shown, repeated: ReadonlySet<Detail>, differing: string[]): Shown {
   const mark = <Item extends Detail>(items: readonly Item[]): Item[] =>
     items.map((item) => (repeated.has(item) ? { ...item, isRepeated: true } : item));
   const { values, added, facts, notes, traits } = step;
@@ -142,8 +143,10 @@ function markRepeated<Shown extends Step>(step: Shown, repeated: ReadonlySet<Det
   const isPointedOut = notes.some(({ about }) => about === 'asks') || step.marks.includes(ATTENTION_MARK);
   const reasons = notes
     .filter((note) => note.about === 'why' && !repeated.has(note) && !isPointedOut)
-    .map(({ text }) => text.replace(/\.$/, ''));
-  const flags = [...traits.flags, ...reasons, ...outlierFlags];
+    .map(({ text }) => (text.length > MAX_FLAG ? 'Flagged by the rules' : text.replace(/\.$/, '')));
+  const names = new Intl.ListFormat('en-GB').format(differing.map((label) => `“${label}”`));
+  const outlierFlag = names.length > MAX_FLAG ? 'Different values' : `Different ${names}`;
+  const flags = [...traits.flags, ...reasons, ...(differing.length === 0 ? [] : [outlierFlag])];
   return {
     ...step,
     values: mark(values),

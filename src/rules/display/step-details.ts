@@ -1,14 +1,19 @@
 import type { PlanStep } from '../../contract/agent/exact-plan.ts';
 import type { StepTraits } from '../../contract/approval/request-display.ts';
-import type { JsonObject } from '../../contract/json.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
 import { listArgumentRows, listFactRows, type ShownValue } from '../../judge/display/shown-values.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import { findCurrency, formatField, readPath, type CallValues } from '../../judge/show.ts';
 import { mayBeConverted } from '../../policy/approval/ruled-request.ts';
 import { labelActionAdjustments } from '../../policy/approval/shown-adjustments.ts';
 import { toRuleInput } from '../../policy/dispatch/ruling.ts';
+import { valuesText } from '../../policy/review/values-text.ts';
 import { toLabel } from '../../values/label.ts';
 import { toDecimal } from '../../values/money.ts';
+import { ownValue } from '../../values/own-value.ts';
+
+// About two lines.
+const MAX_SIDE_BY_SIDE = 160;
 
 export interface Repeatable {
   /** Set if the step's title or the details that its kind shares already say it. A plan's list leaves it out. */
@@ -23,6 +28,16 @@ export interface StepNote extends Repeatable {
 
 export type StepRow = ShownValue & Repeatable;
 
+export interface PreviousRow extends StepRow {
+  /** Set if the old and the new value are too long to compare by eye. */
+  readonly change?: { readonly was: string; readonly willBe: string };
+}
+
+/** A warning and the agent's sentence come before a step's values. */
+export function isLeadingNote({ about }: StepNote): boolean {
+  return about === 'warning' || about === 'resembles' || about === 'reason';
+}
+
 /** What a step's own request would show. */
 export interface StepDetails {
   readonly values: readonly StepRow[];
@@ -30,7 +45,7 @@ export interface StepDetails {
   readonly added: readonly StepRow[];
   readonly facts: readonly StepRow[];
   /** The values that were different in the plan that it's compared with. */
-  readonly previous: readonly StepRow[];
+  readonly previous: readonly PreviousRow[];
   readonly notes: readonly StepNote[];
 }
 
@@ -82,14 +97,23 @@ function listPreviousRows(
   show: readonly ShowField[],
   { input, context }: { readonly input: JsonObject; readonly context: JsonObject },
   zone: string | undefined,
-): ShownValue[] {
-  return Object.entries(was).flatMap(([name, value]): ShownValue[] => {
+): PreviousRow[] {
+  return Object.entries(was).flatMap(([name, value]): PreviousRow[] => {
     const path = `input.${name}`;
     if (value === null) return [{ label: toLabel(name), path, value, text: 'not set' }];
+    const change = findTextChange(value, ownValue(action.payload, name));
+    if (change !== undefined) return [{ label: toLabel(name), path, value, change }];
     // The old value is in the agent's unit, which a schema may convert before the rules format it.
     const isConverted = ruling !== undefined && mayBeConverted({ action, converted: ruling.converted }, [name]);
     const formats = show.filter((field) => field.path === path && !isConverted);
     const rows = listArgumentRows({ input: { ...input, ...was }, context }, formats, { zone });
     return rows.filter((row) => row.path === path).map(({ was: _fact, ...row }) => row);
   });
+}
+
+function findTextChange(old: Json, now: Json | undefined): PreviousRow['change'] {
+  if (now === undefined || typeof old !== typeof now) return undefined;
+  const toText = (value: Json): string => (typeof value === 'string' ? value : valuesText(value));
+  const [was, willBe] = [toText(old), toText(now)];
+  return Math.min(was.length, willBe.length) > MAX_SIDE_BY_SIDE ? { was, willBe } : undefined;
 }

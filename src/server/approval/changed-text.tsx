@@ -59,7 +59,7 @@ function markItems(was: string, willBe: string): Html[] | undefined {
 }
 
 /** Compares whole words, so that a link or an amount is never shown in pieces. */
-function markPassages(was: string, willBe: string): Html[] | undefined {
+export function markPassages(was: string, willBe: string): Html[] | undefined {
   if (was === '' || willBe === '' || (!isLongValue(was) && !isLongValue(willBe))) return undefined;
   const split = (text: string): string[] => text.split(/(?<=[ \n。])(?![ \r\n])/);
   return diffArrays(split(was), split(willBe), { maxEditLength: MOST_MARKS })?.map((part, index, parts) => {

@@ -106,7 +106,7 @@ export function ConfirmIrreversibleActionPage({
         </h1>
         <Warnings item={item} warnings={warnings} />
         <EarlierProblems job={job} />
-        {plan !== undefined && <PlanSummary steps={plan.steps} skip={plan.skip} hasFlags={false} />}
+        {plan !== undefined && <PlanSummary plan={plan} skip={plan.skip} hasFlags={false} />}
         <p>
           {escapeMisleadingCharacters(
             plan === undefined

@@ -7,6 +7,8 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 const BACKGROUND = { lines: 24, characters: 1_600 };
 // Approvers must see an ordinary email or ticket whole.
 const UNDER_REVIEW = { lines: 150, characters: 8_000 };
+// A plan's steps follow its explanation, and must still begin on the first screen.
+const LEAD_IN = { lines: 5, characters: 400 };
 const CHARACTERS_PER_LINE = 80;
 
 interface Props {
@@ -14,6 +16,8 @@ interface Props {
   readonly show?: ((text: string) => Html) | undefined;
   /** Whether the text is part of the action, and not just about it. */
   readonly isUnderReview?: boolean;
+  /** Whether the text comes before something that matters more. */
+  readonly isLeadIn?: boolean | undefined;
   /** Replaces the plain text, for example with its paragraphs. */
   readonly children?: Html;
 }
@@ -51,9 +55,11 @@ export function CollapsibleText({
   text,
   show = escapeMisleadingCharacters,
   isUnderReview,
+  isLeadIn = false,
   children = show(text),
 }: Props): Html {
-  const limit = isUnderReview === true ? UNDER_REVIEW : BACKGROUND;
+  const backgroundLimit = isLeadIn ? LEAD_IN : BACKGROUND;
+  const limit = isUnderReview === true ? UNDER_REVIEW : backgroundLimit;
   const lines = text.split('\n');
   const height = lines.reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / CHARACTERS_PER_LINE)), 0);
   if (height <= limit.lines && text.length <= limit.characters) return <>{children}</>;
@@ -61,13 +67,13 @@ export function CollapsibleText({
     lines.length > limit.lines
       ? `${lines.length.toLocaleString('en')} lines`
       : `${text.length.toLocaleString('en')} characters`;
-  return <ShowAll size={size}>{children}</ShowAll>;
+  return <ShowAll {...{ size, isLeadIn }}>{children}</ShowAll>;
 }
 
 /** Folds all but the start. The rest is part of the page, so that the browser's search finds it. */
-export function ShowAll({ size, children }: PropsWithChildren<{ size: string }>): Html {
+export function ShowAll({ size, isLeadIn, children }: PropsWithChildren<{ size: string; isLeadIn?: boolean }>): Html {
   return (
-    <div class="fold">
+    <div class={isLeadIn === true ? 'fold is-lead-in' : 'fold'}>
       <div class="fold-text">{children}</div>
       <details>
         <summary class="link">

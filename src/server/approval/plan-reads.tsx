@@ -20,8 +20,6 @@ import { layOutResults, PlainText } from './read-result.tsx';
 // Further ones share a single text, so that the page has a bounded number of elements.
 const MAX_LISTED = 100;
 const MAX_UNFOLDED_READS = 5;
-// About half of a phone's screen.
-const SHORT_CHANGES = { lines: 14, characters: 700 };
 
 /** Everything is folded with `details`, whose text the browser's search finds. */
 export function ReadsSection({ shown, heading = READS_HEADING }: { shown: ShownReads; heading?: string }): Html {
@@ -74,20 +72,18 @@ function Unlisted({ calls }: { calls: readonly (ShownRead | ShownChange)[] }): H
 /** For the plan that follows a withdrawn one. */
 export function EarlierChanges({ shown, followsWithdrawal }: { shown: ShownReads; followsWithdrawal: boolean }): Html {
   const isWithheld = followsWithdrawal && shown.access === 'restricted';
-  if (shown.changes.length === 0 && !isWithheld) return <></>;
+  if (isWithheld) return <p class="small">{RESTRICTED_CHANGES}</p>;
+  if (shown.changes.length === 0) return <></>;
   return (
-    <section class="reads">
-      <h2>{CHANGES_HEADING}</h2>
-      {isWithheld ? <p class="small">{RESTRICTED_CHANGES}</p> : <Differences changes={shown.changes} />}
-    </section>
+    <div class="reads">
+      <Differences changes={shown.changes} label={CHANGES_HEADING} />
+    </div>
   );
 }
 
-function Differences({ changes, isFolded = false }: { changes: readonly ShownChange[]; isFolded?: boolean }): Html {
-  const whole = changes.map(formatInFull).join('\n');
-  const isLong = whole.length > SHORT_CHANGES.characters || whole.split('\n').length > SHORT_CHANGES.lines;
+function Differences({ changes, label }: { changes: readonly ShownChange[]; label?: string }): Html {
   return (
-    <FoldIf when={isFolded || isLong} label={`Show the differences in ${countText(changes.length, 'read')}`}>
+    <Fold label={label ?? `Show the differences in ${countText(changes.length, 'read')}`}>
       {changes.slice(0, MAX_LISTED).map((change) => (
         <div>
           <p class="small">{labelCall(change)}</p>
@@ -96,7 +92,7 @@ function Differences({ changes, isFolded = false }: { changes: readonly ShownCha
         </div>
       ))}
       <Unlisted calls={changes.slice(MAX_LISTED)} />
-    </FoldIf>
+    </Fold>
   );
 }
 
@@ -112,7 +108,7 @@ export function Rechecks({ rechecks }: { rechecks: readonly ShownRecheck[] }): H
               <Paragraphs text={recheck.reply ?? ''} />
             </Quote>
           )}
-          {recheck.changes !== undefined && <Differences changes={recheck.changes} isFolded />}
+          {recheck.changes !== undefined && <Differences changes={recheck.changes} />}
         </>
       ))}
     </>

@@ -1,47 +1,59 @@
-import { isWarningFlag, summarizePlan, type FlaggedSteps } from '../../policy/plan/summary.ts';
-import { IRREVERSIBLE_MARK, type ShownPlan } from '../../rules/display/show-plan.ts';
+import { groupBy, isFinalMark, summarizePlan, type KindSummary, type UnusualSteps } from '../../policy/plan/summary.ts';
+import type { ShownPlan } from '../../rules/display/show-plan.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 
-interface SummaryProps extends Pick<ShownPlan, 'steps' | 'skip'> {
+interface SummaryProps {
+  readonly plan: Pick<ShownPlan, 'steps' | 'background'>;
+  readonly skip: readonly number[];
   /** Whether to name the steps that need a closer look. They link to the list. */
   readonly hasFlags: boolean;
 }
 
 /** Shows what the ticked steps add up to. A script loads it again whenever a tick changes. */
-export function PlanSummary({ steps, skip, hasFlags }: SummaryProps): Html {
-  const { kinds, flags, undoNote, dependencyNotes } = summarizePlan(steps, skip);
+export function PlanSummary({ plan: { steps, background }, skip, hasFlags }: SummaryProps): Html {
+  const { kinds, unusual, dependencyNotes } = summarizePlan(steps, skip);
+  // Kinds with the same mark share a line, unless they have totals.
+  const lines = groupBy(kinds, ({ count, undoMark = '', totals }) => (totals.length === 0 ? undoMark : count));
   return (
     <ul class="plan-summary">
-      {kinds.map(({ count, undoMark, totals }) => (
-        <li>
-          <b>{escapeMisleadingCharacters(count)}</b>{' '}
-          {undoMark !== undefined && (
-            <span class={undoMark === IRREVERSIBLE_MARK ? 'badge badge-final' : 'badge'}>{undoMark}</span>
-          )}
-          {totals.map((total) => (
-            <p>{escapeMisleadingCharacters(total)}</p>
-          ))}
+      {lines.map(showKinds)}
+      {hasFlags && unusual.map(showUnusual)}
+      {hasFlags && dependencyNotes.map((note) => <li class="plan-flag danger">{escapeMisleadingCharacters(note)}</li>)}
+      {background.givenUp.map(({ note }, index) => (
+        <li class="plan-flag">
+          <a href={`#given-up-${index + 1}`}>{note}</a>
         </li>
       ))}
-      {undoNote !== undefined && <li class="plan-flag">{escapeMisleadingCharacters(undoNote)}</li>}
-      {hasFlags && flags.map((flag) => <Flag {...flag} />)}
-      {hasFlags && dependencyNotes.map((note) => <li class="plan-flag danger">{escapeMisleadingCharacters(note)}</li>)}
     </ul>
   );
 }
 
-function Flag({ label, names }: FlaggedSteps): Html {
-  const needsAttention = isWarningFlag(label) || label === IRREVERSIBLE_MARK;
+function showKinds(kinds: readonly [KindSummary, ...KindSummary[]]): Html {
+  const [{ undoMark, totals }] = kinds;
   return (
-    <li class="plan-flag">
-      <b class={needsAttention ? 'danger' : undefined}>{escapeMisleadingCharacters(label)}:</b>{' '}
-      {names.map(({ number, text }, index) => (
+    <li>
+      {undoMark !== undefined && <span class={isFinalMark(undoMark) ? 'badge badge-final' : 'badge'}>{undoMark}</span>}{' '}
+      {kinds.map(({ count }, index) => (
         <>
-          {index > 0 && '; '}
-          <a href={`#step-${number}`}>{escapeMisleadingCharacters(text)}</a>
+          {index > 0 && ', '}
+          <b class="word">{escapeMisleadingCharacters(count)}</b>
         </>
       ))}
+      {totals.map((total) => (
+        <p>{escapeMisleadingCharacters(total)}</p>
+      ))}
+    </li>
+  );
+}
+
+function showUnusual({ label, isWarning, names }: UnusualSteps): Html {
+  return (
+    <li class="plan-flag">
+      <b class={isWarning ? 'danger' : undefined}>{escapeMisleadingCharacters(label)}:</b>{' '}
+      {names.map(({ number, text }) =>
+        number === undefined ? text : <a href={`#step-${number}`}>{escapeMisleadingCharacters(text)}</a>,
+      )}
     </li>
   );
 }

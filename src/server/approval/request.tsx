@@ -75,7 +75,7 @@ export function RequestPage(props: RequestProps): Html {
           <p class="byline">
             {isOpen(item) && item.priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
             {isOpen(item) && summary.undo?.possible === 'no' && (
-              <span class={summary.undo.isUnknown ? 'badge' : 'badge badge-final'}>{labelFinality(summary.undo)}</span>
+              <span class="badge badge-final">{labelFinality(summary.undo)}</span>
             )}{' '}
             <Byline item={item} author={author} run={run} clock={clock} />{' '}
             {summary.effect !== undefined && <>{escapeMisleadingCharacters(summary.effect)}.</>}

@@ -1,11 +1,11 @@
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { redactSecretsIn } from '../../values/secrets.ts';
+import { summarizeResult } from '../../policy/review/result-line.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { getRequestOutcome, outcomeText } from '../record/outcome.ts';
-import { Values } from './values.tsx';
+import { ResultSummary } from './result-summary.tsx';
 
 interface ResultProps {
   readonly state: RequestState;
@@ -41,12 +41,6 @@ export function Result({ state, viewer, hasIcon = true }: ResultProps): Html {
 
 /** Shows what a plan's step has returned, in which a person may notice an error that Mandate hasn't. */
 export function StepReceipt({ state: { draft } }: Pick<ResultProps, 'state'>): Html {
-  const receipt = draft?.receipt ?? {};
-  if (draft?.step === undefined || Object.keys(receipt).length === 0) return <></>;
-  return (
-    <div class="step-rows">
-      <b>Result</b>
-      <Values value={redactSecretsIn(receipt)} />
-    </div>
-  );
+  if (draft?.step === undefined) return <></>;
+  return <ResultSummary result={summarizeResult(draft.receipt ?? {})} />;
 }

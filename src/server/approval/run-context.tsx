@@ -1,6 +1,7 @@
 import type { RunAction } from '../../activities/approval/run-actions.ts';
 import type { RunContext } from '../../activities/approval/run-context.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { valuesText } from '../../policy/review/values-text.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import { Fold } from '../frame/fold.tsx';
@@ -99,16 +100,24 @@ export function RunSoFar({ job: { plan, planId, actions }, author }: { job: RunC
   );
 }
 
-export function AgentWords({ who, words }: { who: string; words: string | JsonObject }): Html {
+interface WordsProps {
+  readonly who: string;
+  readonly words: string | JsonObject;
+  readonly isLeadIn?: boolean;
+}
+
+export function AgentWords({ who, words, isLeadIn }: WordsProps): Html {
   if (words === '') return <></>;
   return (
     <Quote who={who}>
       {typeof words === 'string' ? (
-        <CollapsibleText text={words}>
+        <CollapsibleText text={words} isLeadIn={isLeadIn}>
           <Markdown text={words} />
         </CollapsibleText>
       ) : (
-        <Values value={words} label={toLabel} />
+        <CollapsibleText text={valuesText(words)} isLeadIn={isLeadIn}>
+          <Values value={words} label={toLabel} />
+        </CollapsibleText>
       )}
     </Quote>
   );

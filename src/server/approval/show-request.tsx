@@ -115,7 +115,7 @@ export async function showPlanSummary(
   const found = await findApprovalRequest(options.store, id, context.get('viewer').clock);
   const plan = found && (await showPlanToViewer(context, found.item, options));
   if (plan === undefined) return showRequestNotFound(context);
-  return context.html(<PlanSummary steps={plan.steps} skip={parseStepNumbers(context.req.query('skip'))} hasFlags />);
+  return context.html(<PlanSummary plan={plan} skip={parseStepNumbers(context.req.query('skip'))} hasFlags />);
 }
 
 function showPlanToViewer(
