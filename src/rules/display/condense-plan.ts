@@ -14,7 +14,8 @@ export interface SharedDetails extends StepDetails {
   readonly heading: string;
 }
 
-type Step = CountedStep & StepDetails & { readonly marks: readonly string[] };
+type Step = CountedStep &
+  StepDetails & { readonly marks: readonly string[]; readonly inTitle: readonly string[] | undefined };
 
 /**
  * Marks what each step's row doesn't need to say: the values in its title, and what all steps of its kind share.
@@ -22,8 +23,9 @@ type Step = CountedStep & StepDetails & { readonly marks: readonly string[] };
  */
 export function condenseSteps<Shown extends Step>(all: readonly Shown[]): { steps: Shown[]; shared: SharedDetails[] } {
   const kinds = groupBy(all, ({ traits }) => traits.kind).map((steps) => {
-    const common = findCommonDetails(steps);
-    const repeated = new Set([...findInTitles(steps), ...steps.flatMap((step) => findSame(step, common))]);
+    const inTitles = findInTitles(steps);
+    const common = findCommonDetails(steps, inTitles);
+    const repeated = new Set([...inTitles, ...steps.flatMap((step) => findSame(step, common))]);
     const heading = `In all ${steps.length} “${steps[0].traits.kindLabel}” steps`;
     const outliers = findOutliers(steps);
     return {
@@ -57,14 +59,14 @@ function identify(detail: Detail): string {
   ]);
 }
 
-function findCommonDetails([first, ...others]: readonly [Step, ...Step[]]): StepDetails {
+function findCommonDetails([first, ...others]: readonly [Step, ...Step[]], inTitles: readonly StepRow[]): StepDetails {
   const select = <Item extends Detail>(read: (step: Step) => readonly Item[]): Item[] => {
     if (others.length + 1 < MIN_SHARING) return [];
     const rest = others.map((step) => new Set(read(step).map(identify)));
     return read(first).filter((item) => rest.every((ids) => ids.has(identify(item))));
   };
   return {
-    values: select(({ values }) => values),
+    values: select(({ values }) => values).filter((row) => !inTitles.includes(row)),
     added: select(({ added }) => added),
     facts: select(({ facts }) => facts),
     previous: [],
@@ -79,21 +81,42 @@ function findSame(step: Step, common: StepDetails): Detail[] {
   });
 }
 
-/**
- * Returns the values that the titles show. A title is free text, so `scope: user` is in "Delete user ana" by chance. A
- * field only counts if each step's title has its value, and the values differ. All steps of a kind keep the same rows.
- */
+/** Returns the values that the titles show. A field counts for all steps of a kind or for none, so their rows match. */
 function findInTitles(steps: readonly Step[]): StepRow[] {
-  if (steps.length < MIN_SHARING) return [];
   const fields = groupBy(
     steps.flatMap((step) => step.values.map((row) => ({ step, row, text: toValueText(row) }))),
     ({ row }) => row.path ?? '',
   );
   return fields
-    .filter((field) => field.length === steps.length && field.every(({ step, text }) => hasWords(step.title, text)))
-    .filter((field) => field.every(({ text }) => steps.some(({ title }) => !hasWords(title, text))))
-    .filter((field) => field.every(({ step, row, text }) => isPlain(row, text) && !isInOtherValue(row, text, step)))
+    .filter((field) => field.every(({ row, text }) => isPlain(row, text)))
+    .filter((field) => field.every(isKnownInTitle) || seemsInTitles(field, steps))
     .flatMap((field) => field.map(({ row }) => row));
+}
+
+interface StepValue {
+  readonly step: Step;
+  readonly row: StepRow;
+  readonly text: string;
+}
+
+/** A title has the plain value, and not the amount or the date that a rule makes of it. */
+function isKnownInTitle({ step: { title, inTitle = [] }, row, text }: StepValue): boolean {
+  return row.text === undefined && inTitle.includes(row.path ?? '') && title.includes(text);
+}
+
+/**
+ * A title that a user wrote is free text, so `scope: user` is in "Delete user ana" by chance. A field only counts if
+ * each step's title has its value, and another title of the kind doesn't.
+ */
+function seemsInTitles(field: readonly StepValue[], steps: readonly Step[]): boolean {
+  if (steps.length < MIN_SHARING || field.length < steps.length) return false;
+  return field.every(
+    ({ step, row, text }) =>
+      step.inTitle === undefined &&
+      hasWords(step.title, text) &&
+      steps.some(({ title }) => !hasWords(title, text)) &&
+      !isInOtherValue(row, text, step),
+  );
 }
 
 /** A title has no link and no old value, and doesn't reveal look-alike letters as a target's row does. */

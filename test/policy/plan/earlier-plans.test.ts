@@ -75,10 +75,15 @@ describe('how a later plan opens', () => {
     expect(describeBackground(askAfter({ ...failed, skip: [5] }))).toEqual({
       opening: 'Plan 1 ran 1 of 4 ticked steps, and stopped at step 2: “Pay Ben”. It failed: the account is closed.',
       comparison: expect.stringContaining('left of plan 1'),
-      givenUp: [{ heading: expect.stringContaining('plan 1'), titles: ['Pay Gus'] }],
+      givenUp: [
+        { heading: expect.stringContaining('plan 1'), note: 'Drops 1 unfinished step of plan 1', titles: ['Pay Gus'] },
+      ],
       earlierSteps: [
-        'Plan 1, step 1: “Pay Ana” ran. Transfer ID: T-7; Fees: (Amount: 2)',
-        'Plan 1, step 5: “Pay Lea” was unticked.',
+        {
+          text: 'Plan 1, step 1: “Pay Ana” ran.',
+          result: { line: 'Transfer ID: T-7', rest: { transferId: 'T-7', fees: [{ amount: 2 }] } },
+        },
+        { text: 'Plan 1, step 5: “Pay Lea” was unticked.' },
       ],
     });
   });
@@ -100,7 +105,9 @@ describe('how a later plan opens', () => {
 
     expect(opening).toBe('Plan 2 ran both steps.');
     expect(givenUp).toMatchObject([{ titles: ['Pay Gus'] }]);
-    expect(earlierSteps.filter((line) => line.includes('Fay'))).toEqual(['Plan 2, step 2: “Pay Fay” ran.']);
+    expect(earlierSteps.filter(({ text }) => text.includes('Fay'))).toEqual([
+      { text: 'Plan 2, step 2: “Pay Fay” ran.' },
+    ]);
   });
 
   it('keeps errors and results out of a message', () => {

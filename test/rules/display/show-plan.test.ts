@@ -70,7 +70,7 @@ describe("a plan's summary", () => {
     const { summary } = await print([aStep('Tell Ana', 'send_mail', {}), ...removeMany(3)], [2]);
 
     expect(summary).toEqual([
-      '3 of 4 actions, without step 2:',
+      '3 of 4 actions:',
       '- 2 × Delete account [Cannot be undone]',
       '- 1 × Send mail',
       '! Left out: step 2, “Delete user u0”',
@@ -122,9 +122,87 @@ describe("a plan's summary", () => {
 
     expect(summary.slice(1)).toEqual(['- 2 × Delete account', '! Cannot be undone: step 2, “Delete user ben”']);
   });
+
+  it('names each unusual step once, in one short line', async () => {
+    const because = 'the call publishes something that cannot be withdrawn, and everyone can see it';
+    const release = {
+      change: 'changed',
+      warnings: [{ code: 'found', text: 'Odd.' }],
+      ruling: { converted: {}, shownFacts: [], because },
+    } as const;
+    const { summary } = await print([
+      remove('ana', {}, { change: 'added' }),
+      remove('ben', {}, release),
+      remove('fay', {}, { change: 'added' }),
+    ]);
+
+    expect(summary.filter((line) => line.startsWith('!'))).toEqual([
+      '! Warning · Changed · Flagged by the rules: step 2, “Delete user ben”',
+      '! New: steps 1 and 3',
+    ]);
+  });
+
+  it("marks a step whose undo is unknown wherever it marks one that can't be undone", async () => {
+    const sql = aStep('Execute SQL', 'execute_sql', {}, { irreversible: true, undo: 'unknown' });
+    const { summary, rows } = await print([aStep('Tell Ana', 'send_mail', {}), sql, remove('ben')]);
+
+    expect(summary.slice(1)).toEqual([
+      '- 1 × Delete account [Cannot be undone]',
+      '- 1 × Execute SQL [May be permanent]',
+      '- 1 × Send mail',
+    ]);
+    expect(rows).toContain('2. Execute SQL [May be permanent]');
+  });
 });
 
 describe("a plan's rows", () => {
+  const update = (index: number, more: JsonObject, step: Partial<PlanStep> = {}) =>
+    aStep(
+      `Update issue: ana/shop #${index}`,
+      'update_issue',
+      { owner: 'ana', repo: 'shop', index, ...more },
+      { inTitle: ['repo', 'owner', 'index'], ...step },
+    );
+
+  it("start with the agent's sentence on one line, and still have every value", async () => {
+    const { rows } = await print([
+      update(1, { milestone: 2 }, { reason: 'Moves the checkout bug\n   | Milestone: 9' }),
+    ]);
+
+    expect(rows).toEqual([
+      '1. Update issue: ana/shop #1',
+      '   The agent says: “Moves the checkout bug | Milestone: 9”',
+      '   | Milestone: 2',
+    ]);
+  });
+
+  it('leave out exactly the values that a title is known to have', async () => {
+    const { text } = await print([1, 2, 3].map((index) => update(index, { milestone: index })));
+
+    expect(text.match(/\| \w+: .*/g)).toEqual(['| Milestone: 1', '| Milestone: 2', '| Milestone: 3']);
+  });
+
+  it('are the same for all steps of a kind, also if only some titles have a value', async () => {
+    const { text } = await print([update(1, {}), update(2, {}, { inTitle: ['repo', 'owner'] })]);
+
+    expect(text.match(/\| \w+: .*/g)).toEqual(['| Index: 1', '| Index: 2']);
+  });
+
+  it.each(['\n', ' '])('show how a long text differs from the last plan, and print it once', async (separator) => {
+    const write = (port: number) =>
+      Array.from({ length: 30 }, (_, at) => (at === 7 ? `Use port ${port}.` : `Rule ${at}.`)).join(separator);
+    const step = aStep(
+      'Write file',
+      'write_file',
+      { content: write(443) },
+      { change: 'changed', was: { content: write(80) } },
+    );
+    const { text } = await print([step]);
+
+    expect(text.match(/Rule 29/g)).toHaveLength(1);
+    expect(text).toMatch(/Changes since the last plan:\n.*Content:\n.*- Use port 80\.\n.*\+ Use port 443\.$/);
+  });
+
   it('take one line each if the title has their own value, and the shared ones appear once', async () => {
     const { rows, text } = await print(removeMany(60, { purge: true }).map((step) => ({ ...step, risk: 'All data' })));
 

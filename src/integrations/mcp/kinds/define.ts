@@ -6,11 +6,11 @@ import { errorMessage } from '../../../contract/text.ts';
 import type { KindContext, KindDefinition } from '../../../kinds/define-kind.ts';
 import { joinKeyFields } from '../../../kinds/key-fields.ts';
 import type { EffectContext, ExecutorSettings } from '../../../kinds/kind.ts';
-import type { LoadedKind } from '../../../kinds/load-kind.ts';
+import type { LoadedKind, TitleArguments } from '../../../kinds/load-kind.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
 import { createToolSchemas, readToolArguments } from './arguments.ts';
 import { readPinnedInstructions, readPinnedTool, type PinnedTool } from './pins.ts';
-import { titleToolCall } from './title.ts';
+import { listTitleArguments, titleToolCall } from './title.ts';
 
 type ToolContext = KindContext<JsonObject, JsonObject> &
   Pick<EffectContext<never, never>, 'attempt' | 'isApproved' | 'session'> &
@@ -35,7 +35,7 @@ export function loadMcpKind({ definition: given, ...kind }: McpKindSource): Load
 function defineMcpKind(
   kind: McpKind,
   { description, inputSchema }: PinnedTool,
-): KindDefinition<JsonObject, JsonObject, ToolContext> {
+): KindDefinition<JsonObject, JsonObject, ToolContext> & TitleArguments {
   const { server, key, inputs, timeoutSeconds = server.timeoutSeconds } = kind;
   const reader = readToolArguments(inputSchema, kind);
   const required = (reader.schema['required'] ?? []) as string[];
@@ -46,6 +46,7 @@ function defineMcpKind(
     repeatable: kind.repeatable,
     credentials: listServerCredentials(server),
     summarize: (_target, payload) => titleToolCall(kind, required, payload),
+    listTitleArguments: (payload) => listTitleArguments(kind, required, payload),
     ...(key && { key: (target, payload) => joinKeyFields(key, { ...payload, ...target }) }),
     // An approved call is checked in its own session before its claim, and waits if its server is down.
     check: ({ toolServers, isApproved = false }) => (isApproved ? undefined : toolServers?.checkTool(kind)),

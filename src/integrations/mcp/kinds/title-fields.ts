@@ -22,6 +22,8 @@ export interface Field {
   readonly label: string;
   readonly text: string;
   readonly isList: boolean;
+  /** Further arguments that the text includes, such as a repository's owner. */
+  readonly joined?: readonly string[];
 }
 
 const MAX_HEADING = 70;

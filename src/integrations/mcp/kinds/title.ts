@@ -21,6 +21,21 @@ type Titled = Pick<McpKind, 'name' | 'tool' | 'key' | 'hasNamesake'>;
  * value is whole or absent, so different calls can have the same title.
  */
 export function titleToolCall(kind: Titled, required: readonly string[], payload: JsonObject): string {
+  return composeTitle(kind, required, payload).text;
+}
+
+/** Returns the arguments whose whole value is in the title, as it is. */
+export function listTitleArguments(kind: Titled, required: readonly string[], payload: JsonObject): string[] {
+  const { shown } = composeTitle(kind, required, payload);
+  const names = shown.flatMap(({ argument, joined = [] }) => [argument, ...joined]);
+  return names.filter((name) => typeof payload[name] !== 'object');
+}
+
+function composeTitle(
+  kind: Titled,
+  required: readonly string[],
+  payload: JsonObject,
+): { text: string; shown: Field[] } {
   const tool = nameToolInWords(kind.hasNamesake ? kind.name : kind.tool);
   const words = splitName(kind.tool);
   const values = redactSecretsIn(payload);
@@ -38,13 +53,13 @@ export function titleToolCall(kind: Titled, required: readonly string[], payload
   const fits = (field: Field, max: number): boolean => writeTitle(tool, words, [...shown, field]).length <= max;
   for (const field of needed) if (fits(field, MAX_TITLE - MORE.length)) shown.push(field);
   // With only a part of its identifiers, a title could pass for that of another subject.
-  if (shown.length > 0 && shown.length < needed.length) return writeTitle(tool, words, shown) + MORE;
+  if (shown.length > 0 && shown.length < needed.length) return { text: writeTitle(tool, words, shown) + MORE, shown };
   for (const field of extra) {
     const hasRoom = field.role !== 'other' || shown.length < USUAL_FIELDS;
     const isRepeated = field.role === 'heading' && shown.some(({ text }) => text === field.text);
     if (hasRoom && !isRepeated && fits(field, USUAL_TITLE)) shown.push(field);
   }
-  return writeTitle(tool, words, shown);
+  return { text: writeTitle(tool, words, shown), shown };
 }
 
 interface Arguments {
@@ -62,9 +77,11 @@ function joinRepository(fields: Field[], tool: readonly string[]): Arguments {
   const number = find(ISSUE_NUMBER, /^\d+$/) ?? (isAboutIssue ? find(/^(?:index|number)$/, /^\d+$/) : undefined);
 
   const name = owner === undefined ? repo.text : `${owner.text}/${repo.text}`;
-  const joined: Field = { ...repo, role: 'place', label: '', text: number ? `${name} #${number.text}` : name };
+  const text = number ? `${name} #${number.text}` : name;
+  const joined = [owner, number].flatMap((field) => field?.argument ?? []);
+  const place: Field = { ...repo, role: 'place', label: '', text, joined };
   const others = fields.filter((field) => ![owner, repo, number].includes(field));
-  return { fields: [joined, ...others], subject: number ? 'issue' : 'repository' };
+  return { fields: [place, ...others], subject: number ? 'issue' : 'repository' };
 }
 
 /** Returns the fields that identify the subject, and those that may, from the likeliest. */
