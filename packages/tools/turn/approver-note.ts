@@ -1,4 +1,4 @@
-import type { JsonObject } from './types.ts';
+import type { AllowedAction, JsonObject, Proposal } from './types.ts';
 
 // Many tools have a `reason` or a `note` of their own.
 const NAME = 'note_for_approver';
@@ -12,27 +12,41 @@ const COMBINING_KEYWORDS = ['$ref', 'allOf', 'anyOf', 'oneOf', 'not', 'if', 'pro
 /** An action's tool with one more argument, in which the model explains its call. */
 export interface NotedTool {
   readonly schema: JsonObject;
-  /** Separates the note from the tool's own arguments. A model wrote them, so they may have any shape. */
-  split<Input>(input: Input): { readonly own: Input; readonly note?: string };
+  /** A model wrote the input, so it may have any shape. */
+  readonly toProposal: (input: unknown) => Proposal<unknown>;
 }
 
-export function addApproverNote(schema: JsonObject): NotedTool {
-  const name = chooseName(schema);
-  if (name === undefined) return { schema, split: (own) => ({ own }) };
-  const { properties, maxProperties } = schema;
+export function addApproverNote({ kind, schema, payloadSchema }: AllowedAction): NotedTool {
+  const ownSchema = payloadSchema ?? schema;
+  const name = chooseName(ownSchema);
   return {
-    schema: {
-      ...schema,
-      properties: { ...(properties as JsonObject), [name]: { type: 'string', description: DESCRIPTION } },
-      ...(typeof maxProperties === 'number' && { maxProperties: maxProperties + 1 }),
-    },
-    split<Input>(input: Input) {
-      if (typeof input !== 'object' || input === null || !(name in input)) return { own: input };
-      const { [name]: given, ...own } = input as JsonObject;
-      const note = typeof given === 'string' ? toShortLine(given) : '';
-      return { own: own as Input, ...(note !== '' && { note }) };
+    schema: name === undefined ? ownSchema : addArgument(ownSchema, name),
+    toProposal(input) {
+      const outer = takeNote(input, name);
+      const given = payloadSchema === undefined ? (outer.own as JsonObject) : { target: {}, payload: outer.own };
+      // A model may put its note among the action's own fields.
+      const [target, payload] = [takeNote(given['target'], name), takeNote(given['payload'], name)];
+      const reason = outer.note || payload.note || target.note;
+      return { action: { kind, target: target.own, payload: payload.own }, ...(reason !== '' && { reason }) };
     },
   };
+}
+
+function addArgument(schema: JsonObject, name: string): JsonObject {
+  const { properties, maxProperties } = schema;
+  return {
+    ...schema,
+    properties: { ...(properties as JsonObject), [name]: { type: 'string', description: DESCRIPTION } },
+    ...(typeof maxProperties === 'number' && { maxProperties: maxProperties + 1 }),
+  };
+}
+
+/** The note is empty if it's missing or unusable. */
+function takeNote(input: unknown, name: string | undefined): { readonly own: unknown; readonly note: string } {
+  if (name === undefined || typeof input !== 'object' || input === null || !(name in input))
+    return { own: input, note: '' };
+  const { [name]: given, ...own } = input as JsonObject;
+  return { own, note: typeof given === 'string' ? toShortLine(given) : '' };
 }
 
 /** Returns a name that the schema doesn't use in any way, or undefined if it has no room for another argument. */
