@@ -1,6 +1,8 @@
+import { isServerTool } from '../../contract/agent/model-names.ts';
 import type { LabelledText, ShownArgument, ShownCall } from '../../contract/call/shown-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { CallToShow } from '../../policy/call/call-to-show.ts';
+import { nameToolInWords } from '../../values/label.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import type { RuleSet } from '../loaded-rules.ts';
 import { findAmountRow, nameShownCall } from './call-name.ts';
@@ -29,7 +31,7 @@ export function showCall(record: CallToShow, rules: RuleSet | undefined, { zone,
   const rows = listRows(redactSecretsIn(input));
   const { name, namedBy } = nameShownCall({ record: { ...record, context: visibleFacts }, rules, show, rows, zone });
   const amount = findAmountRow(rows);
-  const others = namedBy === 'tool' ? rows.filter((row) => row !== amount) : [];
+  const others = namedBy === 'tool' ? rows.filter((row) => row !== amount) : listUntitledRows(record, rows);
   const preview = others
     .toSorted((a, b) => rankValue(a) - rankValue(b))
     .slice(0, MAX_PREVIEWED + show.length)
@@ -42,6 +44,13 @@ export function showCall(record: CallToShow, rules: RuleSet | undefined, { zone,
     preview,
     hasMore: others.length > preview.length,
   };
+}
+
+/** An MCP tool's own title only has its subject, so a list would show each statement as just "Execute SQL". */
+function listUntitledRows({ tool, title, keepsTitle }: CallToShow, rows: readonly ShownValue[]): ShownValue[] {
+  if (keepsTitle !== true || !isServerTool(tool)) return [];
+  const toolName = nameToolInWords(tool.slice(tool.indexOf('/') + 1));
+  return title.startsWith(toolName) ? rows.filter((row) => !title.includes(toBriefText(row))) : [];
 }
 
 function toArgument(row: ShownValue): ShownArgument {

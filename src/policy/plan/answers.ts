@@ -1,4 +1,8 @@
+import type { PlanStep } from '../../contract/agent/exact-plan.ts';
+import { toModelCall } from '../../contract/agent/model-names.ts';
 import type { EventAnswer } from '../../contract/agent/workflow-protocol.ts';
+import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
+import { quoteJson } from '../agent/earlier-actions.ts';
 import { joinSentences } from '../call/model-messages.ts';
 import { LIMITS } from './recording.ts';
 import type { RecordedStep } from './state.ts';
@@ -35,14 +39,20 @@ export function explainRefusedStep(reason: string): string {
   return `Not added to the plan: ${reason} If that is a mistake in the arguments, correct them and call again. Otherwise leave it out, and say so in your explanation.`;
 }
 
-/** `removed` has the titles of the later steps that have lost their place in the list. */
+/** Quotes a step's title, or its call if another step of the list has the same title, such as "Execute SQL". */
+export function nameForModel({ title, action, digest }: PlanStep, list: readonly PlanStep[]): string {
+  const isAmbiguous = list.some((other) => other.title === title && other.digest !== digest);
+  return isAmbiguous ? quoteJson(toModelCall(redactSecretsIn(action))) : JSON.stringify(redactSecrets(title));
+}
+
+/** `removed` names the later steps that have lost their place in the list. */
 export function explainFullList(limit: string, removed: readonly string[], hasNextPlan: boolean): string {
-  const also = removed.length === 0 ? '' : ` These later steps were removed too: ${quoteTitles(removed)}.`;
+  const also = removed.length === 0 ? '' : ` These later steps were removed too: ${removed.join(', ')}.`;
   return `Not added to the plan: ${limit}${also} ${adviseLeavingOut('this call', hasNextPlan)}`;
 }
 
 export function explainRemovedSteps(limit: string, removed: readonly string[], hasNextPlan: boolean): string {
-  return `${limit} To keep the order, these later steps were removed: ${quoteTitles(removed)}. ${adviseLeavingOut('those calls', hasNextPlan)}`;
+  return `${limit} To keep the order, these later steps were removed: ${removed.join(', ')}. ${adviseLeavingOut('those calls', hasNextPlan)}`;
 }
 
 function adviseLeavingOut(calls: string, hasNextPlan: boolean): string {

@@ -6,6 +6,8 @@ import { ownValue } from '../../values/own-value.ts';
 import { findLikeness, toTraits, type Likeness } from '../agent/likeness.ts';
 import type { RecordedStep } from './state.ts';
 
+const MAX_NAME_WORDS = 2;
+
 /** Returns a warning for each step that resembles one of those before it. */
 export function warnOfSimilarSteps(steps: readonly RecordedStep[]): (StepWarning | undefined)[] {
   const all = steps.map(({ step: { action, title }, key, gists, sender }) => ({
@@ -51,8 +53,8 @@ export function compareLists(
   const moved = diffArrays([...before], reordered).flatMap(({ added, value }) => (added ? value : []));
 
   const pairs = pairChangedSteps(
-    [...unmatched],
-    after.filter((_, index) => kept[index] === undefined),
+    unmatched.map((step) => toFingerprint(step, before)),
+    after.filter((_, index) => kept[index] === undefined).map((step) => toFingerprint(step, after)),
   );
   const changes = after.map((step, index): Change => {
     const same = kept[index];
@@ -64,8 +66,7 @@ export function compareLists(
 }
 
 /** Pairs two steps if each is closer to the other than to any rival. A guess could show the wrong old values. */
-function pairChangedSteps(before: readonly PlanStep[], after: readonly PlanStep[]): Map<PlanStep, PlanStep> {
-  const [olds, news] = [before.map(toFingerprint), after.map(toFingerprint)];
+function pairChangedSteps(olds: readonly Fingerprint[], news: readonly Fingerprint[]): Map<PlanStep, PlanStep> {
   const pairs = new Map<PlanStep, PlanStep>();
   for (const own of news) {
     const old = findClosest(own, olds);
@@ -76,10 +77,26 @@ function pairChangedSteps(before: readonly PlanStep[], after: readonly PlanStep[
 
 /** Without a target or a key, only its values tell a corrected payment from that of another invoice. */
 function isRelated(one: Fingerprint, other: Fingerprint): boolean {
-  const { action, keyDigest, title } = one.step;
-  if (Object.keys(action.target).length > 0 || keyDigest !== undefined || title === other.step.title) return true;
+  const { action, keyDigest } = one.step;
+  if (Object.keys(action.target).length > 0 || keyDigest !== undefined) return true;
+  const same = countSameFields(one, other);
+  // Equal titles, such as "Execute SQL", name no subject if the steps have no value in common.
+  if (same > 0 && one.name !== undefined && one.name === other.name) return true;
   const size = Math.max(one.fields.size, other.fields.size);
-  return size - countSameFields(one, other) <= Math.max(size / 2, 1);
+  return size - same <= Math.max(size / 2, 1) && (same > 0 || !isRewritten(action.payload, other.step.action.payload));
+}
+
+/** Returns whether two payloads are texts that have at most half of their words in common. */
+function isRewritten(one: JsonObject, other: JsonObject): boolean {
+  const [own, others] = [listWords(one), listWords(other)];
+  const size = Math.max(own.size, others.size);
+  return size > MAX_NAME_WORDS && [...own].filter((word) => others.has(word)).length * 2 <= size;
+}
+
+function listWords(payload: JsonObject): Set<string> {
+  return new Set(
+    Object.values(payload).flatMap((value) => (typeof value === 'string' ? value.trim().split(/\s+/) : [])),
+  );
 }
 
 function countSameFields(one: Fingerprint, other: Fingerprint): number {
@@ -88,21 +105,25 @@ function countSameFields(one: Fingerprint, other: Fingerprint): number {
 
 interface Fingerprint {
   readonly step: PlanStep;
+  /** Its title, unless another step of its list has the same. */
+  readonly name: string | undefined;
   readonly subject: string;
   readonly fields: ReadonlySet<string>;
 }
 
-function toFingerprint(step: PlanStep): Fingerprint {
+function toFingerprint(step: PlanStep, list: readonly PlanStep[]): Fingerprint {
   const { kind, target, payload } = step.action;
   const fields = new Set(Object.entries(payload).map((field) => canonicalize(field)));
-  return { step, subject: canonicalize([kind, target, step.keyDigest ?? null]), fields };
+  const name = list.some((other) => other !== step && other.title === step.title) ? undefined : step.title;
+  return { step, name, subject: canonicalize([kind, target, step.keyDigest ?? null]), fields };
 }
 
-/** Returns the only step with the same target and key that has the most in common. The same title outweighs any values. */
+/** Returns the only step with the same target and key that has the most in common. The same name outweighs any values. */
 function findClosest(own: Fingerprint, others: readonly Fingerprint[]): Fingerprint | undefined {
   const alike = others.filter(({ subject }) => subject === own.subject);
   const scores = alike.map(
-    (other) => countSameFields(own, other) + (other.step.title === own.step.title ? own.fields.size + 1 : 0),
+    (other) =>
+      countSameFields(own, other) + (own.name !== undefined && other.name === own.name ? own.fields.size + 1 : 0),
   );
   const best = Math.max(...scores);
   const closest = alike.filter((_, index) => scores[index] === best);

@@ -9,7 +9,7 @@ import type { RequestState } from '../approval/request-state.ts';
 
 // A rejection only covers identical actions, so a payment of 900 can come back as one of 900.01.
 
-const MAX_TITLE = 150;
+const MAX_TITLE = 200;
 
 /** A step or an action that a person didn't want. */
 export interface Declined extends Pick<PlanStep, 'title' | 'action'> {

@@ -1,7 +1,9 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { digestOf } from '../../../src/contract/canonical.ts';
+import { nameForModel } from '../../../src/policy/plan/answers.ts';
 import { compareLists, warnOfSimilarSteps } from '../../../src/policy/plan/compare-steps.ts';
 import { nameSteps } from '../../../src/policy/plan/skip.ts';
+import type { RecordedStep } from '../../../src/policy/plan/state.ts';
 import { validateExactPlan, validateRecheck } from '../../../src/policy/run/workflow-agents.ts';
 import { anAgentInput } from '../../support/agent-record.ts';
 
@@ -46,6 +48,54 @@ it("a step without a target isn't paired with one that has little in common", ()
   };
 
   expect(compareLists([pay('A', 10)], [pay('D', 20)]).changes).toEqual([{ change: 'added' }]);
+});
+
+describe('steps that all have the same title', () => {
+  const execute = (sql: string, more = {}) => {
+    const action = { kind: 'db/execute_sql', target: {}, payload: { sql, ...more } };
+    return { ...scale(''), title: 'Execute SQL', action, digest: digestOf(action) };
+  };
+  const remove = (id: number, more = {}) => execute(`DELETE FROM drafts WHERE id = ${id}`, more);
+
+  it('get no warning unless they repeat each other', () => {
+    const steps = [1, 2, 3, 4, 1].map((id) => ({ step: remove(id), sender: 'first', gists: [] }));
+
+    expect(warnOfSimilarSteps(steps as unknown as RecordedStep[]).map((warning) => warning?.text)).toEqual([
+      ...Array.from({ length: 4 }),
+      'Repeats step 1.',
+    ]);
+  });
+
+  it('are paired if a statement was corrected, but not if another took its place', () => {
+    expect(compareLists([remove(1), remove(2)], [remove(1), remove(3)]).changes).toMatchObject([
+      {},
+      { change: 'changed' },
+    ]);
+    expect(compareLists([remove(1)], [execute('DROP TABLE customers')]).changes).toEqual([{ change: 'added' }]);
+  });
+
+  it("aren't paired because of that title", () => {
+    const [kept, old] = [remove(1), remove(2, { isDryRun: false, limit: 1 })];
+    const added = execute('DROP TABLE customers', { isDryRun: false, limit: 9 });
+
+    expect(compareLists([kept, old], [kept, added])).toEqual({ changes: [{}, { change: 'added' }], removed: [old] });
+  });
+
+  it('are paired with steps that have the titles of an earlier version', () => {
+    const old = { ...remove(1), title: 'Execute SQL: DELETE FROM drafts WHERE id = 1' };
+
+    expect(compareLists([old], [remove(1)]).changes).toEqual([{}]);
+    expect(compareLists([old], [remove(2)]).changes).toMatchObject([{ change: 'changed' }]);
+  });
+
+  it('are named to the model by their calls', () => {
+    const steps = [remove(1), remove(2), scale('web')];
+
+    expect(steps.slice(1).map((step) => nameForModel(step, steps))).toEqual([
+      '{"tool":"db__execute_sql","arguments":{"sql":"DELETE FROM drafts WHERE id = 2"}}',
+      '"Add 1 to web"',
+    ]);
+  });
 });
 
 it('steps with one target are only similar if they read the same, or the model has started over', () => {
