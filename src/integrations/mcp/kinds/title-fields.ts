@@ -33,12 +33,13 @@ const MAX_DEPTH = 4;
 
 // These match a name's last word, without a plural's "s".
 const PROSE = toSet(`
-  body caption comment content description detail diff explanation expression html instruction justification manifest
-  markdown memo message msg note patch prompt query rationale reason script sql statement text thought value`);
+  answer body caption command comment content description detail diff explanation expression html instruction
+  justification manifest markdown memo message msg note patch prompt query question rationale reason reply script sql
+  statement text thought value`);
 const IDENTIFIERS = toSet(`
-  account arn branch bucket cc channel collection customer destination dir directory element email field file filename
-  filepath folder host id identifier iid index invoice key kind line name number order path range recipient ref sku slug
-  source table tag ticket to uid uri url user username uuid version`);
+  account arn branch bucket cc channel collection customer destination dir directory element email field file
+  filename filepath folder head host id identifier iid index invoice key kind line name number order path range
+  recipient ref sku slug source table tag ticket to uid uri url user username uuid version`);
 const HEADINGS = toSet('subject summary title');
 const PLACES = toSet(`
   cloud cluster database db env environment namespace org organization owner project repo repository schema team tenant

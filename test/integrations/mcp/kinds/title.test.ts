@@ -49,6 +49,7 @@ describe("a call's title", () => {
     { statements: ['BEGIN', 'COMMIT'] },
     { commit_message: 'Fix' },
     { value: 'on' },
+    { command: 'rm -rf build' },
     { anything: PROSE },
     { source: 'let a = 1; let b = 2;' },
     { name: 'two\nlines' },
@@ -60,6 +61,7 @@ describe("a call's title", () => {
 
   it.each<[string, (n: number) => JsonObject, ((n: number) => JsonObject)?]>([
     ['a long path', (n) => ({ source: `/home/ana/${'books/'.repeat(15)}${n}.pdf`, destination: '/home/ana/archive' })],
+    ['a branch', (n) => ({ ...REPO, title: 'Update', head: `fix-${n}`, base: 'main' })],
     ['a line', () => ({ ...REPO, pullNumber: 8, path: 'a.ts', body: PROSE }), (n) => ({ line: n })],
     ['an optional ID', () => ({ method: 'delete', ...REPO }), (n) => ({ id: n })],
     ['an unusual name', (n) => ({ account_id: 7, vehicle: `van-${n}` })],
