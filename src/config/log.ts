@@ -9,7 +9,8 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 export interface LogSettings {
   /** Default: `WARN` for workers, `INFO` for the page. */
   readonly level?: LogLevel | undefined;
-  readonly format: 'json' | 'text';
+  /** Default: `text` if standard error is a terminal, otherwise `json`. */
+  readonly format?: 'json' | 'text' | undefined;
 }
 
 /** Writes one line to standard error, unless its level is below the configured one. */
@@ -21,10 +22,11 @@ export type Log = (level: LogLevel, message: string, details?: Readonly<Record<s
  */
 export function createLog({ level = 'WARN', format }: LogSettings, secrets: readonly string[] = []): Log {
   const spellings = listSecretSpellings(secrets);
+  const isText = format === undefined ? process.stderr.isTTY : format === 'text';
   return (entryLevel, message, details = {}) => {
     if (LOG_LEVELS.indexOf(entryLevel) < LOG_LEVELS.indexOf(level) || SDK_REMARKS.has(message)) return;
     const entry = toRedactedLogEntry(entryLevel, message, details, spellings);
-    process.stderr.write(`${format === 'json' ? JSON.stringify(entry) : formatLogEntryAsText(entry)}\n`);
+    process.stderr.write(`${isText ? formatLogEntryAsText(entry) : JSON.stringify(entry)}\n`);
   };
 }
 

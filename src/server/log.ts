@@ -13,4 +13,4 @@ export function createPageLog({ level = 'INFO', format }: LogSettings): (event: 
   return ({ level: eventLevel, message, ...details }) => log(eventLevel, message, { role: 'page', ...details });
 }
 
-export const logToStderr = createPageLog({ format: 'json' });
+export const logToStderr = createPageLog({});

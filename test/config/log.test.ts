@@ -1,5 +1,5 @@
 import { ApplicationFailure } from '@temporalio/common';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { createLog } from '../../src/config/log.ts';
 
 let written = '';
@@ -87,4 +87,19 @@ it('text has a stack for unexpected errors alone, JSON for all', () => {
   written = '';
   createLog({ format: 'json' })('WARN', 'Activity failed', { error });
   expect(JSON.parse(written)).toHaveProperty('stack');
+});
+
+it.each([
+  [true, undefined, /^\S+ WARN Slow\n$/],
+  [false, undefined, /^\{"time"/],
+  [true, 'json', /^\{"time"/],
+  [false, 'text', /^\S+ WARN Slow\n$/],
+] as const)('with a terminal: %s, and the format %s, a line matches %s', (isTTY, format, line) => {
+  const before = process.stderr.isTTY;
+  onTestFinished(() => void Object.assign(process.stderr, { isTTY: before }));
+  Object.assign(process.stderr, { isTTY });
+
+  createLog({ format })('WARN', 'Slow');
+
+  expect(written).toMatch(line);
 });
