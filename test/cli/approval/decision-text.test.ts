@@ -15,3 +15,22 @@ it('names the approved steps that may depend on a skipped one', () => {
 
   expect(text).toMatch(/step 2 .*may depend on step 1/);
 });
+
+it("lists a call's values for a person, and not for a script", () => {
+  const item = { ...anInboxItem(), status: 'approved' } as const;
+  const values = [{ path: 'sql', label: 'SQL', text: 'DELETE FROM customers' }];
+  const after = { item, call: { name: 'Execute SQL', values, facts: [], warnings: [] } };
+  const decision = {
+    requestId: 'q1',
+    verdict: 'approve',
+    status: 'approved',
+    by: 'lea',
+    requestsChanges: false,
+    after,
+  } as const;
+
+  expect(acceptedDecisionText(decision, [])).toBe('Approved by lea: Execute SQL');
+  expect(acceptedDecisionText({ ...decision, showsSummary: true }, [])).toBe(
+    'Approved by lea: Execute SQL\n  SQL: DELETE FROM customers',
+  );
+});
