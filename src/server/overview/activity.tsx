@@ -1,5 +1,5 @@
 import { countText } from '../../policy/review/phrases.ts';
-import type { Figures } from '../../store/overview/figures.ts';
+import type { Figures, Measure } from '../../store/overview/figures.ts';
 import { formatRoughDuration } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
 import type { ResultKind } from '../frame/result.tsx';
@@ -11,6 +11,8 @@ export interface ActivityFigures {
   /** One for each bucket. */
   readonly figures: readonly Figures[];
   readonly previous: Figures;
+  /** Those that have ever had data. The others get no chart. */
+  readonly measures: readonly Measure[];
 }
 
 type Sum = Exclude<keyof Figures, 'waits'>;
@@ -22,6 +24,7 @@ interface Scale {
 }
 
 interface Metric {
+  readonly name: Measure;
   readonly title: string;
   readonly kind: ResultKind;
   /** The page with what was counted. */
@@ -66,6 +69,16 @@ const TIME: Scale = {
 
 const METRICS: readonly Metric[] = [
   {
+    name: 'actions',
+    title: 'Actions of runs',
+    kind: 'running',
+    href: '/runs',
+    scale: COUNT,
+    measure: (all) => sum(all, 'actionsDone') + sum(all, 'actionsFailed') + sum(all, 'actionsOpen'),
+    describe: describeActions,
+  },
+  {
+    name: 'allowed',
     title: 'Calls allowed',
     kind: 'done',
     href: '/ledger?calls=allowed',
@@ -73,6 +86,7 @@ const METRICS: readonly Metric[] = [
     measure: (all) => sum(all, 'allowed'),
   },
   {
+    name: 'asked',
     title: 'Calls that needed approval',
     kind: 'open',
     href: '/ledger?calls=asked',
@@ -80,6 +94,7 @@ const METRICS: readonly Metric[] = [
     measure: (all) => sum(all, 'asked'),
   },
   {
+    name: 'denied',
     title: 'Calls denied',
     kind: 'rejected',
     href: '/ledger?calls=denied',
@@ -87,6 +102,7 @@ const METRICS: readonly Metric[] = [
     measure: (all) => sum(all, 'denied'),
   },
   {
+    name: 'waits',
     title: 'Time to a decision',
     kind: 'running',
     href: '/ledger?type=approval.decision',
@@ -95,6 +111,7 @@ const METRICS: readonly Metric[] = [
     describe: (all) => (countWaits(all) === 0 ? undefined : `Median of ${countText(countWaits(all), 'decision')}`),
   },
   {
+    name: 'usage',
     title: 'Cost of runs',
     kind: 'running',
     href: '/runs',
@@ -104,6 +121,7 @@ const METRICS: readonly Metric[] = [
     describe: describeUsage,
   },
   {
+    name: 'runs',
     title: 'Runs started',
     kind: 'running',
     href: '/ledger?type=run.started',
@@ -114,8 +132,15 @@ const METRICS: readonly Metric[] = [
 ];
 
 /** Shows a chart for each figure, and one table with all of them for screen readers. */
-export function ActivityCharts({ buckets, figures, previous }: ActivityFigures): Html {
-  const series = METRICS.map((metric) => {
+export function ActivityCharts({ buckets, figures, previous, measures }: ActivityFigures): Html {
+  const metrics = METRICS.filter(({ name }) => measures.includes(name));
+  if (metrics.length === 0)
+    return (
+      <div data-live="activity">
+        <p class="card overview-none">Nothing to count yet.</p>
+      </div>
+    );
+  const series = metrics.map((metric) => {
     const bars = buckets.current.map(({ label }, index) => {
       const value = metric.measure(figures.slice(index, index + 1));
       // A wait of no time is a result; a sum of zero is none.
@@ -150,7 +175,7 @@ export function ActivityCharts({ buckets, figures, previous }: ActivityFigures):
           <caption>Chart data</caption>
           <thead>
             <tr>
-              {[buckets.unit, ...METRICS.map(({ title }) => title)].map((title) => (
+              {[buckets.unit, ...metrics.map(({ title }) => title)].map((title) => (
                 <th scope="col">{title}</th>
               ))}
             </tr>
@@ -173,6 +198,13 @@ export function ActivityCharts({ buckets, figures, previous }: ActivityFigures):
 
 function format({ scale, missing = 'None' }: Metric, value: number | undefined): string {
   return value === undefined ? missing : scale.format(value);
+}
+
+function describeActions(figures: readonly Figures[]): string {
+  const [done, failed] = [sum(figures, 'actionsDone'), sum(figures, 'actionsFailed')];
+  const open = sum(figures, 'actionsOpen');
+  const known = `${COUNT.format(done)} done, ${COUNT.format(failed)} failed`;
+  return open === 0 ? known : `${known}, ${COUNT.format(open)} without an outcome yet`;
 }
 
 function describeUsage(figures: readonly Figures[]): string {

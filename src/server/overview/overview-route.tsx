@@ -58,6 +58,6 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
     if (!(await store.overview.hasRecord())) return undefined;
     const buckets = splitPeriod(days, clock);
     const [previous, ...figures] = await store.overview.readFigures([buckets.previous, ...buckets.current]);
-    return previous && { buckets, figures, previous };
+    return previous && { buckets, figures, previous, measures: await store.overview.listMeasures() };
   }
 }

@@ -1,4 +1,5 @@
 import { sql } from 'kysely';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { Period } from '../agent/actions.ts';
 import type { Database } from '../database/database.ts';
 import { listHabits, type Habit, type HabitsQuery } from './decisions.ts';
@@ -11,9 +12,27 @@ export interface Figures extends Readonly<Tally> {
   readonly completed: number;
   readonly failed: number;
   readonly runs: number;
+  /** The actions that Mandate executed, by the time of their outcome. Agents execute their tool calls themselves. */
+  readonly actionsDone: number;
+  readonly actionsFailed: number;
+  /** Those that started in it, and are still running or have an unknown outcome. */
+  readonly actionsOpen: number;
   /** The seconds from each request to its decision by votes. */
   readonly waits: readonly number[];
 }
+
+/** What the overview has a chart of. */
+export type Measure = 'actions' | 'runs' | 'allowed' | 'asked' | 'denied' | 'waits' | 'usage';
+
+// The rows that give a measure some data.
+const SOURCES: Readonly<Record<Exclude<Measure, 'actions'>, string>> = {
+  runs: 'runs',
+  allowed: 'tallies where allowed > 0',
+  asked: 'tallies where asked > 0',
+  denied: 'tallies where denied > 0',
+  waits: 'decisions where wait_seconds is not null',
+  usage: 'tallies where micro_usd > 0 or tokens > 0',
+};
 
 // PostgreSQL returns sums as text.
 type Row = Record<Exclude<keyof Figures, 'waits'>, number | string | null> & { readonly waits: string | null };
@@ -27,6 +46,9 @@ export function createOverviewQueries(database: Database) {
 
     /** Returns the figures of each period. Periods must begin and end at a quarter of an hour. */
     async readFigures(periods: readonly Period[]): Promise<Figures[]> {
+      const kinds = await listActionKinds(database);
+      // With the kinds named, the index of kinds and times leads straight to the period.
+      const isAction = kinds.length === 0 ? sql`1 = 0` : sql`kind in (${sql.join(kinds)})`;
       const figures: Figures[] = [];
       for (const { from, to } of periods) {
         const { rows } = await database.read((db) =>
@@ -37,12 +59,29 @@ export function createOverviewQueries(database: Database) {
               (select count(*) as runs, count(*) filter (where status = 'completed') as completed,
                 count(*) filter (where status = 'failed') as failed
                 from runs where started_at >= ${from} and started_at < ${to}) as started,
+              (select count(*) filter (where outcome = 'completed') as actions_done,
+                count(*) filter (where outcome = 'completed_with_error') as actions_failed
+                from effect_claims where ${isAction} and settled_at >= ${from} and settled_at < ${to}) as executed,
+              (select count(*) as actions_open from effect_claims
+                where settled_at is null and claimed_at >= ${from} and claimed_at < ${to} and ${isAction}) as unsettled,
               (select ${waits} as waits from decisions where decided_at >= ${from} and decided_at < ${to}) as decided
           `.execute(db),
         );
         figures.push(...rows.map(toFigures));
       }
       return figures;
+    },
+
+    /** Returns the measures that have ever had data. */
+    async listMeasures(): Promise<Measure[]> {
+      const probes = Object.entries(SOURCES).map(
+        ([name, source]) => sql`select ${sql.lit(name)} as name where exists (select 1 from ${sql.raw(source)})`,
+      );
+      const { rows } = await database.read((db) =>
+        sql<{ name: Measure }>`${sql.join(probes, sql` union all `)}`.execute(db),
+      );
+      const names = rows.map(({ name }) => name);
+      return (await listActionKinds(database)).length === 0 ? names : ['actions', ...names];
     },
 
     /** Returns whether any agent, run or request was ever recorded. */
@@ -59,6 +98,20 @@ export function createOverviewQueries(database: Database) {
   };
 }
 
+/** Reads one entry of the index for each kind. `distinct` would read one for every call. */
+async function listActionKinds(database: Database): Promise<string[]> {
+  const { rows } = await database.read((db) =>
+    sql<{ kind: string }>`
+      with recursive kinds (kind) as (
+        select min(kind) from effect_claims
+        union all
+        select (select min(kind) from effect_claims where kind > kinds.kind) from kinds where kinds.kind is not null
+      )
+      select kind from kinds where kind <> ${TOOL_CALL}`.execute(db),
+  );
+  return rows.map(({ kind }) => kind);
+}
+
 function toFigures(row: Row): Figures {
   return {
     allowed: Number(row.allowed),
@@ -69,6 +122,9 @@ function toFigures(row: Row): Figures {
     runs: Number(row.runs),
     completed: Number(row.completed),
     failed: Number(row.failed),
+    actionsDone: Number(row.actionsDone),
+    actionsFailed: Number(row.actionsFailed),
+    actionsOpen: Number(row.actionsOpen),
     waits: JSON.parse(`[${row.waits ?? ''}]`) as number[],
   };
 }

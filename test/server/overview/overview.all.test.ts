@@ -81,6 +81,44 @@ describeOnEachDatabase('the overview', (fresh) => {
     expect(await read('?period=constructor')).toMatch(/is unknown.*Calls allowed 1,202/);
   });
 
+  it("counts runs' actions by their outcome's day, and has no chart of what never happened", async () => {
+    const store = await openFresh(fresh);
+    const proposed = '2021-03-01T10:00:00.000Z';
+    const failure = { error: 'Locked.', errorCause: { code: 'other' } } as const;
+    for (const outcome of [{ receipt: {} }, { receipt: {} }, failure, 'unknown'] as const)
+      await executeAction(store, {}, { proposed, executed: '2021-03-09T10:00:00.000Z', outcome });
+    await executeAction(store, {}, { proposed, executed: proposed, outcome: { receipt: {} } });
+    const call = { kind: 'tool_call', target: { tool: 'pay' }, payload: {} };
+    await executeAction(store, { action: call }, { proposed, executed: NOW, outcome: { receipt: {} } });
+    await executeAction(store, {}, { proposed });
+    setTime(NOW);
+    const { read } = await openOverview(store);
+
+    const text = await read();
+
+    expect(text).toContain('Actions of runs 4 1 in the period before 2 done, 1 failed, 1 without an outcome yet');
+    expect(text).toContain('8 Mar 0 9 Mar 4 10 Mar 0');
+    expect(text).not.toMatch(/Calls|Time to a decision|Cost of runs/);
+  });
+
+  it('keeps the chart of something that only happened long ago', async () => {
+    const store = await openFresh(fresh);
+    await recordWork(store);
+    setTime('2021-09-01T12:00:00.000Z');
+    const { read } = await openOverview(store);
+
+    expect(await read()).toMatch(/Calls allowed 0 .*Calls denied 0 .*Time to a decision None/);
+  });
+
+  it('is joined by an empty list of runs that suggests a pipeline', async () => {
+    const { page } = await openOverview(await openFresh(fresh));
+
+    const text = textOf(await (await page.get('/runs', await page.signIn('ana'))).text());
+
+    expect(text).toContain('No runs yet Start a pipeline mandate run PIPELINE');
+    expect(text).not.toContain('mandate do');
+  });
+
   it('shows reported tokens, and no cost that nobody reported', async () => {
     const store = await openFresh(fresh);
     await recordWork(store);
