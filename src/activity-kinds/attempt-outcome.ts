@@ -1,12 +1,14 @@
 import type { ActivityKind } from '../contract/dispatch/activity-kind.ts';
+import type { ErrorCause } from '../contract/dispatch/error-cause.ts';
 import { reportsLostAnswer } from '../values/lost-answer.ts';
 import { ensureEndPunctuation } from '../values/plain-text.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
 import { MissingWorker, type FoundOutcome } from '../kinds/kind.ts';
+import { UnknownResult } from '../kinds/unknown-result.ts';
 import type { AttemptState } from './attempt-state.ts';
 import { isListedType } from './sdks.ts';
 
-type AttemptOutcome = ExecutionResult | { readonly unknown: string };
+type AttemptOutcome = ExecutionResult | { readonly unknown: string; readonly errorCause?: ErrorCause };
 
 /** Returns what an attempt means to the executor that started it. Throws if the outcome is unknown. */
 export function toExecutionResult(kind: ActivityKind, attempt: AttemptState): ExecutionResult {
@@ -40,13 +42,16 @@ function readAttemptOutcome(kind: ActivityKind, attempt: AttemptState): AttemptO
 function readResultOutcome(kind: ActivityKind, attempt: Extract<AttemptState, { is: 'completed' }>): AttemptOutcome {
   const { result, returnedError: error } = attempt;
   if (error === undefined || kind.returnedError === 'success') return { happened: result };
+  const toUnknown = (code: ErrorCause['code'], lead: string): AttemptOutcome => {
+    const { message, errorCause } = new UnknownResult(code, lead, ensureEndPunctuation(error));
+    return { unknown: message, errorCause };
+  };
   if (attempt.isGuessed)
-    return {
-      unknown: `The result of the activity ${kind.activity} looks like an error: ${ensureEndPunctuation(error)}`,
-    };
+    return toUnknown('guessed_error', `The result of the activity ${kind.activity} looks like an error: `);
   // This is never temporary, because a lookup takes the first attempt that has completed.
   if (kind.returnedError === 'failed' && !reportsLostAnswer(error)) return { failed: error };
-  return { unknown: `The activity ${kind.activity} returned an error: ${ensureEndPunctuation(error)}` };
+  const code = reportsLostAnswer(error) ? 'reported_loss' : 'returned_error';
+  return toUnknown(code, `The activity ${kind.activity} returned an error: `);
 }
 
 export function describeActivity(

@@ -68,6 +68,15 @@ export async function withCallNames<Row extends InboxRow | DispatchOutcome>(
   return rows.map((row) => ({ ...row, title: names.get(getId(row)) ?? row.title }));
 }
 
+/** Returns the values of an action with an unknown outcome, unless it's a tool call, whose name has them. */
+export async function fetchUnknownValues(
+  source: Source,
+  { draftId, kind, status }: DispatchOutcome,
+): Promise<CallDisplay['unknownValues']> {
+  if (status !== 'needs_reconciliation' || kind === TOOL_CALL) return undefined;
+  return (await fetchDisplay(source, { request: draftId })).unknownValues;
+}
+
 /** Adds each run's name to the titles of its requests, which are often the same in every run. */
 export async function withRunNames(source: Source, rows: readonly InboxRow[]): Promise<InboxRow[]> {
   const names = await fetchNames(source, rows.filter(({ stage }) => stage !== undefined).map(getId), 'runNames');

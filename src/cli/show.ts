@@ -8,7 +8,7 @@ import { withReader } from './access/reader.ts';
 import { readRequestText } from './approval/inbox.ts';
 import { printReads } from './approval/plan-reads.ts';
 import { actionResultText, actionText } from './dispatch/action-text.ts';
-import { fetchDisplay, fetchDisplayedCall } from './displayed-calls.ts';
+import { fetchDisplay, fetchDisplayedCall, fetchUnknownValues } from './displayed-calls.ts';
 import { findId, resolveId } from './ids.ts';
 import { printAnswer } from './output.ts';
 import { runText } from './run/run-text.ts';
@@ -65,7 +65,7 @@ const VIEWS = {
     const execution: DispatchOutcome | undefined = await reader.draft(id).catch(ignoreUnknown);
     if (execution !== undefined && execution.requestId === undefined) {
       const call = await fetchDisplayedCall(reader, { requestId: id, kind: execution.kind });
-      return { value: execution, text: actionText(execution, call) };
+      return { value: execution, text: actionText(execution, call, await fetchUnknownValues(reader, execution)) };
     }
     const item = await reader.request(id);
     const parts = [await readRequestText(reader, item), execution && actionResultText(execution, item)];

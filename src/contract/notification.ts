@@ -112,6 +112,8 @@ export interface AlertWording {
   readonly named?: readonly [before: string, after: string] | undefined;
   /** Whether `named` leaves out `details.error`, which is then listed below the text. */
   readonly omitsError?: boolean;
+  /** Labelled texts that are listed below the text. Phones don't get them. */
+  readonly rows?: readonly (readonly [label: string, text: string])[];
   /** A budget that is listed below the text. */
   readonly budget?: string | undefined;
   /** The texts of the alerts that were combined with this one. */

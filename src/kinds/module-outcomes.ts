@@ -4,6 +4,7 @@ import { hasErrorShape } from '../values/guessed-error.ts';
 import { describeReturnedError, readReturnedError } from '../values/returned-error.ts';
 import { createCredentialRedactor } from './credential-redactor.ts';
 import type { ExecutionContext, KindCalls } from './kind.ts';
+import { UnknownResult } from './unknown-result.ts';
 
 /**
  * Checks what a user's module reports. `{ happened: await bank.pay() }` may pass on an error, and an error may quote one of
@@ -34,12 +35,14 @@ export function checkModuleOutcomes(ready: Readonly<KindCalls>, credentials: rea
       const result = await call(ready.execute, context);
       if ('failed' in result) return { ...result, failed: redact(result.failed, context) };
       const error = findReceiptError(result.happened);
-      if (error !== undefined) throw new Error(`The receipt only has an error: ${redact(error, context)}`);
+      if (error !== undefined)
+        throw new UnknownResult('guessed_error', 'The receipt only has an error: ', redact(error, context));
       return result;
     },
     async lookUp(context) {
       const found = await call(ready.lookUp, context);
-      if ('unknown' in found) return { unknown: redact(found.unknown, context) };
+      if ('unknown' in found)
+        return { unknown: redact(found.unknown, context), ...(found.hasNoLookUp && { hasNoLookUp: true }) };
       const error = findReceiptError(found.happened);
       return error === undefined ? found : { unknown: `The lookup returned an error: ${redact(error, context)}` };
     },

@@ -2,7 +2,7 @@ import { truncate } from '../contract/text.ts';
 import { redactSecrets } from '../values/secrets.ts';
 
 // The specification limits a provider's error text to 300 characters.
-const MAX_PROVIDER_TEXT = 300;
+export const MAX_PROVIDER_TEXT = 300;
 
 /** Prepares a provider's error for a record: one line, truncated, with credentials redacted. */
 export function sanitizeError(text: string, maxLength = MAX_PROVIDER_TEXT): string {

@@ -1,8 +1,10 @@
+import { z } from 'zod';
 import { awaitsOutdatedPlan } from '../../agent-runtime/clarified-plans.ts';
 import { parseDecision, type IncomingDecision } from '../../contract/approval/decision.ts';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import type { AuthorVerification } from '../../contract/approval/proof.ts';
 import { Supersession } from '../../contract/approval/request.ts';
+import { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { PLAN_REDIRECTED } from '../../policy/agent/answer.ts';
 import { toSentSignal } from '../../policy/approval/objecting-signal.ts';
@@ -21,6 +23,8 @@ import { verifyOneDecision } from './verify-decision.ts';
 import { omitNullFields } from '../../values/omit-null-fields.ts';
 
 /** A message with everything that judging it needs, so that the transaction makes no further calls. */
+const LostAttempt = z.object({ error: z.string(), errorCause: ErrorCause });
+
 export type PreparedMessage =
   | {
       readonly kind: 'decision';
@@ -49,7 +53,7 @@ export type PreparedMessage =
   | { readonly kind: 'changed' }
   /** Temporal's cancellation has no reason, so `why` is only set if the database shows one. */
   | { readonly kind: 'cancel'; readonly atMs: number; readonly why?: string }
-  | { readonly kind: 'lost'; readonly error: string };
+  | { readonly kind: 'lost'; readonly error: string; readonly errorCause?: ErrorCause | undefined };
 
 export async function prepareMessage(
   message: RequestMessage,
@@ -79,7 +83,8 @@ export async function prepareMessage(
     case 'changed':
       return { kind };
     case 'lost':
-      return { kind, error: String(payload) };
+      // It's only the error if there's no code for it.
+      return { kind, ...(LostAttempt.safeParse(payload).data ?? { error: String(payload) }) };
     case 'supersede': {
       const read = Supersession.safeParse(omitNullFields(payload));
       if (!read.success) return refuse('The signal "supersede" needs one object with the fields "by" and "requestId".');

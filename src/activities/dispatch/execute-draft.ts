@@ -21,6 +21,7 @@
 import { randomUUID } from 'node:crypto';
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import { createFailure } from '../../failures.ts';
+import { UnknownResult } from '../../kinds/unknown-result.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
 import { BEGIN_WITHIN_MS, retryUntil, type ActivityLink } from './activity-link.ts';
@@ -76,7 +77,8 @@ async function executeInTime(claimed: ClaimedDraft, deps: ExecutorDeps, link: Ac
     return await runAttempts(claimed, deps, link);
   } catch (error) {
     // The cause is left out, because its text may contain secrets.
-    throw createUnknownOutcomeError(toShortRedactedErrorSentence(error), version);
+    const details = error instanceof UnknownResult ? [version, error.errorCause] : [version];
+    throw createFailure('OutcomeUnknown', toShortRedactedErrorSentence(error), undefined, details);
   }
 }
 

@@ -40,7 +40,7 @@ export async function giveUpIfOverdue(
   let isRunning = true;
   const giveUp = (): void => {
     const message = `The MCP server ${action.mcp?.server.name} didn't answer within the tool's timeout of ${timeoutSeconds} s.`;
-    link.giveUp(createFailure('OutcomeUnknown', message, undefined, [version])).catch(() => {
+    link.giveUp(createFailure('OutcomeUnknown', message, undefined, [version, { code: 'timed_out' }])).catch(() => {
       if (isRunning) timer = setTimeout(giveUp, TRY_AGAIN_MS);
     });
   };

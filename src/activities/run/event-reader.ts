@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RunEvent, RunEvents } from '../../contract/run/event.ts';
 import type { Store } from '../../store/open.ts';
@@ -48,11 +49,23 @@ export function createRunEventPoller({ store, isEnding: isWorkerStopping }: Even
 
 async function toRunEvents(entries: readonly LedgerEntry[], store: EventsDeps['store']): Promise<RunEvent[]> {
   const titles = await readActionTitles([...new Set(entries.flatMap((entry) => findActionId(entry) ?? []))], store);
+  const causes = await readUnknownCauses(entries, store);
   return entries.map((entry) => {
     const { type, position, time, agent, body } = entry;
     const actionTitle = titles.get(findActionId(entry) ?? '');
-    return { type, position, time, agent, body, ...omitUndefined({ actionTitle }) } as unknown as RunEvent;
+    const actionCause = type === 'effect.unknown' ? causes.get(findActionId(entry) ?? '') : undefined;
+    return { type, position, time, agent, body, ...omitUndefined({ actionTitle, actionCause }) } as unknown as RunEvent;
   });
+}
+
+async function readUnknownCauses(
+  entries: readonly LedgerEntry[],
+  { requests }: EventsDeps['store'],
+): Promise<ReadonlyMap<string, ErrorCause | undefined>> {
+  const ids = entries.filter(({ type }) => type === 'effect.unknown').flatMap((entry) => findActionId(entry) ?? []);
+  const states = ids.length === 0 ? [] : await requests.listStates({ ids, limit: ids.length });
+  const unknown = states.filter(({ draft }) => draft?.status === 'needs_reconciliation');
+  return new Map(unknown.map(({ requestId, draft }) => [requestId, draft?.errorCause]));
 }
 
 function findActionId({ type, body }: LedgerEntry): string | undefined {

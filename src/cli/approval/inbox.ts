@@ -12,7 +12,7 @@ import { getDueTime } from '../../policy/approval/due-time.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
-import { withCallNames, withRunNames } from '../displayed-calls.ts';
+import { fetchUnknownValues, withCallNames, withRunNames } from '../displayed-calls.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr } from '../output.ts';
 import { withReader } from '../access/reader.ts';
@@ -28,7 +28,14 @@ import { displayWithFacts } from './request-facts.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
 import { explainSkipping } from './skip.ts';
-import { formatBlocking, formatHeld, formatRunUnknowns, formatUnknowns } from './unknown-text.ts';
+import {
+  formatBlocking,
+  formatHeld,
+  formatRunUnknowns,
+  formatUnknowns,
+  isRunUnknown,
+  type ListedUnknown,
+} from './unknown-text.ts';
 import { resolveId } from '../ids.ts';
 import { readWidth } from '../text-width.ts';
 import { formatMoment } from '../times.ts';
@@ -36,6 +43,8 @@ import { fitText } from '../wrap-text.ts';
 
 const MAX_DIFF_ROWS = 2_000;
 const DEFAULT_LIMIT = 50;
+// Each costs a request. The others name the command that shows them.
+const MAX_WITH_VALUES = 20;
 
 interface InboxOptions extends Omit<InboxFilters, 'who' | 'limit'> {
   readonly mine?: boolean;
@@ -173,11 +182,21 @@ function explainEmptyInbox(filters: InboxFilters): string {
 }
 
 async function printUnknownOutcomes(json: boolean): Promise<void> {
-  const drafts = await withReader((mandate) => (json ? mandate.unknowns() : listNamedUnknowns(mandate)));
+  const drafts = await withReader((mandate) => (json ? mandate.unknowns() : listUnknownsWithValues(mandate)));
   printAnswer(json, drafts, () => formatUnknowns(drafts));
-  if (!json && drafts.length > 0) {
+  // A run's action says this itself.
+  if (!json && !drafts.every(isRunUnknown)) {
     printToStderr('Before you record an outcome, check the system that the action was sent to.');
   }
+}
+
+async function listUnknownsWithValues(reader: Reader): Promise<ListedUnknown[]> {
+  const listed: ListedUnknown[] = [];
+  for (const action of await listNamedUnknowns(reader)) {
+    const values = listed.length < MAX_WITH_VALUES ? await fetchUnknownValues(reader, action) : undefined;
+    listed.push({ ...action, values });
+  }
+  return listed;
 }
 
 async function listNamedUnknowns(reader: Reader): Promise<DispatchOutcome[]> {

@@ -1,5 +1,6 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { DisplayedCall } from '../../contract/call/call-display.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
@@ -9,19 +10,21 @@ import { adviseOnUnused, explainUnused } from '../../policy/call/unused-approval
 import { actionStatusText, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { valuesText } from '../../policy/review/values-text.ts';
+import { formatAnswer, listExplanationRows } from '../approval/unknown-text.ts';
 import { formatAge, formatMoment, localizeTimes } from '../times.ts';
 import { formatFields } from '../output.ts';
 
 type Rows = readonly (readonly [string, string | undefined])[];
 
 /** Formats an action that approvers were not asked about. */
-export function actionText(action: DispatchOutcome, call?: DisplayedCall): string {
+export function actionText(action: DispatchOutcome, call?: DisplayedCall, values?: DisplayedCall['values']): string {
   const { draftId, kind, title, target = {}, agent, run, mandate } = action;
   const session = /^session\/(.+)/s.exec(run)?.[1];
   return formatFields([
     ['call', call && escapeControls(call.name)],
     ['arguments', call && labelledValuesText(call.values)],
     ['title', title && escapeControls(title)],
+    ['values', call === undefined ? labelledValuesText(values ?? []) : undefined],
     ['action', escapeControls(draftId)],
     ['kind', escapeControls(kind)],
     ['target', Object.keys(target).length === 0 ? undefined : valuesText(target)],
@@ -51,6 +54,8 @@ function describeResult(action: DispatchOutcome): string {
 
 function resultRows(action: DispatchOutcome): Rows {
   const { draftId, status, deferred, error, isInterrupted, attempt, continuedAs, unused, receipt = {} } = action;
+  if (status === 'needs_reconciliation' && action.kind !== TOOL_CALL)
+    return [['result', describeResult(action)], ...listExplanationRows(action), ['answer', formatAnswer(draftId)]];
   const { url, ...rest } = receipt;
   const hasLink = typeof url === 'string';
   const reconcile = `mandate reconcile ${escapeControls(draftId)}`;

@@ -5,7 +5,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { groupUnknowns } from '../../policy/call/unknown-groups.ts';
 import { WORKER_DIED_WARNING } from '../../policy/dispatch/unknown-outcome.ts';
 import { escapeControls } from '../../values/plain-text.ts';
-import { fetchCallNames } from '../displayed-calls.ts';
+import { fetchCallNames, type CallNames } from '../displayed-calls.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
@@ -74,13 +74,8 @@ async function reconcileAction(
       all.push({ draftId, ...(await mandate.reconcile(draftId, settlement)) });
     }
     const recorded = json ? [] : all.filter((each) => each.outcome === 'accepted');
-    return {
-      answers: all,
-      names: await fetchCallNames(
-        mandate,
-        recorded.map(({ draftId }) => draftId),
-      ),
-    };
+    const ids = recorded.map(({ draftId }) => draftId);
+    return { answers: all, names: await fetchNames(ids, mandate) };
   });
   const nameAction = (id: string): string => (names.has(id) ? `“${names.get(id)}”` : `action ${id}`);
   const lines = answers.map((settled) =>
@@ -93,6 +88,17 @@ async function reconcileAction(
   if (workerDied && answers.some((each) => each.outcome === 'accepted')) lines.push(WORKER_DIED_WARNING);
   printAnswer(json, alike === undefined ? answers[0] : answers, () => lines.map(escapeControls).join('\n'));
   process.exitCode = answers.every((each) => each.outcome === 'accepted') ? EXIT.ok : EXIT.denied;
+}
+
+/** A step without a request of its own only has a title. */
+async function fetchNames(ids: readonly string[], mandate: Mandate): Promise<CallNames> {
+  const names = new Map(await fetchCallNames(mandate, ids));
+  for (const id of ids.filter((each) => !names.has(each))) {
+    // The outcome is recorded even if the action can't be read.
+    const action = await mandate.draft(id).catch(() => undefined);
+    if (action?.title !== undefined) names.set(id, action.title);
+  }
+  return names;
 }
 
 /** Returns the group of an action. The count keeps an outcome that the person has not seen from being settled. */

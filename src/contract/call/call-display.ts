@@ -43,6 +43,8 @@ export const CallDisplay = z.object({
   /** The names of the requests' runs, by request ID, unless the request's title already says it. */
   runNames: Names.exactOptional(),
   request: DisplayedCall.exactOptional(),
+  /** The redacted values of an action that Mandate has executed, while its outcome is unknown. */
+  unknownValues: z.array(Value).readonly().exactOptional(),
   plan: DisplayedPlan.exactOptional(),
   /** Set if the plan was read through Temporal, so that its steps lack any facts that they have. */
   omitsFacts: z.literal(true).exactOptional(),

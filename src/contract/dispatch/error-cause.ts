@@ -33,11 +33,19 @@ const ActionErrorCode = z.enum([
   'restored',
   // The outcome is unknown, and the user's Temporal activity can still report it.
   'activity_open',
+  // With these six, the outcome is unknown. A tool's error doesn't say how far it got, or its result only looks like one.
+  'returned_error',
+  'guessed_error',
+  // The tool itself reports a timeout or a lost connection.
+  'reported_loss',
+  'timed_out',
+  'unanswered',
+  'worker_lost',
   // An MCP action wasn't sent, because it can't run in the session of the calls before it.
   'session_lost',
   // A restricted action has no valid attestation, or another action has used it.
   'unattested',
-  // Nothing depends on the text. Every error of a tool or a kind has this code.
+  // Nothing depends on the text. Other errors of a tool or a kind have this code.
   'other',
 ]);
 export type ActionErrorCode = z.infer<typeof ActionErrorCode>;
@@ -54,6 +62,12 @@ export const ErrorCause = z.object({
   rejectedIn: z.string().exactOptional(),
   /** With `denied` and `now_denied`. */
   denial: CodedReason.exactOptional(),
+  /** With an unknown outcome: the words of the tool, the server or the kind, without Mandate's sentence around them. */
+  quote: z.string().exactOptional(),
+  /** With an unknown outcome: what the kind's lookup has answered. */
+  lookUp: z.string().exactOptional(),
+  /** With an unknown outcome: when the last attempt started. */
+  sentAt: z.string().exactOptional(),
 });
 export type ErrorCause = Readonly<z.infer<typeof ErrorCause>>;
 

@@ -1,6 +1,9 @@
-import type { ActionError } from '../../contract/dispatch/error-cause.ts';
+import type { ActionError, ErrorCause } from '../../contract/dispatch/error-cause.ts';
+import type { AlertWording } from '../../contract/notification.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toActionError } from './action-error.ts';
 import type { DraftState } from './draft-state.ts';
+import { explainUnknown, findSentAt, isAttemptCode } from './unknown-text.ts';
 
 export type UnknownOutcome = ActionError & Pick<DraftState, 'attemptError'>;
 
@@ -8,6 +11,15 @@ interface InconclusiveLookUp {
   readonly unknown: string;
   /** Set if `unknown` describes the attempt itself, as Temporal has it now. */
   readonly activityState?: string;
+  readonly errorCause?: ErrorCause;
+  readonly hasNoLookUp?: true;
+}
+
+interface FailedAttempt {
+  readonly error: string;
+  readonly errorCause?: ErrorCause | undefined;
+  /** Default: the time of the claim. */
+  readonly sentAt?: string | undefined;
 }
 
 export const WORKER_DIED_WARNING =
@@ -17,17 +29,54 @@ export const WORKER_DIED_WARNING =
 const LOOKS_SECONDS = [10, 60, 600, 3_600];
 
 /** Says why an outcome is unknown. `reported` comes from the workflow, which only knows the error right after the attempt. */
-export function toUnknownOutcome(draft: DraftState, reported: string, found?: InconclusiveLookUp): UnknownOutcome {
+export function toUnknownOutcome(
+  draft: DraftState,
+  reported: FailedAttempt,
+  found?: InconclusiveLookUp,
+): UnknownOutcome {
+  const { error, errorCause, ...rest } = combineErrors(draft, reported, found);
+  // An agent makes its tool calls itself, so Mandate knows nothing more about them.
+  if (draft.call !== undefined) return { ...toActionError('other', error), ...rest };
+  const sentAt = reported.sentAt ?? findSentAt(draft);
+  return { error, errorCause: { ...errorCause, ...omitUndefined({ sentAt }) }, ...rest };
+}
+
+function combineErrors(draft: DraftState, reported: FailedAttempt, found?: InconclusiveLookUp): UnknownOutcome {
   if (found?.activityState === 'open') return toActionError('activity_open', found.unknown);
   if (found?.activityState !== undefined)
-    return { ...toActionError('other', found.unknown), attemptError: found.unknown };
+    return { error: found.unknown, errorCause: found.errorCause ?? { code: 'other' }, attemptError: found.unknown };
 
   const stored = draft.status === 'needs_reconciliation' ? (draft.attemptError ?? draft.error) : undefined;
-  const attemptError = stored ?? reported;
+  const attemptError = stored ?? reported.error;
   // In rows of 0.7.0 and earlier, the error already has a lookup's answer.
   const isNews = found !== undefined && !attemptError.includes(found.unknown);
   const error = isNews ? `${attemptError} Look-up: ${found.unknown}` : attemptError;
-  return { ...toActionError('other', error), attemptError };
+  const known = stored === undefined ? reported.errorCause : draft.errorCause;
+  const { code, quote } = known && isAttemptCode(known.code) ? known : { code: 'other' as const, quote: attemptError };
+  const lookUp = isNews && !found.hasNoLookUp ? found.unknown : undefined;
+  return { error, errorCause: { code, ...omitUndefined({ quote, lookUp }) }, attemptError };
+}
+
+/** Phones only get the text, so the other side's words go in the rows. */
+export function wordUnknownAlert(draft: DraftState): AlertWording {
+  const { draftId, action } = draft.request;
+  const { why, sent, quotes, check } = explainUnknown(draft);
+  const named = [
+    'The outcome of ',
+    [
+      ' is unknown.',
+      ...(sent === undefined ? [] : [`${sent.label} at ${sent.at}.`]),
+      why,
+      check,
+      `Then add "happened" or "did-not-happen" to: mandate reconcile ${draftId}`,
+    ].join(' '),
+  ] as const;
+  const rows = quotes.map(({ label, text }) => [label.toLowerCase(), text] as const);
+  return {
+    text: named.join(`${action.kind} ${draftId}`),
+    named,
+    rows: [...rows, ['values', `mandate show ${draftId}`]],
+  };
 }
 
 /** Counts a lookup that has left the outcome unknown. The delay stays at a minute until two find no open activity. */

@@ -34,6 +34,7 @@ export function operatorAlertMail(notification: Notification, about?: AlertSubje
   const session = /^session\/(.+)/s.exec(run)?.[1];
   const error = named !== undefined && wording.omitsError === true ? asText(details['error']) : undefined;
   const rows = [
+    ...(wording.rows ?? []),
     ['class', severity === undefined ? type : `${type} (${severity})`],
     session === undefined ? ['run', run] : ['session', session],
     ['agent', agent ?? undefined],

@@ -14,6 +14,7 @@ import { Fold } from '../frame/fold.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
+import { UnknownDetails } from '../run/unknown-details.tsx';
 import { PlanStopNotice } from '../run/plan-progress.tsx';
 import { TakeBackForm } from './decide-form.tsx';
 import { requestPath } from './request-summary.ts';
@@ -31,15 +32,17 @@ interface ClosedProps {
 
 /** Says what became of a request, and what happens next. */
 export function ClosedRequest({ item, state, viewer, progress, unused, continuation }: ClosedProps): Html {
-  const { group, detail } = getRequestOutcome(state);
-  const details = [detail, unused && explainUnusedCall(state, unused, viewer.clock)].filter(
-    (each) => each !== undefined,
-  );
+  const { group, detail, unknown } = getRequestOutcome(state);
+  const details = [
+    unknown === undefined ? detail : undefined,
+    unused && explainUnusedCall(state, unused, viewer.clock),
+  ].filter((each) => each !== undefined);
   return (
     <div class="closed-request" data-live="result">
       <p>
         <Result state={state} viewer={viewer} />
       </p>
+      {unknown !== undefined && <UnknownDetails unknown={unknown} viewer={viewer} />}
       <StepReceipt state={state} />
       {progress !== undefined && progress.steps.length > 0 && <p>Steps: {summarizeSteps(progress)}</p>}
       {progress !== undefined && <PlanStopNotice plan={progress} viewer={viewer} />}

@@ -7,7 +7,7 @@ import type { OutcomeReason } from '../record/outcome-reason.ts';
 import { needsAttention, outcomeText, type ShownOutcome } from '../record/outcome.ts';
 import { ActionErrorDetail } from './action-error.tsx';
 
-export interface ActionResult extends Pick<OutcomeReason, 'detail'> {
+export interface ActionResult extends Pick<OutcomeReason, 'detail' | 'unknown'> {
   readonly kind: ResultKind;
   readonly text: string;
 }

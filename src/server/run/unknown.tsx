@@ -1,4 +1,4 @@
-import type { ShownCall } from '../../contract/call/shown-call.ts';
+import type { ShownArgument, ShownCall } from '../../contract/call/shown-call.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
@@ -12,6 +12,7 @@ import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { NoDefaultButton } from '../frame/no-default-button.tsx';
 import { ResultIcon } from '../frame/result.tsx';
+import { getRequestOutcome } from '../record/outcome.ts';
 import { findSessionPlace } from '../session/session-name.ts';
 import { runPath } from './run-text.ts';
 import {
@@ -22,6 +23,7 @@ import {
   RawError,
   UnknownActionTitle,
 } from './unknown-calls.tsx';
+import { ActionValues, SettingsAdvice, UnknownDetails } from './unknown-details.tsx';
 import { WorkerDiedField } from './worker-died-field.tsx';
 
 /** The form fields of an unknown outcome. */
@@ -40,6 +42,7 @@ interface UnknownProps {
   /** The members of the groups. */
   readonly actions: readonly RequestState[];
   readonly calls: ReadonlyMap<string, ShownCall>;
+  readonly values: ReadonlyMap<string, readonly ShownArgument[]>;
   readonly runs: ReadonlyMap<string, RunName>;
   /** The actions whose answer was refused because their activity is open. */
   readonly openIds: readonly string[];
@@ -50,7 +53,7 @@ interface UnknownProps {
 
 /** Lists unknown outcomes: first those that block an agent, then the others by tool and error. */
 export function UnknownOutcomesPage(props: UnknownProps): Html {
-  const { viewer, blocking, groups, actions, calls, runs, notice, refused, openIds } = props;
+  const { viewer, blocking, groups, actions, calls, values, runs, notice, refused, openIds } = props;
   return (
     <Frame
       title="Unknown outcomes"
@@ -80,9 +83,12 @@ export function UnknownOutcomesPage(props: UnknownProps): Html {
             return (
               <li>
                 {state !== undefined && members.length === 1 ? (
-                  <UnknownOutcomeForm {...{ state, calls, runs, viewer, typed, openIds }} advice={group.advice} />
+                  <UnknownOutcomeForm
+                    {...{ state, calls, values, runs, viewer, typed, openIds }}
+                    advice={group.advice}
+                  />
                 ) : (
-                  <UnknownGroupForm {...{ group, calls, viewer, typed, openIds }} actions={members} />
+                  <UnknownGroupForm {...{ group, calls, values, viewer, typed, openIds }} actions={members} />
                 )}
               </li>
             );
@@ -96,6 +102,7 @@ export function UnknownOutcomesPage(props: UnknownProps): Html {
 function UnknownOutcomeForm({
   state,
   calls,
+  values,
   runs,
   viewer,
   typed,
@@ -106,6 +113,7 @@ function UnknownOutcomeForm({
   advice: string | undefined;
   state: RequestState;
   calls: UnknownProps['calls'];
+  values: UnknownProps['values'];
   runs: UnknownProps['runs'];
   viewer: Viewer;
   typed: OutcomeFormInput | undefined;
@@ -113,16 +121,22 @@ function UnknownOutcomeForm({
   const { requestId, draft, question } = state;
   const title = <UnknownActionTitle state={state} calls={calls} />;
   const { run = '', agent = '' } = draft?.request ?? {};
-  const { call } = draft ?? {};
+  const { call, step } = draft ?? {};
+  const { unknown } = getRequestOutcome(state);
   return (
     <>
-      <h2>{question === undefined ? title : <a href={requestPath(requestId)}>{title}</a>}</h2>
+      <h2>{(question ?? step) === undefined ? title : <a href={requestPath(requestId)}>{title}</a>}</h2>
+      <ActionValues values={values.get(requestId)} />
       <p>
-        <ResultIcon kind="unknown" /> <b>Mandate doesn't know whether this happened.</b>
+        <ResultIcon kind="unknown" /> <b>{unknown?.why ?? "Mandate doesn't know whether this happened."}</b>
       </p>
-      <RawError error={draft?.error ?? ''} viewer={viewer} />
+      {unknown === undefined ? (
+        <RawError error={draft?.error ?? ''} viewer={viewer} />
+      ) : (
+        <UnknownDetails unknown={unknown} viewer={viewer} />
+      )}
       <p class="small">
-        Started by{' '}
+        {step === undefined ? 'Started by' : `Step ${step.number} of a plan by`}{' '}
         {call === undefined ? (
           <>
             {escapeNonAscii(nameAgent(agent))} in{' '}
@@ -139,7 +153,7 @@ function UnknownOutcomeForm({
             )}
           </a>
         )}
-        . {viewer.isOperator && <>Check the system it was sent to, then record what you found. {advice}</>}
+        . {viewer.isOperator && unknown === undefined && 'Check the system it was sent to, then record what you found.'}
       </p>
       {!viewer.isOperator && <TellOperator viewer={viewer} />}
       {viewer.isOperator && (
@@ -172,6 +186,7 @@ function UnknownOutcomeForm({
           </p>
         </form>
       )}
+      <SettingsAdvice advice={advice} viewer={viewer} />
     </>
   );
 }

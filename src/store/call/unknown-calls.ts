@@ -5,6 +5,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { getTool } from '../../policy/call/call-request.ts';
 import { adviseOnUnknown, groupUnknowns, type UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { toDispatchOutcome } from '../../policy/dispatch/draft-state.ts';
+import { adviseOnSettings, findSentAt } from '../../policy/dispatch/unknown-text.ts';
 import { HAS_UNKNOWN_OUTCOME } from '../approval/request-lists.ts';
 import type { Database } from '../database/database.ts';
 
@@ -68,7 +69,8 @@ function toUnknown({ draft, question }: RequestState, blockedAt: string | null):
   if (draft === undefined) return undefined;
   const outcome = toDispatchOutcome(draft, question !== undefined);
   const { call, begunAtMs } = draft;
-  if (call === undefined) return outcome;
+  if (call === undefined)
+    return { ...outcome, ...omitUndefined({ startedAt: findSentAt(draft), advice: adviseOnSettings(draft) }) };
   return {
     ...outcome,
     tool: getTool(draft),

@@ -19,13 +19,15 @@
 import { proxyActivities } from '@temporalio/workflow';
 import type { ExecutorActivities } from '../../activities/index.ts';
 import type { EffectStep, RequestProgress } from '../../contract/approval/request-progress.ts';
+import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import { TASK_QUEUES } from '../../contract/ids.ts';
 import { HANDOVER_MS, lookUp } from '../shared/activities.ts';
-import { describeFailure, hasNeverStarted, reportedVersion } from '../shared/failures.ts';
+import { describeFailure, hasNeverStarted, reportedCause, reportedVersion } from '../shared/failures.ts';
 
 /** An attempt that failed, and whose outcome no executor could look up. */
 interface LostAttempt {
   readonly lost: string;
+  readonly errorCause?: ErrorCause | undefined;
   readonly seen: number;
   readonly hasClaimed: boolean;
 }
@@ -34,21 +36,23 @@ interface LostAttempt {
 export async function dispatchOnce(step: EffectStep, version: number): Promise<RequestProgress | LostAttempt> {
   let seen = version;
   let error = 'The outcome of the action is unknown.';
+  let errorCause: ErrorCause | undefined;
   if (step.do === 'carry out') {
     try {
       return await carryOutInSession(step, seen);
     } catch (failed) {
       error = describeFailure(failed);
       if (hasNeverStarted(failed)) return { lost: error, seen, hasClaimed: false };
+      errorCause = reportedCause(failed);
       seen = Math.max(seen, reportedVersion(failed) ?? seen);
     }
   }
   // Only an attempt that has claimed its draft reports a later version.
   const hasClaimed = step.do === 'look up' || seen > version;
   try {
-    return await lookUp({ seen, error, hasClaimed }, step.withinMs);
+    return await lookUp({ seen, error, errorCause, hasClaimed }, step.withinMs);
   } catch {
-    return { lost: error, seen, hasClaimed };
+    return { lost: error, errorCause, seen, hasClaimed };
   }
 }
 

@@ -151,7 +151,8 @@ export class Request {
     if ('version' in answer) return this.apply(answer);
     this.progress = { ...this.progress, version: Math.max(this.progress.version, answer.seen) };
     this.hasLostClaim ||= answer.hasClaimed;
-    this.messages.add('lost', answer.lost);
+    const { lost: error, errorCause } = answer;
+    this.messages.add('lost', errorCause === undefined ? error : { error, errorCause });
   }
 
   private get known(): { readonly seen: number; readonly shownOn?: string } {

@@ -1,5 +1,6 @@
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common';
 import type { AgentEndReason } from '../../contract/agent/next.ts';
+import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 
 export const RUN_CANCELLED: AgentEndReason = { error: 'The run of this agent was cancelled.' };
 
@@ -38,6 +39,14 @@ export function reportedVersion(error: unknown): number | undefined {
   const details = cause instanceof ApplicationFailure ? cause.details?.[0] : undefined;
   const reported = cause instanceof TimeoutFailure ? cause.lastHeartbeatDetails : details;
   return typeof reported === 'number' ? reported : undefined;
+}
+
+/** Returns why a failed attempt has left its outcome unknown, if there's a code for that. */
+export function reportedCause(error: unknown): ErrorCause | undefined {
+  const cause = error instanceof ActivityFailure ? error.cause : undefined;
+  if (isWorkerLost(cause) || isWorkerLost(error)) return { code: 'worker_lost' };
+  if (cause instanceof ApplicationFailure) return cause.details?.[1] as ErrorCause | undefined;
+  return timeoutOf(error)?.timeoutType === 'START_TO_CLOSE' ? { code: 'timed_out' } : undefined;
 }
 
 // Failures of a worker that was stopped or killed. The second type is from the SDK.

@@ -59,7 +59,7 @@ describe('an open run', () => {
     }
     for (const view of [views[0], views[1], views[3]])
       expect(view).toContain("“Revoke Jonas's access to Unreachable” is waiting for an operator");
-    expect(await readPage('/unknown')).toMatch(/on Friday \. Check/);
+    expect(await readPage('/unknown')).toMatch(/on Friday \. How you know/);
     expect(await readPage('/inbox', 'gus')).toContain('Did it happen?');
     expect(await readPage('/inbox', 'gus')).not.toContain('Nothing needs your decision');
     expect(await world.client.show(run.id)).toMatchObject({ status: 'running', isWaiting: true });

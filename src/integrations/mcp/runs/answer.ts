@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import type { ExecutionResult } from '../../../kinds/define-kind.ts';
+import { UnknownResult } from '../../../kinds/unknown-result.ts';
 import { isRecord } from '../../../values/own-value.ts';
 import { ensureEndPunctuation } from '../../../values/plain-text.ts';
 import { isNestedTooDeeply } from '../../../values/recordable-json.ts';
@@ -35,13 +36,14 @@ export function readToolOutcome(
   const marked = rejection ? { error: { ...rejection, message: error } } : { result };
   const { outcome } = readOutcome({ ...answer, ...createPacket(marked) }, false);
   const text = ensureEndPunctuation(truncateWithEllipsis(error.trim() || 'The error has no text', MAX_ERROR));
-  if (outcome === 'unknown') throw new Error(`The tool reported an error: ${text}`);
+  if (outcome === 'unknown') throw new UnknownResult('reported_loss', 'The tool reported an error: ', text);
   if (matchesAny(server.nothingHappened, error)) return { failed: text };
   // The result may be a success after all, so neither its wording nor a setting about real errors frees the key.
-  if (reported === undefined) throw new Error(`The tool's result looks like an error: ${text}`);
+  if (reported === undefined) throw new UnknownResult('guessed_error', "The tool's result looks like an error: ", text);
   // Any other error doesn't say how far the tool got, unless the server refused the call or the operator vouches for it.
   if (outcome === 'failed' || returnedError === 'failed') return { failed: text };
-  throw new Error(`The tool reported an error that doesn't say whether the call took effect: ${text}`);
+  const lead = "The tool reported an error that doesn't say whether the call took effect: ";
+  throw new UnknownResult('returned_error', lead, text);
 }
 
 /** Returns an error that the server has marked, with its details, or a result that matches the server's `errors`. */

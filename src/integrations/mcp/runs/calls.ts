@@ -7,6 +7,7 @@ import type { EffectAttempt } from '../../../kinds/attempt.ts';
 import type { ExecutionResult } from '../../../kinds/define-kind.ts';
 import { MissingWorker } from '../../../kinds/kind.ts';
 import { LostSession, type ToolObstacle, type ToolSession } from '../../../kinds/tool-servers.ts';
+import { UnknownResult } from '../../../kinds/unknown-result.ts';
 import { explainLostSession } from '../../../policy/agent/session-text.ts';
 import { readToolOutcome } from './answer.ts';
 import { toReadAnswer } from './read-answer.ts';
@@ -55,7 +56,7 @@ export class SessionCalls implements ToolSession {
     if (!('cause' in answer)) return readToolOutcome(kind, answer);
     switch (answer.cause) {
       case 'unanswered':
-        throw new Error(answer.reason);
+        throw new UnknownResult('unanswered', '', answer.reason);
       case 'busy':
       case 'down':
         throw new MissingWorker(answer.reason, answer.retryAfterSeconds);

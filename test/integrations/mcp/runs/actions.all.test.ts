@@ -155,9 +155,11 @@ describe.concurrent("an MCP server's tools in a plan", () => {
     await run.decide('approve');
     // An attempt has 30 more seconds to record its outcome.
     const { draftId } = await run.action('needs_reconciliation', 120);
+    const { errorCause } = await world.client.draft(draftId);
     const denial = world.client.reconcile(draftId, { outcome: 'did_not_happen', by: 'ana', reason: 'Not there' });
     const answer = await denial.finally(() => writeFileSync(path.join(world.folder, to), ''));
 
+    expect(errorCause?.code).toBe('timed_out');
     expect(answer).toMatchObject({ isActivityOpen: true });
     await run.action('completed');
     expect(listBankCalls(world.folder, to)).toHaveLength(1);

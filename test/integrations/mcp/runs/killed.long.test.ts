@@ -84,6 +84,8 @@ it('a killed Mandate ends its stateless server, and leaves the call unknown with
   expect(servers).toHaveLength(1);
   await until("the server's end", () => isGone(servers[0]!.pid));
   await world.mandate.work(['worker', 'executor']);
+  const { draftId } = await call.run.action('needs_reconciliation');
+  expect((await world.client.draft(draftId)).errorCause?.code).toBe('worker_lost');
   await reconcileUnknown(call);
   expect(await complete(call)).toEqual(BOTH);
 }, 300_000);
