@@ -39,7 +39,7 @@ it('adds up the amounts of a plan, and only the ticked ones in its confirmation'
 
   expect(readUnfoldedText(html)).toContain('1,229.30 EUR in total');
   expect(readUnfoldedText(await confirmation.text())).toContain(
-    '2 × Pay expenses Cannot be undone Amount: 29.30 EUR in total for 2 steps',
+    'Cannot be undone 2 × Pay expenses Amount: 29.30 EUR in total for 2 steps',
   );
 });
 

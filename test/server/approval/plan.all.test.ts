@@ -148,7 +148,7 @@ describe("a plan's list", () => {
     const { text } = await open(await ask({ steps: [step], earlier }));
 
     expect(text).toMatch(
-      /Warning: step 1, “Pay”.*Odd amount.*automatically Days 90.*renamed Note.*“Old pay” already ran/,
+      /Warning · May repeat an earlier action: step 1, “Pay”.*Odd amount.*automatically Days 90.*renamed Note.*“Old pay” already ran/,
     );
     expect(text).not.toContain('Old post');
   });

@@ -136,7 +136,7 @@ describe.concurrent('a question', () => {
 
     expect((await world.client.request(plan.requestId)).status).toBe('pending');
     const shown = await displayPlan(plan, world.mandate.store, { zone: 'UTC', seesFacts: true });
-    expect(listPlanLines(shown!, plan)).toContain(`- ${QUOTED}`);
+    expect(listPlanLines(shown!, plan).join('\n')).toContain(`| ${WHICH}\nana answered:\n| ${ANSWER}`);
     expect(await readPage(`/requests/${plan.requestId}`)).toContain(ANSWER);
   });
 

@@ -45,7 +45,7 @@ describe.concurrent('a stage with replan', () => {
     expect(request.title).toBe('Plan 2: Offboard Jonas, who leaves on Friday.');
     expect(readExactPlan(request.action)?.steps.flatMap(({ warnings }) => warnings)).toEqual([]);
     const ran = "Plan 1, step 1: “Transfer Jonas's files to Mira” ran.";
-    expect(await readPage(`/requests/${request.requestId}`)).toMatch(new RegExp(`${ran} Ticket: HD-4711`));
+    expect(await readPage(`/requests/${request.requestId}`)).toMatch(new RegExp(`${ran} Result Ticket: HD-4711`));
     const shown = await displayPlan(request, world.mandate.store, { zone: 'UTC', seesFacts: true });
     expect(listPlanLines(shown!, request)).toContain(`- ${ran} Ticket: HD-4711`);
 

@@ -79,9 +79,8 @@ describe.concurrent("an MCP server's tools in a plan", () => {
     const next = await run.next();
     next.finish();
 
-    expect(text).toContain('2 × File in bank');
-    expect(text.match(/be undone|permanent/g)).toEqual(['be undone']);
-    expect(text).toContain("Mandate doesn't know whether these steps can be undone.");
+    expect(text).toContain('May be permanent 2 × File in bank');
+    expect(text.match(/be undone|permanent/g)).toHaveLength(1);
     expect(next.turn.prompt).toContain('{"id":"T-7"}');
     expect(await run.result()).toMatchObject({ status: 'completed' });
     expect(listBankCalls(world.folder, to)).toEqual([`file ${to} 5`, `file ${to} 6`]);
