@@ -7,7 +7,6 @@ import { chromium, type Browser, type BrowserContextOptions } from 'playwright-c
 import { createArtifactStore } from '../src/store/artifact-store.ts';
 import { createMandate } from '../src/client.ts';
 import { cancelStandingRequest } from '../src/client/standing-approval.ts';
-import type { ExactPlan } from '../src/contract/agent/exact-plan.ts';
 import { TOOL_CALL } from '../src/contract/call/call.ts';
 import { SEARCH_ATTRIBUTES } from '../src/contract/ids.ts';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
@@ -24,7 +23,7 @@ import { fillCalls, spreadAges } from './support/page-calls.ts';
 import { fillPage } from './support/page-example.ts';
 import { fillHistory } from './support/page-history.ts';
 import { fillLaptops } from './support/page-laptops.ts';
-import { aSecondPlan, preparePlanRequest } from './support/page-plan.ts';
+import { prepareRecordedPlan, type RecordedName } from './support/recorded-plans.ts';
 import { CART_DIFF, RecordedStage } from './support/review.ts';
 
 interface Look extends BrowserContextOptions {
@@ -44,7 +43,7 @@ const SHOWN: readonly (readonly [screen: string, look: Look, file: string])[] = 
   ['overview', { name: '', viewport: { width: 1280, height: 1380 } }, 'overview.png'],
   ['inbox', { name: '', viewport: { width: 1280, height: 1040 } }, 'inbox.png'],
   ['email', { name: '', viewport: { width: 1280, height: 920 } }, 'email.png'],
-  ['plan', { name: '', viewport: { width: 1280, height: 900 } }, 'plan.png'],
+  ['plan', { name: '', viewport: { width: 1280, height: 1000 } }, 'plan.png'],
   ['second-plan', { name: '', viewport: { width: 1280, height: 940 } }, 'second-plan.png'],
   ['review', { name: '', viewport: { width: 1280, height: 920 } }, 'review.png'],
   ['run', { name: '', viewport: { width: 1280, height: 800 }, colorScheme: 'dark' }, 'run.png'],
@@ -103,8 +102,10 @@ try {
     ...(await makeAgentCalls()),
     ...(await fillCalls(world, folder)),
     review: await askForReview(),
-    plan: await askForPlan('offboarding'),
-    'second-plan': await askForPlan('offboarding-again', aSecondPlan()),
+    plan: await askForPlan('triage'),
+    'second-plan': await askForPlan('cleanup'),
+    'plan-after-recheck': await askForPlan('release'),
+    'revised-plan': await askForPlan('migration'),
   };
   await spreadAges(world);
   // A corrected call must stay younger than its draft.
@@ -180,8 +181,8 @@ async function askForReview(): Promise<string> {
   return `/requests/${requestId}`;
 }
 
-async function askForPlan(requestId: string, plan: Partial<ExactPlan> = {}): Promise<string> {
-  await createMandate(client).ask(await preparePlanRequest(store, requestId, plan), { requestId });
+async function askForPlan(requestId: RecordedName): Promise<string> {
+  await createMandate(client).ask(await prepareRecordedPlan(store, requestId, requestId), { requestId });
   return `/requests/${requestId}`;
 }
 

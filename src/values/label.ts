@@ -17,11 +17,17 @@ export function labelTool(tool: string): { readonly label: string; readonly serv
 
 /** Returns `Create payout 25.50 in billing` for `billing/create_payout`. */
 export function nameToolInWords(tool: string, amount?: string): string {
-  const { label, server } = labelTool(tool);
+  const { server } = labelTool(tool);
+  return [nameToolAlone(tool), amount, server && `in ${server}`].filter((part) => part !== undefined).join(' ');
+}
+
+/** Returns `Merge PR` for `gitea/merge_pr`. */
+export function nameToolAlone(tool: string): string {
+  const { label } = labelTool(tool);
   // Notion's tools have names such as `API-post-page`.
   const [, hyphenated] = /^(?:API-)?([a-z\d]+(?:-[a-z\d]+)+)$/.exec(label) ?? [];
   const words = hyphenated === undefined ? label : toLabel(hyphenated.replaceAll('-', '_'));
-  return [capitalizeAcronyms(words), amount, server && `in ${server}`].filter((part) => part !== undefined).join(' ');
+  return capitalizeAcronyms(words);
 }
 
 /** Returns `Merge PRs` for `Merge prs`. `toLabel` knows fewer, because stored titles are found by rendering them again. */

@@ -53,7 +53,7 @@ export async function forgetTurnReads(id: string, agent: AgentRecord, { keptRead
 }
 
 /** The agent can copy the steps of a list that hasn't run without reading again, so they still rest on its reads. */
-async function findInheritedReads(agent: AgentRecord, store: ReadStore): Promise<ReadSet | undefined> {
+export async function findInheritedReads(agent: AgentRecord, store: ReadStore): Promise<ReadSet | undefined> {
   const sentBack = findUnapprovedList(agent);
   if (sentBack !== undefined) return findSet(sentBack.readSet, store);
   const { planProgress } = agent;

@@ -153,9 +153,15 @@ function findOutliers(steps: readonly Step[]): Map<Step, string[]> {
         .join(),
     );
     const [only] = (variants.length === 2 && variants.find(({ length }) => length === 1)) || [];
-    if (only !== undefined) outliers.set(only, [...(outliers.get(only) ?? []), label]);
+    if (only !== undefined && haveSameFields(steps.filter((step) => step !== only)))
+      outliers.set(only, [...(outliers.get(only) ?? []), label]);
   }
   return outliers;
+}
+
+/** If each step updates other fields anyway, one more field is no surprise. */
+function haveSameFields(steps: readonly Step[]): boolean {
+  return groupBy(steps, ({ values }) => JSON.stringify(values.map(({ path = '' }) => path).toSorted())).length === 1;
 }
 
 function markRepeated<Shown extends Step>(step: Shown, repeated: ReadonlySet<Detail>, differing: string[]): Shown {

@@ -8,7 +8,7 @@ const BACKGROUND = { lines: 24, characters: 1_600 };
 // Approvers must see an ordinary email or ticket whole.
 const UNDER_REVIEW = { lines: 150, characters: 8_000 };
 // A plan's steps follow its explanation, and must still begin on the first screen.
-const LEAD_IN = { lines: 5, characters: 400 };
+const LEAD_IN = { lines: 6, characters: 480 };
 const CHARACTERS_PER_LINE = 80;
 
 interface Props {

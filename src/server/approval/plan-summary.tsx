@@ -1,5 +1,6 @@
 import { groupBy, isFinalMark, summarizePlan, type KindSummary, type UnusualSteps } from '../../policy/plan/summary.ts';
 import type { ShownPlan } from '../../rules/display/show-plan.ts';
+import { labelTool, nameToolAlone } from '../../values/label.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 
@@ -34,7 +35,7 @@ function showKinds(kinds: readonly [KindSummary, ...KindSummary[]]): Html {
   return (
     <li>
       {undoMark !== undefined && <span class={isFinalMark(undoMark) ? 'badge badge-final' : 'badge'}>{undoMark}</span>}{' '}
-      {kinds.map(({ count }, index) => (
+      {countKinds(kinds).map((count, index) => (
         <>
           {index > 0 && ', '}
           <b class="word">{escapeMisleadingCharacters(count)}</b>
@@ -44,6 +45,14 @@ function showKinds(kinds: readonly [KindSummary, ...KindSummary[]]): Html {
         <p>{escapeMisleadingCharacters(total)}</p>
       ))}
     </li>
+  );
+}
+
+/** A server that all tools in the line share is only named at its end. */
+function countKinds(kinds: readonly KindSummary[]): string[] {
+  const hasOneServer = new Set(kinds.map(({ kind }) => labelTool(kind).server)).size === 1;
+  return kinds.map(({ count, kind, ticked }, index) =>
+    hasOneServer && index < kinds.length - 1 ? `${ticked} × ${nameToolAlone(kind)}` : count,
   );
 }
 

@@ -5,6 +5,20 @@ import { by, invoice, openPaymentRuns } from './payment-run.ts';
 const promptWith = (text: RegExp) => ({ packet: { prompt: expect.stringMatching(text) } });
 const SEND_BACK = { verdict: 'reject', reason: 'Request changes: Correct step 2.' } as const;
 
+it('only warns in a revision of the IDs that were already made up in the list that was sent back', async () => {
+  const run = await (await openPaymentRuns()).start();
+  const [read, madeUp] = [invoice(1, { vendor: 'vendor-4711' }), invoice(2, { vendor: 'vendor-4712' })];
+  await run.add(read);
+  await run.add(madeUp, { seen: [] });
+  await run.submit();
+  await run.vote('lea', SEND_BACK);
+
+  await run.openTurn('PLAN');
+  for (const action of [read, madeUp]) await run.add(action, { seen: [] });
+  const { steps } = await run.submit();
+  expect(steps.map(({ warnings }) => warnings.some(({ code }) => code === 'unseen_id'))).toEqual([false, true]);
+});
+
 it('asks for a revision with the numbers that the approvers saw', async () => {
   const { plan } = await openPaymentRuns();
   const actions = [invoice(11), invoice(22)];

@@ -88,6 +88,21 @@ describe('how a later plan opens', () => {
     });
   });
 
+  it('has two sentences, and leaves the rest of a long error to the list of earlier steps', () => {
+    const reason = `It failed: the account is closed. Original error: ${'the bank says no, '.repeat(10)}finally.`;
+    const { opening, earlierSteps } = describeBackground(askAfter({ ...failed, stop: { ...failed.stop, reason } }));
+
+    expect(opening).toMatch(/“Pay Ben”\. It failed: the account is closed\.$/);
+    expect(earlierSteps.filter(({ text }) => text.endsWith(reason))).toHaveLength(1);
+  });
+
+  it("tells left-over steps with the same title apart by the agent's sentence", () => {
+    const same = steps.map((each) => ({ ...each, title: 'Execute SQL', reason: `Pays ${each.action.target.name}.` }));
+    const { givenUp } = describeBackground(askAfter({ ...failed, steps: same }));
+
+    expect(givenUp[0]?.titles).toEqual(['Gus', 'Lea'].map((name) => `Execute SQL (the agent said: “Pays ${name}.”)`));
+  });
+
   it.each([
     [[], 'Plan 1 ran all 5 steps.'],
     [[2], 'Plan 1 ran all 4 ticked steps.'],

@@ -117,6 +117,13 @@ describe("a plan's summary", () => {
     expect((await print(removeMany(99).toSpliced(56, 0, step))).summary).toContain(line);
   });
 
+  it('sees nothing unusual in one more field if the steps of a kind have different ones anyway', async () => {
+    const payloads = [{ state: 'closed' }, { milestone: 2 }].flatMap((payload) => [payload, payload, payload]);
+    const steps = [...payloads, { labels: ['bug'] }].map((payload, at) => aStep(`Update ${at}`, 'update', payload));
+
+    expect((await print(steps)).summary).toHaveLength(2);
+  });
+
   it("names the steps that can't be undone if the others of their kind can", async () => {
     const { summary } = await print([remove('ana', {}, { irreversible: false }), remove('ben')]);
 

@@ -33,7 +33,6 @@ describe.skipIf(inject('chromium') === '')('a plan from a real job', () => {
 
     it.each(NAMES)('is accessible, folded and unfolded: %s', async (name) => {
       const page = await open(name);
-      if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${name}-${width}.png`, fullPage: true });
       expect(await findPageFaults(page)).toEqual([]);
 
       await page.evaluate(`for (const fold of document.querySelectorAll('.request-body details')) fold.open = true`);
@@ -53,7 +52,16 @@ describe.skipIf(inject('chromium') === '')('a plan from a real job', () => {
 
     it('has its history, counts and explanation before the steps, and its questions, objective and reads after', async () => {
       const page = await open('release');
-      const parts = ['.plan-opening', '.plan-summary', '.quote', '#step-1', '#step-13', 'h2:text("Objective")', 'h2:text("questions")', '#reads'];
+      const parts = [
+        '.plan-opening',
+        '.plan-summary',
+        '.quote',
+        '#step-1',
+        '#step-13',
+        'h2:text("Objective")',
+        'h2:text("questions")',
+        '#reads',
+      ];
       const tops = await Promise.all(parts.map((part) => findTop(page, part)));
 
       expect(tops).toEqual(tops.toSorted((a, b) => a - b));
@@ -65,14 +73,13 @@ describe.skipIf(inject('chromium') === '')('a plan from a real job', () => {
       const links = await page.locator('.plan-summary a').all();
 
       expect((await Promise.all(links.map((link) => link.getAttribute('href')))).toSorted()).toEqual(
-        [1, 12, 13, 2, 6, 9].map((number) => `#step-${number}`),
+        [1, 12, 13, 2].map((number) => `#step-${number}`),
       );
     });
 
     it("marks steps whose undo is unknown like those that can't be undone", async () => {
       const page = await open('release');
-      const look = (mark: string) =>
-        page.locator('.plan-summary').getByText(mark).getAttribute('class');
+      const look = (mark: string) => page.locator('.plan-summary').getByText(mark).getAttribute('class');
 
       expect(await look('May be permanent')).toBe(await look('Cannot be undone'));
     });

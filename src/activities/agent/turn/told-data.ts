@@ -1,9 +1,11 @@
 import { readClarifiedPlans } from '../../../agent-runtime/clarified-plans.ts';
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import { selectTicked } from '../../../contract/agent/exact-plan.ts';
+import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { findUnapprovedList } from '../../../policy/plan/replan.ts';
 import type { Store } from '../../../store/open.ts';
 import { readApprovedPlans } from '../../plan/approved-plans.ts';
-import { findShownChanges } from '../../plan/plan-reads.ts';
+import { findInheritedReads, findShownChanges } from '../../plan/plan-reads.ts';
 import { listStageActions } from './predecessors.ts';
 
 /** An ID isn't invented if it comes from a check, a receipt or a recheck, or if a person has written or approved it. */
@@ -22,5 +24,17 @@ export async function listToldData(id: string, spec: AgentRunInput, store: Store
     [...comments, ...earlier.flatMap((action) => action.comments ?? [])].map(({ text }) => text),
     answers.map(({ answer }) => answer),
     agent && (await findShownChanges(agent, store))?.map(({ text }) => text),
+    agent && (await listBehindLastList(agent, store)),
+  ];
+}
+
+/** A revision copies its IDs from a list that never ran. One that was made up there must stay marked. */
+async function listBehindLastList(agent: AgentRecord, store: Store): Promise<unknown[]> {
+  const { reads = [] } = (await findInheritedReads(agent, store)) ?? {};
+  const steps = findUnapprovedList(agent)?.steps.map(({ step }) => step) ?? [];
+  const supported = steps.filter(({ warnings }) => warnings.every(({ code }) => code !== 'unseen_id'));
+  return [
+    reads.filter(({ outcome }) => outcome === 'read').map(({ text }) => text),
+    supported.map(({ action }) => action),
   ];
 }
