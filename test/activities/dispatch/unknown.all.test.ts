@@ -73,6 +73,19 @@ describe('an unknown outcome', () => {
     expect(await desk.outcome(draftId)).toMatchObject({ error });
   });
 
+  it('has its cause even if no executor is left to look it up', async () => {
+    const request = aDispatch(`${receiver.url}/answer/500`, { approval: 'none' });
+    await desk.propose(request);
+    await expect(desk.carryOut(request.draftId)).rejects.toMatchObject({ type: 'OutcomeUnknown' });
+
+    await desk.tell(request.draftId, 'lost', { error: 'Silence.', errorCause: { code: 'worker_lost' } });
+
+    expect(await desk.outcome(request.draftId)).toMatchObject({
+      error: 'Silence.',
+      errorCause: { code: 'worker_lost' },
+    });
+  });
+
   it('is looked up on time while messages arrive', async () => {
     const request = await anUnknown();
     const first = await desk.pass(request.draftId);

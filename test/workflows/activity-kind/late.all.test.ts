@@ -74,18 +74,18 @@ describe.concurrent('an activity that outlasts its timeout', () => {
     expect(paymentsOf('first')).toHaveLength(1);
   });
 
-  it.for<[string, string, object]>([
+  it.for<[string, string, object, string?]>([
     ['a listed error', 'completed_with_error', ApplicationFailure.retryable('No funds', 'Declined')],
     ['a returned error', 'completed_with_error', { error: 'No funds' }],
     ['another error', 'needs_reconciliation', new Error('No funds')],
-    ['a returned timeout', 'needs_reconciliation', { error: 'No funds check: timed out' }],
-  ])('and ends with %s is %s', async ([, status, result]) => {
+    ['a returned timeout', 'needs_reconciliation', { error: 'No funds check: timed out' }, 'reported_loss'],
+  ])('and ends with %s is %s', async ([, status, result, code = 'other']) => {
     const { id, end, read } = await startOverdue();
 
     end(result);
     await until('the error', async () => (await read()).error?.includes('No funds'), LOOKUP_SECONDS);
 
-    expect(await read()).toMatchObject({ status, errorCause: { code: 'other' } });
+    expect(await read()).toMatchObject({ status, errorCause: { code } });
     expect(paymentsOf(id)).toHaveLength(1);
   });
 

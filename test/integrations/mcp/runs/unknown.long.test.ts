@@ -150,6 +150,21 @@ describe("the unknown outcome of a plan's step", () => {
   });
 });
 
+it("an action's own request explains its unknown outcome", async () => {
+  const run = await world.start({ stage: { actions: [{ kind: 'bank/pay', approval: ANA }] } });
+  const action = { kind: 'bank/pay', target: {}, payload: { to: 'jonas', sql: SQL, error: 'No such account' } };
+  void (await run.next()).step(tool('propose', { action })).catch(() => undefined);
+  await run.decide('approve');
+  const { draftId } = await run.action('needs_reconciliation');
+
+  const page = await readPage(`/requests/${draftId}`, 'eve');
+  const { stdout } = await cli.run(['show', draftId]);
+
+  expect(page).toMatch(/Sent at .* Its answer No such account\. Check in .*FROM closed\)/);
+  expect(stdout).toMatch(/FROM closed\).*\bsent +\S.*its answer +No such account/s);
+  expect(page + stdout).not.toMatch(NESTED);
+});
+
 it.skipIf(!HAS_TERMINAL)(
   "approving a plan prints its summary in a terminal, and a script's one line stays",
   async () => {
