@@ -2,7 +2,7 @@ import { compareReadLines } from './compare-lines.ts';
 import type { Difference, LazyText } from './difference.ts';
 import { Pairing, UNPAIRED, type Pairable } from './pair-items.ts';
 import { parseReadData } from './parse-data.ts';
-import { MAX_QUOTED, nameReadItem, quoteFieldName, quoteReadValue, quoteTextChange } from './quote.ts';
+import { MAX_QUOTED, nameReadItem, quoteFieldName, quoteNewItem, quoteReadValue, quoteTextChange } from './quote.ts';
 import { isScalarValue, type ListValue, type ReadValue, type RecordValue } from './value.ts';
 
 interface Place {
@@ -94,7 +94,7 @@ function compareLists(before: ListValue, now: ListValue, place: Place, found: Di
   });
   now.items.forEach((item, to) => {
     if (!pairing.isAdded(to)) return;
-    const describe = (): string => `${label('added')}: ${quoteReadValue(item)}`;
+    const describe = (): string => `${label('added')}: ${quoteNewItem(item)}`;
     found.push({ heading, sort: addedItems, describe });
   });
 

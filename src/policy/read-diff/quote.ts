@@ -6,6 +6,7 @@ import { isScalarValue, type ReadValue } from './value.ts';
 
 export const MAX_QUOTED = 600;
 const MAX_SHORT_VALUE = 100;
+const MAX_NEW_TEXTS = 2;
 const MAX_NAME = 60;
 const CONTEXT = 60;
 const WORD = /^[\w.+-]+$/;
@@ -39,24 +40,31 @@ export function quoteTextChange(before: string, now: string): string {
   return `${quotePart(before)} → ${quotePart(now)}`;
 }
 
-/** Shows a small value whole. Of a large record, it shows the short fields, with the scalar ones first. */
-export function quoteReadValue(value: ReadValue): string {
-  if (value.kind === 'encoded') return `JSON text ${quoteReadValue(value.content)}`;
+/** Nobody has read a new item yet, and its text is often all that matters, as with a comment. */
+export function quoteNewItem(item: ReadValue): string {
+  return quoteReadValue(item, MAX_NEW_TEXTS);
+}
+
+/** Shows a small value whole. Of a large record, it shows the short fields, scalar ones first, and `longTexts` more. */
+export function quoteReadValue(value: ReadValue, longTexts = 0): string {
+  if (value.kind === 'encoded') return `JSON text ${quoteReadValue(value.content, longTexts)}`;
   if (isScalarValue(value) || value.key.length <= MAX_QUOTED) return quoteWhole(value);
   if (value.kind === 'list') return quoteStart(value.items);
 
   const shown: string[] = [];
   const omitted: string[] = [];
   let room = MAX_QUOTED;
+  let textsLeft = longTexts;
   const scalarsFirst = [...value.fields].sort(([, a], [, b]) => Number(isScalarValue(b)) - Number(isScalarValue(a)));
   for (const [name, field] of scalarsFirst) {
     const length = name.length + field.key.length + ': , '.length;
-    if (field.key.length > MAX_SHORT_VALUE || length > room) {
-      omitted.push(name);
-      continue;
-    }
-    shown.push(quoteField(name, field));
-    room -= length;
+    if (field.key.length <= MAX_SHORT_VALUE && length <= room) {
+      shown.push(quoteField(name, field));
+      room -= length;
+    } else if (textsLeft > 0 && field.kind === 'string' && /\s/.test(field.text)) {
+      shown.push(quoteField(name, field));
+      textsLeft -= 1;
+    } else omitted.push(name);
   }
   const names = omitted.slice(0, 5).map(quoteFieldName).join(', ');
   const more = omitted.length > 5 ? ` and ${omitted.length - 5} more` : '';

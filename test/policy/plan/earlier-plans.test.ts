@@ -157,6 +157,15 @@ describe("the agent's prompt", () => {
     return describeApprovedPlans({ plans: [plan], actions: completed, refusals: [] }).join();
   };
 
+  it("says that a withdrawn plan's first step was listed again, like the others", () => {
+    const withdrawn = aPlan(1, 2, { lastDone: 0, stop: { step: 1, cause: 'withdrawn', reason: '' } });
+    const plans = [withdrawn, aPlan(2, 2, { steps: withdrawn.steps })];
+
+    expect(
+      describeApprovedPlans({ plans, actions: [], refusals: [] })[0]?.match(/listed again in plan 2/g),
+    ).toHaveLength(2);
+  });
+
   it('quotes one large result in full', () => {
     expect(describeResults(1)).toContain(JSON.stringify(receipt));
   });

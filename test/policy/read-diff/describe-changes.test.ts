@@ -65,6 +65,13 @@ describe('data', () => {
     `);
   });
 
+  it("shows a new comment's text, however many other fields it has", async () => {
+    const user = Object.fromEntries(times(40, (index) => [`field_${index}`, 'some value']));
+    const body = `This also happens in production. ${'Here is how. '.repeat(10)}Don't close it.`;
+
+    expect(await diff([issue(1)], [issue(1), { id: 104, user, body }])).toContain(`body: "${body}"`);
+  });
+
   it('reports a mere reordering as that', async () => {
     expect(await diff([issue(1), issue(2)], [issue(2), issue(1)])).toMatch(/^The order of the items changed[^\n]*$/);
   });
