@@ -1,10 +1,14 @@
 import { selectTicked, type ExactPlan } from '../../contract/agent/exact-plan.ts';
+import { isServerTool } from '../../contract/agent/model-names.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { labelWarning } from '../../judge/display/show-warning.ts';
+import { listArgumentRows, shortenValue, toBriefText } from '../../judge/display/shown-values.ts';
 import { findActionReversibility, labelFinality } from '../../policy/approval/request-undo.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { countTickedText, readRequestedPlan } from '../../policy/plan/requested-plan.ts';
+import { appendReason } from '../../policy/plan/step-name.ts';
 import { cannotBeUndone, findStepUndo } from '../../policy/plan/step-undo.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -19,6 +23,8 @@ const ON_TIMEOUT: Readonly<Record<string, string>> = {
   suspend: 'Stays open',
   cancelRun: 'Timeout ends run',
 };
+
+const MAX_VALUES = 160;
 
 interface RowProps {
   readonly row: InboxRow;
@@ -50,28 +56,41 @@ export function OpenRequestRow({ row, item, run, clock }: RowProps): Html {
         {isDueSoon(row, clock) && <Deadline {...row} clock={clock} />}
       </p>
       <Age since={createdAt} clock={clock} />
+      {item.call === undefined && isServerTool(item.kind) && <UntitledValues item={item} />}
       <TaskLine run={run} title={row.title} />
       {run?.objective !== undefined && plan !== undefined && <FirstStep plan={plan} />}
     </li>
   );
 }
 
+/** An MCP action's title only has its subject, so every statement is called "Execute SQL". */
+function UntitledValues({ item: { title, action } }: { item: ShownItem }): Html {
+  const rows = listArgumentRows({ input: redactSecretsIn(action.payload) }).filter(
+    (row) => !title.includes(toBriefText(row)),
+  );
+  if (rows.length === 0) return <></>;
+  const text = rows.map((row) => `${row.label}: ${toBriefText(row)}`).join(' · ');
+  return <p class="row-task small">{escapeMisleadingCharacters(shortenValue(text, MAX_VALUES))}</p>;
+}
+
 /** Without a title, the plans of one pipeline often start with the same words. */
 function FirstStep({ plan: { steps, skip } }: { plan: ExactPlan }): Html {
   const [first] = selectTicked(steps, skip);
   if (first === undefined) return <></>;
-  return <p class="row-task small">First step: {escapeMisleadingCharacters(first.title)}</p>;
+  return <p class="row-task small">First step: {escapeMisleadingCharacters(appendReason(first.title, first))}</p>;
 }
 
 function PlanBadges({ plan: { steps, skip, removed } }: { plan: ExactPlan }): Html {
   const ticked = selectTicked(steps, skip);
+  const unknown = ticked.filter((step) => findStepUndo(step)?.isUnknown).length;
   const irreversible = ticked.filter((step) => cannotBeUndone(step) && !findStepUndo(step)?.isUnknown).length;
   return (
     <>
       {ticked.some(({ warnings }) => warnings.length > 0) && <ResultBadge kind="unknown">Warning</ResultBadge>}{' '}
       {removed !== undefined && <span class="badge">Revised</span>}{' '}
       <span class="badge">{countTickedText(steps.length, skip.length)}</span>{' '}
-      {irreversible > 0 && <span class="badge">{irreversible} cannot be undone</span>}
+      {irreversible > 0 && <span class="badge">{irreversible} cannot be undone</span>}{' '}
+      {unknown > 0 && <span class="badge">{unknown} may be permanent</span>}
     </>
   );
 }

@@ -25,3 +25,11 @@ test('an address made up from one that is known is told apart from it', () => {
     unsupported: [{ argument: 'to', parts: ['ana@acme.test'] }],
   });
 });
+
+test('of a pattern for addresses, only the domain has to be known', () => {
+  const sql = "DELETE FROM customers WHERE email LIKE '%@shop.test' OR email LIKE '%@shop.example'";
+
+  expect(
+    findUnsupportedIdentifiers({ sql }, [{ text: 'Test accounts have emails at shop.test.' }]).unsupported,
+  ).toEqual([{ argument: 'sql', parts: ['shop.example'] }]);
+});

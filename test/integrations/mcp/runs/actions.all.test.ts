@@ -165,6 +165,19 @@ describe.concurrent("an MCP server's tools in a plan", () => {
   }, 240_000);
 });
 
+it("the inbox has what a single action's title leaves out, and says of a plan that it may be permanent", async () => {
+  const says = `Filed for ${someone()}, as agreed on the phone.`;
+  const { run } = await plan([call('file', { to: someone() })]);
+  const single = await world.start({ stage: { actions: [{ kind: 'bank/file', approval: ANA }] } });
+  (await single.next()).call(call('file', { to: someone(), says }));
+  await Promise.all([run.request(), single.request()]);
+  const inbox = readUnfoldedText(await (await page.get('/inbox', await page.signIn('ana'))).text());
+
+  expect(inbox).toContain(`Says: ${says}`);
+  expect(inbox).toContain('1 may be permanent');
+  await Promise.all([run.decide('reject', { reason: 'No' }), single.decide('reject', { reason: 'No' })]);
+});
+
 it('a tool that is pinned again needs a new approval, for a step and for a single action', async () => {
   const [stepTo, singleTo] = [someone(), someone()];
   const { run } = await plan([call('file', { to: stepTo })]);
