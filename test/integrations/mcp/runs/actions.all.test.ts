@@ -19,6 +19,8 @@ const ACTIONS = [
 ];
 const RULES = `version: 2
 extends: built-in
+allow:
+  - { tool: bank/file, when: "has(input.amount) && input.amount == 77" }
 deny:
   - { tool: bank/pay, when: "has(input.amount) && input.amount > 1000", because: that is too much }
   - { tool: bank/hold, when: "has(input.path) && context.account.isFrozen", because: it is frozen }
@@ -166,10 +168,10 @@ describe.concurrent("an MCP server's tools in a plan", () => {
 });
 
 it("the inbox has what a single action's title leaves out, and says of a plan that it may be permanent", async () => {
-  const says = `Filed for ${someone()}, as agreed on the phone.`;
+  const says = 'Filed as agreed on the phone, on Monday.';
   const { run } = await plan([call('file', { to: someone() })]);
   const single = await world.start({ stage: { actions: [{ kind: 'bank/file', approval: ANA }] } });
-  (await single.next()).call(call('file', { to: someone(), says }));
+  (await single.next()).call(call('file', { to: someone().slice(0, 12), amount: 77, says }));
   await Promise.all([run.request(), single.request()]);
   const inbox = readUnfoldedText(await (await page.get('/inbox', await page.signIn('ana'))).text());
 
