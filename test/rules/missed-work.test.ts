@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import type { JsonObject } from '../../src/contract/json.ts';
 import type { AgentRecord } from '../../src/policy/agent/record.ts';
 import type { ApprovedPlan } from '../../src/policy/plan/state.ts';
 import { viewAppliedPlans } from '../../src/policy/run/applied-plan.ts';
@@ -46,15 +47,15 @@ it("doesn't name a step that a later plan has changed, even if the stage then fa
   expect(named).toMatchObject([{ step: { title: 'dinner' } }]);
 });
 
-it('says that a step was replaced, if the run only warns of steps that a later plan has changed', () => {
-  const aPlan = (number: number, message: string, lastDone: number): ApprovedPlan => {
-    const action = { kind: 'git/commit', target: {}, payload: { repository: 'shop', message } };
-    const steps = [{ title: `Commit ${message}`, digest: message, action }];
+it('still names a step if a later plan only has a similar one', () => {
+  const aPlan = (number: number, sql: string, lastDone: number): ApprovedPlan => {
+    const action = { kind: 'db/execute_sql', target: {}, payload: { sql } };
+    const steps = [{ title: 'Execute SQL', digest: sql, action }];
     return { ...aFinishedPlan(number, [], []), lastDone, steps: steps as unknown as ApprovedPlan['steps'] };
   };
   const plans = viewAppliedPlans(
     agent,
-    [aPlan(1, 'Raise prices', 0), aPlan(2, 'PRICE-7 Raise prices', 1)],
+    [aPlan(1, 'DELETE FROM a', 0), aPlan(2, 'DELETE FROM b', 1)],
     [],
     () => undefined,
   );
@@ -62,7 +63,58 @@ it('says that a step was replaced, if the run only warns of steps that a later p
 
   const missed = findMissedWork({ endedAt: '2026-01-01T00:00:00Z', stages: [], effects: [], plans, warnings });
   expect(missed).toMatchObject({
-    heading: 'Replaced in a later plan',
-    named: [{ step: { title: 'Commit Raise prices' } }],
+    heading: 'Not done as first planned',
+    named: [{ step: { title: 'Execute SQL', changedIn: 2 } }],
   });
+});
+
+function aToolPlan(
+  number: number,
+  payloads: readonly JsonObject[],
+  progress: Partial<ApprovedPlan> = {},
+): ApprovedPlan {
+  const steps = payloads.map((payload) => ({
+    title: 'Call the tool',
+    digest: JSON.stringify(payload),
+    action: { kind: 'shop/tool', target: {}, payload },
+  }));
+  const plan = { ...aFinishedPlan(number, [], []), lastDone: steps.length, ...progress };
+  return { ...plan, steps: steps as unknown as ApprovedPlan['steps'] };
+}
+
+function listMissedNumbers(approved: readonly ApprovedPlan[]): string[] {
+  const plans = viewAppliedPlans(agent, approved, [], () => undefined);
+  const { named } = findMissedWork({ endedAt: '2026-01-01T00:00:00Z', stages: [], effects: [], plans });
+  return named.flatMap((item) => ('step' in item ? `${item.plan.number}.${item.step.number}` : []));
+}
+
+const release = (body: string) => ({ tag: 'v1.4', body });
+const payment = (invoice: string) => ({ invoice, amount: 900 });
+
+it.each([
+  ['never reached', { lastDone: 0 }],
+  ['unticked', { skip: [1, 2] }],
+])('of two steps that were %s, only names the one that no later step stands in for', (_, progress) => {
+  const first = aToolPlan(1, [release('Fixes #1'), payment('A')], progress);
+
+  expect(listMissedNumbers([first, aToolPlan(2, [release('A faster checkout'), payment('B')])])).toEqual(['1.2']);
+});
+
+it("names only the latest version of a step that didn't run in any plan", () => {
+  const plans = [aToolPlan(1, [release('One')], { lastDone: 0 }), aToolPlan(2, [release('Two')], { lastDone: 0 })];
+
+  expect(listMissedNumbers(plans)).toEqual(['2.1']);
+});
+
+it('lets a later step stand in for only one', () => {
+  const first = aToolPlan(1, [release('One'), release('Two')], { lastDone: 0 });
+
+  expect(listMissedNumbers([first, aToolPlan(2, [release('Three')])])).toEqual(['1.2']);
+});
+
+it('names a step with an unknown outcome first, even if a later plan has run it', () => {
+  const stop = { step: 2, cause: 'lost', reason: 'A backup was restored.' } as const;
+  const first = aToolPlan(1, [payment('A'), release('One')], { skip: [1], lastDone: 0, stop });
+
+  expect(listMissedNumbers([first, aToolPlan(2, [release('Two')])])).toEqual(['1.2', '1.1']);
 });

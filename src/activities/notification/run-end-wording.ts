@@ -1,35 +1,39 @@
 import type { RunEndWording } from '../../contract/notification.ts';
+import type { AppliedPlan } from '../../contract/run/applied-plan.ts';
 import type { EffectRecord, RunReport } from '../../contract/run/run.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { formatMessageTime } from '../../policy/notification/message-request.ts';
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import { getRunStanding } from '../../policy/run/standing.ts';
 import { warnsOfFailedAction } from '../../policy/run/status-text.ts';
-import { findStepStopReason, labelAction, labelStep } from '../../policy/run/step-text.ts';
+import { findStepStopReason, labelAction, labelStep, nameStepInRun } from '../../policy/run/step-text.ts';
 import { findMissedWork, type MissedItem } from '../../rules/display/missed-work.ts';
 import { summarizeWarning } from '../../rules/display/run-warning.ts';
 
 // The report has the rest.
 const MAX_LINES = 20;
 
-/** Starts as the run's page does. Agents' answers and receipts are left out, because readers may have no account. */
+/** Starts as the run's page does. Agents' words and receipts are left out, because readers may have no account. */
 export function wordRunEnd(report: RunReport): RunEndWording {
-  const { title, objective, pipeline, effects, warnings } = report;
+  const { title, objective, pipeline, effects, warnings, plans = [] } = report;
   const { label } = getRunStanding(
     { ...report, ...(warnsOfFailedAction(warnings) && { hasFailedAction: true }) },
     effects.map(({ status }) => status),
   );
   const missed = findMissedWork(report);
-  const names = missed.named.map((item) => `“${nameItem(item)}”`);
+  const names = missed.named.map((item) => `“${nameItem(item, plans)}”`);
   if (missed.counted.length > 0) names.push(missed.counts);
   const findTitle = (id: string | undefined): string | undefined =>
     effects.find(({ draftId }) => draftId === id)?.title;
 
   const lists = [
-    { title: missed.heading, lines: [...missed.named, ...missed.counted].map(describeItem) },
+    { title: missed.heading, lines: [...missed.named, ...missed.counted].map((item) => describeItem(item, plans)) },
     { title: 'Warnings', lines: missed.warnings.map((each) => summarizeWarning(each, findTitle(each.actionId))) },
     { title: 'Done', lines: effects.filter(({ status }) => status === 'completed').map(describeDone) },
-    { title: 'Other actions', lines: missed.otherEffects.filter(isNotDone).map((effect) => describeItem({ effect })) },
+    {
+      title: 'Other actions',
+      lines: missed.otherEffects.filter(isNotDone).map((effect) => describeItem({ effect }, plans)),
+    },
     ...listOtherTables(report),
   ];
   return {
@@ -47,15 +51,15 @@ function nameEffect({ title, kind }: EffectRecord): string {
   return title ?? nameToolInWords(kind);
 }
 
-function nameItem(item: MissedItem<EffectRecord>): string {
-  return 'effect' in item ? nameEffect(item.effect) : item.step.title;
+function nameItem(item: MissedItem<EffectRecord>, plans: readonly AppliedPlan[]): string {
+  return 'effect' in item ? nameEffect(item.effect) : nameStepInRun(item.step, item.plan, plans);
 }
 
-function describeItem(item: MissedItem<EffectRecord>): string {
+function describeItem(item: MissedItem<EffectRecord>, plans: readonly AppliedPlan[]): string {
   const label = 'effect' in item ? labelAction(item.effect) : labelStep(item.step);
   const reason =
     'effect' in item ? item.effect.error : (item.step.action?.error ?? findStepStopReason(item.step, item.plan));
-  return `${nameItem(item)}: ${label}${reason ? ` (${reason})` : ''}`;
+  return `${nameItem(item, plans)}: ${label}${reason ? ` (${reason})` : ''}`;
 }
 
 function describeDone(effect: EffectRecord): string {

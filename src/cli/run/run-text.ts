@@ -8,7 +8,9 @@ import { activityText } from './activity-text.ts';
 import { appliedPlanLines, missedWorkLines } from './progress-text.ts';
 import { answerLines, listErrorLines } from './report-text.ts';
 import type { StageResult } from '../../contract/run/run.ts';
+import { findReceiptAddress } from '../../policy/run/result-text.ts';
 import { getRunStanding, getStageStanding } from '../../policy/run/standing.ts';
+import { nameStageStatus } from '../../policy/run/status-text.ts';
 import { findMissedWork } from '../../rules/display/missed-work.ts';
 
 /** Formats a run: its state, what it didn't do, its agents' answers, its plans and stages, and last its links. */
@@ -63,15 +65,16 @@ export function runText(run: RunView, answered: readonly StageResult[] = []): st
     describeStageStatus(stage, run),
     stage.error === undefined ? (stage.note ?? '') : '',
   ]);
-  const links = effects.flatMap(({ kind, title = kind, receipt: { url } = {} }) =>
-    typeof url === 'string' ? [escapeControls(`${title}: ${url}`)] : [],
-  );
+  const links = missed.otherEffects.flatMap(({ kind, title = kind, receipt }) => {
+    const url = findReceiptAddress(receipt);
+    return url === undefined ? [] : escapeControls(`${title}: ${url}`);
+  });
   const table = formatTable(['stage', 'kind', 'status', 'message'], rows, 'no stages');
   const parts = [
     [summary],
     missedWorkLines(missed, plans, describeAction),
     answerLines(answered),
-    ...plans.map((plan) => appliedPlanLines(plan, missed)),
+    ...plans.map((plan) => appliedPlanLines(plan, missed, effects)),
     [others],
     [table],
     links,
@@ -82,8 +85,8 @@ export function runText(run: RunView, answered: readonly StageResult[] = []): st
     .join('\n\n');
 }
 
-function describeStageStatus({ name, status }: StageResult, run: RunView): string {
-  return status === 'running' ? getStageStanding(run, name).text : status;
+function describeStageStatus(stage: StageResult, run: RunView): string {
+  return stage.status === 'running' ? getStageStanding(run, stage.name).text : nameStageStatus(stage);
 }
 
 function describeAction(effect: RunView['effects'][number]): string {

@@ -4,7 +4,7 @@ import { JsonValue } from '../json.ts';
 import { Chaos } from '../run/chaos.ts';
 import type { FindingEvent } from './protocol.ts';
 import { AgentStage } from '../run/pipeline.ts';
-import type { RunWarning } from '../run/run.ts';
+import type { EndCause, RunWarning } from '../run/run.ts';
 import { Name, PrincipalId } from '../text.ts';
 
 export const AgentStatus = z.enum([
@@ -65,6 +65,7 @@ export interface AgentOutcome {
   readonly cancelsRun: boolean;
   /** Set if an exact plan has stopped: whether a step's approvers rejected it, or let it expire. */
   readonly wasDenied?: boolean;
+  readonly endCause?: EndCause;
   readonly effects: readonly { readonly draftId: string; readonly status: string }[];
 }
 

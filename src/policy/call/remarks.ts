@@ -9,10 +9,10 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 /** The names of a tool's remarks, or `true` for the usual ones. */
 export type Remarks = NonNullable<ToolCall['remarks']>;
 
-const EXPLANATIONS = ['reason', 'justification', 'rationale', 'explanation', 'memo'];
+export const EXPLANATIONS = ['reason', 'justification', 'rationale', 'explanation', 'memo'];
 // Without an amount, these are what the call is about, as the message of a chat tool is.
-const BESIDE_AMOUNT = ['note', 'comment', 'description', 'summary', 'message', 'details'];
-const AMOUNTS = ['amount', 'quantity', 'qty', 'price', 'total', 'cents'];
+export const BESIDE_AMOUNT = ['note', 'comment', 'description', 'summary', 'message', 'details'];
+export const AMOUNTS = ['amount', 'quantity', 'qty', 'price', 'total', 'cents'];
 
 interface SplitArguments {
   /** The remarks by their paths, such as `reason` or `request.reason`. */
@@ -57,7 +57,7 @@ function createUsualTest(input: JsonObject): (name: string, value: Json) => bool
   };
 }
 
-function splitWords(name: string): string[] {
+export function splitWords(name: string): string[] {
   return name.split(/[\s_-]+|(?<=[a-z\d])(?=[A-Z])/).map((word) => word.toLowerCase());
 }
 

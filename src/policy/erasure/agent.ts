@@ -55,6 +55,7 @@ const AGENT: Erasure<AgentRecord> = {
   note: 'drop',
   outages: 'drop',
   hasFailedByOutage: 'drop',
+  endCause: 'keep',
 };
 
 const SPEC: Erasure<AgentRunInput> = {

@@ -27,7 +27,7 @@ export function explainUnplanned(agent: AgentRecord, action: Action): { text: st
 function mentionStop(agent: AgentRecord): string | undefined {
   const stop = agent.planProgress?.stop;
   if (stop === undefined) return undefined;
-  return stop.cause === 'lost' || stop.cause === 'redirected'
+  return stop.cause === 'lost' || stop.cause === 'redirected' || stop.cause === 'withdrawn'
     ? describeStop(agent)
     : `The plan stopped at step ${stop.step}.`;
 }

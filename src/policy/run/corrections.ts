@@ -1,7 +1,9 @@
+import type { Action } from '../../contract/action.ts';
 import { canonicalize, digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { ownValue } from '../../values/own-value.ts';
 import { REDACTED } from '../../values/secrets.ts';
+import { hasSameSubject, paysOtherRecord } from './same-subject.ts';
 
 /** A proposal, or a step of a plan. Each digest is missing if that part can't be compared. */
 export interface Attempt {
@@ -79,8 +81,11 @@ function isNewVersion(later: Attempt, missed: Attempt, all: Attempts): boolean {
 
   const hasSameTarget = hasSame('targetDigest', later, missed);
   const hasSamePayload = hasSame('payloadDigest', later, missed);
+  const isStep = missed.planId !== undefined;
+  if (isStep && paysOtherRecord(missed.payload ?? {}, later.payload ?? {})) return false;
   if (hasSameTarget && (missed.targetDigest !== EMPTY || hasSamePayload)) return true;
   if (!isProposedAfter(later, missed)) return false;
+  if (isStep && hasSameTarget && hasSameSubject(toUntargeted(missed), toUntargeted(later))) return true;
   switch (missed.flaw) {
     case undefined:
       return false;
@@ -94,6 +99,10 @@ function isNewVersion(later: Attempt, missed: Attempt, all: Attempts): boolean {
     case 'withheld':
       return hasSamePayload && hasOwnCorrection(missed, later, all);
   }
+}
+
+function toUntargeted({ kind, payload = {} }: Attempt): Action {
+  return { kind, target: {}, payload };
 }
 
 /**

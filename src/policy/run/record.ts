@@ -3,7 +3,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { findClosestName } from '../../values/closest-name.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
-import type { RunInput, RunStatus, RunSubject, RunWarning, StageResult } from '../../contract/run/run.ts';
+import type { EndCause, RunInput, RunStatus, RunSubject, RunWarning, StageResult } from '../../contract/run/run.ts';
 import type { Pause } from '../pause.ts';
 import {
   listAllStages,
@@ -37,6 +37,8 @@ export interface RunRecord {
   readonly status: Exclude<RunStatus, 'paused'>;
   readonly startedAt: string;
   readonly endedAt?: string;
+  /** That of the stage which ended the run. */
+  readonly endCause?: EndCause;
   /** Outer stages come before the stages inside them. */
   readonly stages: readonly StageRecord[];
   readonly pause?: Pause;
@@ -89,6 +91,7 @@ export type StageEnd = Pick<StageRecord, 'warnings'> &
         readonly run: RunFailure;
         readonly error: string;
         readonly errorCode?: string | undefined;
+        readonly endCause?: EndCause;
       }
   );
 

@@ -24,7 +24,7 @@ import {
 import { restartStageCommand } from './stage-end.ts';
 import { quoteIdForShell } from '../../values/plain-text.ts';
 import { applyRunActions, type RunActions } from './stage-actions.ts';
-import { hasOnlyIdleAgents, NOTHING_EXECUTED } from './status-text.ts';
+import { findRunEndCause, hasOnlyIdleAgents, NOTHING_EXECUTED } from './status-text.ts';
 
 type OrderResult = Pick<RunOrderAnswer, 'outcome' | 'message'>;
 
@@ -280,8 +280,9 @@ export class RunLifecycle {
       this.addFact('stage.ended', { path, name, status, ...note });
     } else {
       const { error, errorCode = 'other', run: endsRun } = end;
-      this.replaceStage({ ...ended, error, errorCode, endsRun });
-      this.addFact('stage.ended', { path, name, status, error, errorCode });
+      const cause = omitUndefined({ endCause: end.endCause });
+      this.replaceStage({ ...ended, error, errorCode, endsRun, ...cause });
+      this.addFact('stage.ended', { path, name, status, error, errorCode, ...cause });
       this.skipPendingStages((other) => isInsideStage(other.path, path) || followsStage(other.path, path));
     }
   }
@@ -295,11 +296,13 @@ export class RunLifecycle {
 
   private endRun(status: RunFailure | 'completed', warnings: readonly RunWarning[]): void {
     const { pause: _pause, ...run } = this.run;
-    this.run = { ...run, status, endedAt: this.now };
+    const cause = omitUndefined({ endCause: findRunEndCause({ status, stages: run.stages }) });
+    this.run = { ...run, status, endedAt: this.now, ...cause };
     this.addFact('run.ended', {
       status,
       stages: run.stages.map(({ path, name, status: its }) => ({ path, name, status: its })),
       ...(warnings.length > 0 && { warnings: [...warnings] }),
+      ...cause,
       ...(status === 'completed' && hasOnlyIdleAgents(run.stages) && { noteCode: NOTHING_EXECUTED }),
     });
   }

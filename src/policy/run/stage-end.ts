@@ -35,7 +35,10 @@ function classifyAgentOutcome(outcome: AgentOutcome): StageEnd {
   // An agent that stopped because people rejected its proposals has not failed itself.
   const wasDenied =
     outcome.wasDenied ?? outcome.effects.some(({ status }) => status === 'rejected' || status === 'expired');
-  return createFailedEnd(wasDenied ? 'rejected' : 'failed', why);
+  return {
+    ...createFailedEnd(wasDenied ? 'rejected' : 'failed', why),
+    ...omitUndefined({ endCause: outcome.endCause }),
+  };
 }
 
 /**

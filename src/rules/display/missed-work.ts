@@ -19,7 +19,7 @@ export type MissedItem<E> = { readonly plan: AppliedPlan; readonly step: Applied
 /** What a run that has ended didn't do. It's empty while the run is open. */
 export interface MissedWork<E> {
   readonly heading: string;
-  /** Those that went wrong come first. */
+  /** Unknown outcomes come first, and then the others that went wrong. */
   readonly named: readonly MissedItem<E>[];
   /** The others, if there are too many to name. */
   readonly counted: readonly MissedItem<E>[];
@@ -45,7 +45,7 @@ export function findMissedWork<E extends Effect>(run: ShownRun<E>): MissedWork<E
   const items: MissedItem<E>[] = [
     ...undone.filter(({ plan, step }) => hasEnded && isMissed(step, plan, run)),
     ...effects.map((effect) => ({ effect })),
-  ].toSorted((a, b) => Number(hasGoneWrong(b)) - Number(hasGoneWrong(a)));
+  ].toSorted((a, b) => rankItem(a) - rankItem(b));
   const named = items.length <= MAX_NAMED ? items : items.filter(hasGoneWrong).slice(0, MAX_NAMED - 1);
   const counted = items.slice(named.length);
   const isExplained = (warning: RunWarning): boolean =>
@@ -90,18 +90,19 @@ function isMissed(
 ): boolean {
   if (step.status === 'unknown') return true;
   if (step.cause === 'already_done' || step.plannedAgainIn !== undefined) return false;
-  if (step.status === 'skipped' || !isSuperseded(plan, plans)) return true;
+  if (step.status === 'skipped' || !isSuperseded(plan, plans)) return step.replacedIn === undefined;
   // A completed stage warns of each step that no later one has corrected.
   const isCompleted = stages.some(({ name, status }) => name === plan.stage && status === 'completed');
-  const isWarnedOf = warnings.some((warning) => isAboutStep(warning, step, plan));
-  return isWarnedOf || (!isCompleted && step.changedIn === undefined);
+  if (isCompleted) return warnings.some((warning) => isAboutStep(warning, step, plan));
+  // If its new version didn't run either, that one is named.
+  return step.replacedIn === undefined;
 }
 
 function chooseHeading(items: readonly MissedItem<Effect>[]): string {
   if (items.some(mayHaveRun)) return 'Not done, or not confirmed';
-  // Without a target or a key, Mandate can't tell whether the changed step has made up for the first one.
+  // Mandate can't tell whether a similar step has made up for the first one.
   const areAllChanged = items.length > 0 && items.every((item) => 'step' in item && item.step.changedIn !== undefined);
-  return areAllChanged ? 'Replaced in a later plan' : 'Not done';
+  return areAllChanged ? 'Not done as first planned' : 'Not done';
 }
 
 function isAboutMissedAction({ code }: RunWarning): boolean {
@@ -111,6 +112,11 @@ function isAboutMissedAction({ code }: RunWarning): boolean {
 function isAboutStep({ actionId, step: dropped }: RunWarning, step: AppliedStep, plan: AppliedPlan): boolean {
   if (actionId !== undefined) return actionId === step.action?.draftId;
   return dropped?.planId === plan.requestId && dropped.number === step.number;
+}
+
+function rankItem(item: MissedItem<Effect>): number {
+  if (mayHaveRun(item)) return 0;
+  return hasGoneWrong(item) ? 1 : 2;
 }
 
 function hasGoneWrong(item: MissedItem<Effect>): boolean {

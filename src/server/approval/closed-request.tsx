@@ -6,7 +6,7 @@ import type { AppliedPlan } from '../../contract/run/applied-plan.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import { adviseOnUnused, explainUnused, isLongUnused } from '../../policy/call/unused-approval.ts';
-import { summarizeSteps } from '../../policy/run/step-text.ts';
+import { isWithdrawn, summarizeSteps } from '../../policy/run/step-text.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -44,7 +44,9 @@ export function ClosedRequest({ item, state, viewer, progress, unused, continuat
       </p>
       {unknown !== undefined && <UnknownDetails unknown={unknown} viewer={viewer} />}
       <StepReceipt state={state} />
-      {progress !== undefined && progress.steps.length > 0 && <p>Steps: {summarizeSteps(progress)}</p>}
+      {progress !== undefined && progress.steps.length > 0 && !isWithdrawn(progress) && (
+        <p>Steps: {summarizeSteps(progress)}</p>
+      )}
       {progress !== undefined && <PlanStopNotice plan={progress} viewer={viewer} />}
       {continuation !== undefined && (
         <p>

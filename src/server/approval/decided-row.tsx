@@ -63,7 +63,9 @@ export function DecidedRow({ decided: { row, state }, call, stop, run, viewer }:
         {stop === undefined ? (
           <Result state={state} viewer={viewer} hasIcon={false} />
         ) : (
-          <b class="verdict is-idle">Stopped at step {stop.step}</b>
+          <b class="verdict is-idle">
+            {stop.cause === 'withdrawn' ? 'Withdrawn before it started' : `Stopped at step ${stop.step}`}
+          </b>
         )}
         {notes.map((note) => (
           <> · {escapeMisleadingCharacters(note)}</>

@@ -1,3 +1,4 @@
+import type { JsonObject } from '../../contract/json.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
@@ -6,6 +7,7 @@ import { ResultIcon, type ResultKind } from '../frame/result.tsx';
 import type { OutcomeReason } from '../record/outcome-reason.ts';
 import { needsAttention, outcomeText, type ShownOutcome } from '../record/outcome.ts';
 import { ActionErrorDetail } from './action-error.tsx';
+import { ActionReceipt } from './action-receipt.tsx';
 
 export interface ActionResult extends Pick<OutcomeReason, 'detail' | 'unknown'> {
   readonly kind: ResultKind;
@@ -17,6 +19,9 @@ interface RowProps {
   /** Undefined if the action has no page. */
   readonly requestId: string | undefined;
   readonly result: ActionResult;
+  /** The agent's words about a step, already marked as such. */
+  readonly claim?: string | undefined;
+  readonly receipt?: JsonObject | undefined;
   readonly viewer: Viewer;
 }
 
@@ -24,7 +29,7 @@ export function toActionResult(outcome: ShownOutcome): ActionResult {
   return { ...outcome, kind: outcome.group, text: outcomeText(outcome) };
 }
 
-export function ActionRow({ title, requestId, result, viewer }: RowProps): Html {
+export function ActionRow({ title, requestId, result, claim, receipt, viewer }: RowProps): Html {
   const { kind, text } = result;
   const name = escapeMisleadingCharacters(title);
   return (
@@ -36,6 +41,8 @@ export function ActionRow({ title, requestId, result, viewer }: RowProps): Html 
         {kind === 'unknown' && viewer.isOperator && <a href="/unknown">Did it happen?</a>}
         <ActionErrorDetail outcome={result} viewer={viewer} />
       </div>
+      <ActionReceipt receipt={receipt} />
+      {claim !== undefined && <p class="small">{escapeMisleadingCharacters(claim)}</p>}
     </li>
   );
 }

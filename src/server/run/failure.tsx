@@ -1,5 +1,7 @@
 import type { RunState, RunView, StageResult } from '../../contract/run/run.ts';
 import { isTopLevelStage } from '../../policy/run/stage-paths.ts';
+import type { RunStanding } from '../../policy/run/standing.ts';
+import { listInnermostFailedStages } from '../../policy/run/status-text.ts';
 import { summarizePlanStop } from '../../rules/display/missed-work.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { FoldIf } from '../frame/fold.tsx';
@@ -26,8 +28,8 @@ export function RunFailureNotice({
   run,
   isTask,
   viewer,
-  label,
-}: Omit<FailureProps, 'newRunId'> & { label: string }): Html {
+  standing: { kind, label },
+}: Omit<FailureProps, 'newRunId'> & { standing: RunStanding }): Html {
   if (!hasFailureNotice(run)) return <></>;
   const explain = (failed: StageResult): ReturnType<typeof splitFailureReason> => {
     const stop = summarizePlanStop(failed, run.plans);
@@ -36,7 +38,7 @@ export function RunFailureNotice({
   const [stage, ...others] = listInnermostFailedStages(run);
   const { reason, details } = stage === undefined ? { reason: '', details: '' } : explain(stage);
   return (
-    <section class="failure" aria-labelledby="failure">
+    <section class={kind === 'failed' ? 'failure' : 'failure failure-quiet'} aria-labelledby="failure">
       <h2 id="failure">
         {label} {stage !== undefined && !isTask && `in the “${stage.name}” stage`}
       </h2>
@@ -125,14 +127,6 @@ export function EarlierRunLink({ earlierRunId, firstStage }: { earlierRunId: str
       {escapeMisleadingCharacters(firstStage)}” stage.
     </p>
   );
-}
-
-/** Returns the failed stages in the order of their ends, without those that only contain others. */
-export function listInnermostFailedStages({ stages }: RunState): StageResult[] {
-  const failed = stages.filter(({ status }) => status === 'failed');
-  return failed
-    .filter(({ path }) => !failed.some((each) => each.path.startsWith(`${path}.`)))
-    .toSorted((a, b) => (a.endedAt ?? '').localeCompare(b.endedAt ?? ''));
 }
 
 /** Returns why a stage failed, in the viewer's terms, and the technical details. */

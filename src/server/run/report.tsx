@@ -1,4 +1,4 @@
-import type { DecisionRecord, EffectRecord, RunReport } from '../../contract/run/run.ts';
+import type { DecisionRecord, EffectRecord, RunReport, StageResult } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
@@ -26,7 +26,8 @@ import {
   type ShownOutcome,
 } from '../record/outcome.ts';
 import { ActionErrorDetail } from './action-error.tsx';
-import { runPath, STAGE_KINDS } from './run-text.ts';
+import { ActionReceipt } from './action-receipt.tsx';
+import { getStageLook, runPath } from './run-text.ts';
 import { StageError } from './stage-error.tsx';
 import { RunWarnings } from './warnings.tsx';
 
@@ -130,14 +131,10 @@ function createReportSections(report: RunReport, titles: ReportProps['titles'], 
     {
       title: 'Stages',
       head: ['Stage', 'By', 'Result'],
-      rows: stages.map(({ name, kind, agentId = kind, status, note, error, errorCode }) => [
-        escapeMisleadingCharacters(name),
-        escapeNonAscii(nameAgent(agentId)),
-        <div class={status === 'failed' ? 'danger' : ''}>
-          <ResultIcon kind={STAGE_KINDS[status]} /> {capitalizeFirstLetter(status)}
-          {error === undefined && note && <>: {escapeMisleadingCharacters(note)}</>}
-          <StageError stage={{ error, errorCode }} viewer={viewer} />
-        </div>,
+      rows: stages.map((stage) => [
+        escapeMisleadingCharacters(stage.name),
+        escapeNonAscii(nameAgent(stage.agentId ?? stage.kind)),
+        stageResultHtml(stage, viewer),
       ]),
     },
     {
@@ -155,7 +152,7 @@ function createReportSections(report: RunReport, titles: ReportProps['titles'], 
     },
     {
       title: 'Actions',
-      head: ['Action', 'Result', 'Approved by', 'Link'],
+      head: ['Action', 'Result', 'Approved by', 'Returned'],
       rows: effects.map(({ kind, receipt, mandate, ...draft }) => [
         <>
           {escapeMisleadingCharacters(titles.get(draft.draftId) ?? nameToolInWords(kind))}
@@ -165,17 +162,28 @@ function createReportSections(report: RunReport, titles: ReportProps['titles'], 
         </>,
         outcomeHtml(getDraftOutcome(draft), viewer),
         approversHtml(draft),
-        optionalLink(receipt?.['url']),
+        <ActionReceipt receipt={receipt} />,
       ]),
     },
     ...others.map(({ title, head, rows }) => ({
       title,
-      isTechnical: title !== 'Cost' && title !== OTHER_STEPS,
+      isTechnical: !['Cost', 'Questions', OTHER_STEPS].includes(title),
       head: head.map(capitalizeFirstLetter),
       rows: rows.map((cells) => cells.map(escapeMisleadingCharacters)),
     })),
   ];
   return sections.filter(({ rows }) => rows.length > 0);
+}
+
+function stageResultHtml(stage: StageResult, viewer: Viewer): Html {
+  const { kind, label } = getStageLook(stage);
+  return (
+    <div class={kind === 'failed' ? 'danger' : ''}>
+      <ResultIcon kind={kind} /> {label}
+      {stage.error === undefined && stage.note && <>: {escapeMisleadingCharacters(stage.note)}</>}
+      <StageError stage={stage} viewer={viewer} />
+    </div>
+  );
 }
 
 function outcomeHtml(outcome: ShownOutcome, viewer: Viewer): Html {
@@ -200,14 +208,5 @@ function decisionHtml(decision: DecisionRecord, clock: Clock): Html {
       {escapeNonAscii(decision.by)} {verb} ({clock.formatDateTime(decision.at)})
       {reason !== undefined && <>: {escapeMisleadingCharacters(reason)}</>}
     </>
-  );
-}
-
-function optionalLink(url: unknown): Html {
-  if (typeof url !== 'string' || !/^https?:\/\//.test(url)) return <></>;
-  return (
-    <a href={url} rel="noreferrer">
-      {escapeNonAscii(url)}
-    </a>
   );
 }

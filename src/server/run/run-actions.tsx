@@ -1,7 +1,7 @@
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import type { AppliedPlan } from '../../contract/run/applied-plan.ts';
 import { nameToolInWords } from '../../values/label.ts';
-import { noteLaterPlan } from '../../policy/run/step-text.ts';
+import { nameStepInRun, noteLaterPlan, quoteStepReason } from '../../policy/run/step-text.ts';
 import { isSuperseded, type MissedItem, type MissedWork } from '../../rules/display/missed-work.ts';
 import { Fold } from '../frame/fold.tsx';
 import type { Viewer } from '../frame/frame.tsx';
@@ -56,16 +56,17 @@ function Rows({
 }: ActionsProps & { items: readonly MissedItem<DispatchOutcome>[] }): Html {
   const rows = items.map((item) => {
     if ('effect' in item) {
-      const { draftId, kind, requestId } = item.effect;
+      const { draftId, kind, requestId, receipt } = item.effect;
       const title = titles.get(draftId) ?? nameToolInWords(kind);
-      return { title, requestId, result: toActionResult(getDraftOutcome(item.effect)) };
+      return { title, requestId, receipt, result: toActionResult(getDraftOutcome(item.effect)) };
     }
     const { plan, step } = item;
     const result = explainStep(step, plan, plans);
     const text = isSuperseded(plan, plans) ? noteLaterPlan(result.text, step, plan) : result.text;
     const requestId = step.action?.draftId;
     const kind = missed.failedIds.includes(requestId ?? '') ? 'failed' : result.kind;
-    return { title: step.title, requestId, result: { ...result, kind, text } };
+    const title = nameStepInRun(step, plan, plans);
+    return { title, requestId, result: { ...result, kind, text }, claim: quoteStepReason(step) };
   });
   return (
     <ul class="rows stopped effects">

@@ -13,7 +13,7 @@ import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultBadge } from '../frame/result.tsx';
 import type { EntryNames } from '../record/entry-sentence.tsx';
 import { LedgerRows } from '../record/ledger.tsx';
-import { runPath, STAGE_KINDS } from './run-text.ts';
+import { getStageLook, runPath } from './run-text.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { StageError } from './stage-error.tsx';
 
@@ -35,10 +35,7 @@ interface StageProps {
 /** Shows the results, the log and the events of a stage. */
 export function StagePage({ viewer, run, runName, stage, outputs, events, names, log }: StageProps): Html {
   const { name, agentId = '', status } = stage;
-  const { kind, label } =
-    status === 'running'
-      ? getStageStanding(run, name)
-      : { kind: STAGE_KINDS[status], label: capitalizeFirstLetter(status) };
+  const { kind, label } = status === 'running' ? getStageStanding(run, name) : getStageLook(stage);
   const all = new URLSearchParams({ run: run.runId, agent: agentId });
   return (
     <Frame

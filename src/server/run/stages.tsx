@@ -12,7 +12,7 @@ import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { hasFailureNotice } from './failure.tsx';
-import { STAGE_KINDS, stagePagePath } from './run-text.ts';
+import { getStageLook, stagePagePath } from './run-text.ts';
 import { StageError } from './stage-error.tsx';
 
 interface StagesProps {
@@ -58,7 +58,8 @@ function Stage({ stage, run, waits, startMs, endMs, viewer }: StagesProps & { st
   const phase = isOnlyApprover(viewer) ? undefined : stage.phase;
   const wait = status === 'running' ? waits.find((item) => item.stage === name && isOpen(item)) : undefined;
   const standing = status === 'running' ? getStageStanding(run, name) : undefined;
-  const result = standing?.kind ?? STAGE_KINDS[status];
+  const look = getStageLook(stage);
+  const result = standing?.kind ?? look.kind;
   const showsError = !hasFailureNotice(run);
   const activity = run.activity?.[name] ?? {};
   const progress = progressText(activity);
@@ -66,7 +67,7 @@ function Stage({ stage, run, waits, startMs, endMs, viewer }: StagesProps & { st
   const to = endedAt === undefined ? endMs : Date.parse(endedAt);
   const waitsSince = wait === undefined ? to : Math.max(Date.parse(wait.createdAt), from);
   const bars = [
-    { from, to: waitsSince, look: STAGE_KINDS[status] },
+    { from, to: waitsSince, look: look.kind },
     ...(wait === undefined ? [] : [{ from: waitsSince, to, look: 'open' }]),
   ];
   const toTimelinePercentage = (durationMs: number): string =>
@@ -83,10 +84,8 @@ function Stage({ stage, run, waits, startMs, endMs, viewer }: StagesProps & { st
             <>
               {standing.label} {result === 'running' && phase !== undefined && `(${phase.toLowerCase()})`}
             </>
-          ) : status === 'pending' ? (
-            'Not started'
           ) : (
-            capitalizeFirstLetter(status)
+            look.label
           )}
         </span>
         <svg class="bar" aria-hidden="true">

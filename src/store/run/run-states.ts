@@ -36,7 +36,7 @@ function createFilters({ kind }: Database): Readonly<Record<RunFilter, RawBuilde
   return {
     running: sql`${AT_WORK} and not ${isHeldUp}`,
     waiting: sql`${AT_WORK} and ${isHeldUp}`,
-    failed: sql`(runs.status = 'failed' or runs.has_failed_action = 1)`,
+    failed: sql`((runs.status = 'failed' and ${readStateField(kind, ['endCause'])} is null) or runs.has_failed_action = 1)`,
   };
 }
 

@@ -48,9 +48,9 @@ it("names a job's steps by their titles, and links to them", async () => {
   expect(subject).toBe('[Mandate] Action failed: Offboard Jonas, who leaves on Friday.');
   expect(text.split('\n\n')[1]?.split('\n')).toEqual([
     'Not done:',
-    "- Revoke Jonas's access to Broken: Failed (The system is read-only)",
-    "- Revoke Jonas's access to Payroll: Skipped by an approver",
-    "- Revoke Jonas's access to Zoom: Not started",
+    "- Step 3 of plan 1: Revoke Jonas's access to Broken: Failed (The system is read-only)",
+    "- Step 2 of plan 1: Revoke Jonas's access to Payroll: Skipped by an approver",
+    "- Step 4 of plan 1: Revoke Jonas's access to Zoom: Not started",
   ]);
   expect(text).toContain(`Open the run:\n${PAGE}/runs/${run.id}`);
   expect(text).not.toMatch(/sha256|revoke_access|[{}]|private answer/);

@@ -127,6 +127,24 @@ describe.each([
   });
 });
 
+describe.each([
+  ['an empty target', true],
+  ['a shared target', false],
+])('a failed step with %s and no key', (_, isEmpty) => {
+  const aStep = (id: string, memo: string) => ({ ...pay(id, 10, { memo }), ...(isEmpty && { target: {} }) });
+
+  it.each([
+    ['is made up for by one with another text', aStep('A', 'Thank you, again'), 0],
+    ["isn't made up for by a payment of another invoice", aStep('B', 'Thank you'), 1],
+  ])('%s', async (_title, next, count) => {
+    const stage = await startStage({ ...KEYLESS, ...(isEmpty && { target: z.object({}) }) }, [1]);
+    await stage.carryOut([aStep('A', 'Thank you')]);
+    await stage.carryOut([next]);
+
+    expect(await stage.readWarnings()).toHaveLength(count);
+  });
+});
+
 it('names a dropped step by its plan, unless an approver has unticked it', async () => {
   const stage = await startStage();
   await stage.carryOut([pay('A', FAILS), pay('B', 20), pay('C', 30)]);

@@ -34,3 +34,23 @@ it('a report says in words what came of an action', () => {
     ['a2', 'git_push: failed (the remote is gone)'],
   ]);
 });
+
+function describeEffect(effect: object, approvals: readonly object[] = []): string | undefined {
+  const effects = [{ draftId: 'a1', kind: 'pay', ...effect }];
+  const report = { stages: [], artifacts: [], violations: [], interventions: [], approvals, effects };
+  return createReportTables(report as unknown as RunReport).at(-1)?.rows[0]?.[1];
+}
+
+it.each([
+  ['its plan is approved', { approvedIn: 'p1', step: 2 }, [], 'approved, not executed yet'],
+  ['it needs no approval', {}, [], 'not executed yet'],
+  ['its own request is open', {}, [{ requestId: 'a1', status: 'pending', decisions: [] }], 'waiting for a decision'],
+])('a report says what an action waits for if %s', (_, effect, approvals, text) => {
+  expect(describeEffect({ status: 'pending', ...effect }, approvals)).toBe(`pay: ${text}`);
+});
+
+it('a report gives a result as one line with its link', () => {
+  const receipt = { number: 7, html_url: 'https://git.example/7', annotations: null, user: { login: 'ana' } };
+
+  expect(describeEffect({ status: 'completed', receipt })).toBe('pay: completed; Number: 7; at https://git.example/7');
+});

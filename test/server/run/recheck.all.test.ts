@@ -3,6 +3,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventText } from '../../../src/cli/run/event-text.ts';
 import { applyEvent, UNSTARTED_RUN } from '../../../src/cli/run/live-run.ts';
+import { summaryText } from '../../../src/cli/run/report-text.ts';
 import { runText } from '../../../src/cli/run/run-text.ts';
 import { read, ReadWorld, RULES } from '../../integrations/mcp/runs/read-world.ts';
 import { PageWorld } from '../../support/page-world.ts';
@@ -22,7 +23,8 @@ beforeAll(async () => {
 });
 afterAll(() => world.close());
 
-const pay = (to: string) => tool('propose', { action: { kind: 'bank/pay', target: {}, payload: { to, amount: 1 } } });
+const pay = (to: string, amount = 1) =>
+  tool('propose', { action: { kind: 'bank/pay', target: {}, payload: { to, amount } } });
 const readHtml = async (address: string, person = 'ana') => (await page.get(address, await page.signIn(person))).text();
 const readPage = async (address: string) => readUnfoldedText(await readHtml(address));
 
@@ -90,5 +92,22 @@ describe('how a recheck ended', () => {
       expect(text).toContain('withdrawn before it started');
       expect(text).not.toMatch(/stopped at step/i);
     }
+    expect(await readPage('/inbox?tab=decided')).toContain('Withdrawn before it started · approved by ana');
+  });
+
+  it.each([
+    ['no warning if the next plan only changes the amount', 'dell', 'dell', 'completed'],
+    ['a warning if the next plan pays somebody else', 'eden', 'fern', 'completed with a warning'],
+  ])('leaves %s', async (_, first, next, status) => {
+    const { run, planId } = await approvePlan(first);
+    (await (await run.next()).step(pay(next, 2))).finish();
+    await run.request(planId);
+    await run.decide('approve');
+    (await (await run.next()).step(tool('send', { type: 'keep_plan', reason: 'It allows for that.' }))).finish();
+    (await run.next()).finish();
+
+    const end = summaryText(await world.client.result(run.id));
+    expect(end).toContain(`${status} after`);
+    expect(end.includes('Not done')).toBe(first !== next);
   });
 });

@@ -1,7 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { attachRunReport } from '../../../src/activities/notification/run-report.ts';
 import { formatRunUnknowns } from '../../../src/cli/approval/unknown-text.ts';
 import { summaryText } from '../../../src/cli/run/report-text.ts';
 import { runText } from '../../../src/cli/run/run-text.ts';
+import type { Notification } from '../../../src/contract/notification.ts';
+import { createNotificationForFact } from '../../../src/policy/notification/fact-notification.ts';
 import { labelAction } from '../../../src/policy/run/step-text.ts';
 import { summarizeWarning } from '../../../src/rules/display/run-warning.ts';
 import { Clock } from '../../../src/server/frame/clock.ts';
@@ -17,6 +20,7 @@ import {
   REPLAN,
   revoke,
 } from '../../workflows/plan/offboarding.ts';
+import { tool } from '../../workflows/workflow-agent/model.ts';
 import type { Run } from '../../workflows/workflow-agent/world.ts';
 
 const world = new Offboarding();
@@ -95,10 +99,13 @@ describe.concurrent('a finished run', () => {
     const { run } = await world.plan([revoke('Slack'), revoke('Payroll'), revoke('Broken'), deleteMailbox()]);
     await run.decide('approve', { edits: { skip: [2] } });
 
-    for (const view of await finishAndShow(run)) {
+    const views = await finishAndShow(run);
+    for (const view of views) {
       expect(view.match(/read-only/g)).toHaveLength(1);
-      expect(view).toMatch(/failed.*Not done.*Broken.*Payroll.*mailbox.*That is all I could do.*1\. .*Slack/is);
+      expect(view).toMatch(/failed.*Not done.*Step 3: .*Broken.*Payroll.*mailbox.*That is all I could do/is);
     }
+    // `mandate run` has printed each step as it ran.
+    expect(views.map((view) => /That is all I could do.*1\. .*Slack/s.test(view))).toEqual([true, true, false]);
     expect(await readPage('/inbox?tab=decided')).toContain('Stopped at step 3 · approved by ana');
   });
 
@@ -122,6 +129,28 @@ describe.concurrent('a finished run', () => {
       expect(summary).toMatch(/Broken.*continued with plan 2.*mailbox/s);
       expect(summary).not.toMatch(/Jira|Warning:|^warning/m);
     }
+  });
+
+  it("tells steps apart by the agent's words, which no message quotes", async () => {
+    const propose = (system: string, reason: string) =>
+      tool('propose', {
+        action: { kind: 'revoke_access', target: { employee: 'Jonas', system }, payload: {} },
+        reason,
+      });
+    const { run } = await world.plan([propose('Slack', 'He has\nleft.'), propose('Jira', 'It is <b>unused</b>.')]);
+    await run.decide('approve', { edits: { skip: [2] } });
+
+    const [shown, printed, end] = await finishAndShow(run);
+    for (const view of [shown, printed, end])
+      expect(view).toMatch(/Step 2: Revoke Jonas's access to Jira.*The agent says: “It is \S*b\S*unused/s);
+    for (const view of [shown, printed])
+      expect(view).toMatch(/Slack.*Ticket: HD-4711.*The agent says: “He has left\.”/s);
+    expect(await readHtml(`/runs/${run.id}`)).not.toContain('<b>unused');
+
+    const [ended] = await world.mandate.store.ledger.listEntries({ run: run.id, type: 'run.ended' });
+    const alert = await attachRunReport(createNotificationForFact(ended!) as Notification, world.mandate.store);
+    expect(JSON.stringify(alert)).toContain('Step 2: Revoke');
+    expect(JSON.stringify(alert)).not.toContain('unused');
   });
 
   it('keeps its failure if the next plan does other work', async () => {

@@ -123,7 +123,7 @@ describe('an agent', () => {
     await castVote(client, requestId, { by: 'ana', verdict: 'reject', reason: 'too bold' });
 
     expect((await client.result(runId)).stages[0]?.error).toMatch(
-      /the plan from agent worker-1 was not accepted\. Rejected by ana: too bold\. Try again with: mandate run --of \w+$/,
+      /The plan from agent worker-1 was not accepted\. Rejected by ana: too bold\. Try again with: mandate run --of \w+$/,
     );
   });
 
@@ -172,7 +172,7 @@ describe('an agent', () => {
     expect({ status, error: stages[0]?.error }).toEqual({
       status: 'failed',
       error: expect.stringMatching(
-        /the plan from agent worker-1 was not accepted\. The workflow ID .* is used by another workflow/,
+        /The plan from agent worker-1 was not accepted\. The workflow ID .* is used by another workflow/,
       ) as string,
     });
   });

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { summaryText } from '../../../src/cli/run/report-text.ts';
+import { runText } from '../../../src/cli/run/run-text.ts';
 import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
 import { EventAnswer, TurnPacket } from '../../../src/contract/agent/workflow-protocol.ts';
 import { runWorkflowId } from '../../../src/contract/ids.ts';
@@ -70,7 +70,9 @@ describe.concurrent('a stage with replan', () => {
 
     expect(report).toMatchObject({ status: 'completed', plans: [{ stop: { step: 2 } }, { number: 2 }] });
     expect(report.warnings).toMatchObject([{ code: 'action_not_run', text: expect.stringContaining('another plan') }]);
-    expect(summaryText(report)).toMatch(/Plan 1 in stage work: 1 of 3 done.*moved to plan 2.*Plan 2 in .*: 2 of 2/s);
+    expect(runText(await world.client.show(run.id))).toMatch(
+      /Plan 1 in stage work: 1 of 3 done.*moved to plan 2.*Plan 2 in .*: 2 of 2/s,
+    );
     expect(await readPage(`/runs/${run.id}`)).toMatch(/Not done.*Broken.*Plan 2: 2 of 2/);
   });
 
