@@ -119,9 +119,10 @@ function seemsInTitles(field: readonly StepValue[], steps: readonly Step[]): boo
   );
 }
 
-/** A title has no link and no old value, and doesn't reveal look-alike letters as a target's row does. */
+/** A title has no link and no old value, and doesn't reveal look-alike letters as a row does. */
 function isPlain({ path = '', value, link, was }: StepRow, text: string): boolean {
   if (link !== undefined || was !== undefined || (typeof value !== 'string' && typeof value !== 'number')) return false;
+  if (/\p{Script=Latin}/u.test(text) && /[^\P{L}\p{Script=Latin}]/u.test(text)) return false;
   return /^\S+(?: \S+)*$/.test(text) && (!path.startsWith('target.') || /^[ -~]+$/.test(text));
 }
 

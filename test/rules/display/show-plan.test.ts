@@ -189,6 +189,12 @@ describe("a plan's rows", () => {
     expect(text.match(/\| \w+: .*/g)).toEqual(['| Milestone: 1', '| Milestone: 2', '| Milestone: 3']);
   });
 
+  it.each(['ana@\u0445.com', 'g\u0585\u0585gle.com'])('keep %s, whose letters only a row reveals', async (to) => {
+    const { rows } = await print([aStep(`Send mail: to ${to}`, 'send_mail', { to }, { inTitle: ['to'] })]);
+
+    expect(rows).toContain(`   | To: ${to}`);
+  });
+
   it('are the same for all steps of a kind, also if only some titles have a value', async () => {
     const { text } = await print([update(1, {}), update(2, {}, { inTitle: ['repo', 'owner'] })]);
 

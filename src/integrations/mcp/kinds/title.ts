@@ -27,7 +27,11 @@ export function titleToolCall(kind: Titled, required: readonly string[], payload
 /** Returns the arguments whose whole value is in the title, as it is. */
 export function listTitleArguments(kind: Titled, required: readonly string[], payload: JsonObject): string[] {
   const { shown } = composeTitle(kind, required, payload);
-  const names = shown.flatMap(({ argument, joined = [] }) => [argument, ...joined]);
+  // The path "a.md, branch test" would pass for two arguments, and "project 5, project 7" doesn't say which is which.
+  const clear = shown.filter(
+    ({ label, text }) => !text.includes(', ') && shown.filter((other) => other.label === label).length === 1,
+  );
+  const names = clear.flatMap(({ argument, joined = [] }) => [argument, ...joined]);
   return names.filter((name) => typeof payload[name] !== 'object');
 }
 

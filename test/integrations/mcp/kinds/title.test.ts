@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { JsonObject } from '../../../../src/contract/json.ts';
-import { titleToolCall } from '../../../../src/integrations/mcp/kinds/title.ts';
+import { listTitleArguments, titleToolCall } from '../../../../src/integrations/mcp/kinds/title.ts';
 
 const REPO = { owner: 'ana', repo: 'shop' };
 const PROSE = 'Duplicate of #1, so please follow that issue.';
@@ -97,5 +97,23 @@ describe("a call's title", () => {
     const kind = { name: 'db/execute_sql', tool: 'execute_sql', hasNamesake: true };
 
     expect(titleToolCall(kind, [], { sql: 'VACUUM' })).toBe('Execute SQL in db');
+  });
+});
+
+describe('the arguments that a title stands in for', () => {
+  const list = (payload: JsonObject) =>
+    listTitleArguments({ name: 'git/delete_file', tool: 'delete_file', hasNamesake: false }, [], payload).toSorted();
+
+  it("are its plain values, and not a list or what it doesn't show", () => {
+    expect(list({ ...REPO, path: 'a.md', message: PROSE, isForced: true })).toEqual(['owner', 'path', 'repo']);
+    expect(list({ path: ['a.md', 'b.md'] })).toEqual([]);
+  });
+
+  it("don't include a value that reads like two", () => {
+    expect(list({ ...REPO, path: 'a.md, branch test' })).toEqual(['owner', 'repo']);
+  });
+
+  it("don't include values that have the same label", () => {
+    expect(list({ path: 'a.md', project_id: 5, project_number: 7 })).toEqual(['path']);
   });
 });
