@@ -15,9 +15,11 @@ const MAX_FIELDS = 3;
 const WRAPPER = /^(?:content|data|items|result|text)$/i;
 // A page for people comes before the address of an API.
 const LINKS = [/^(?:html|web)_?url$/i, /^(?:permalink|link)$/i, /^url$/i];
+const PROBLEM = /^(?:errors?|warnings?)$/i;
 // The order in which fields get their place in the line.
 const TELLING = [
-  /^(?:errors?|warnings?|text|resultText)$/i,
+  PROBLEM,
+  /^(?:text|resultText)$/i,
   /^number$/i,
   /^(?:title|name|subject|path|message)$/i,
   /^(?:state|status)$/i,
@@ -106,14 +108,15 @@ function describe(result: Json, link: string | undefined): { readonly text: stri
   if (!isRecord(result)) return { text: result === link ? '' : String(result), isWhole: true };
 
   const fields = sortFields(result).filter(([, value]) => value !== link);
-  const simple = fields.filter(([, value]) => typeof value !== 'object');
+  // A list of errors must not be folded away behind "Status: ok".
+  const simple = fields.filter(([name, value]) => typeof value !== 'object' || PROBLEM.test(name));
   const [first] = fields;
   if (simple.length === 0 && first !== undefined)
     return { text: `${toLabel(first[0])}: ${describe(first[1], undefined).text}`, isWhole: false };
   const shown = simple.slice(0, MAX_FIELDS);
   return {
     text: shown.map(([name, value]) => `${toLabel(name)}: ${describe(value, undefined).text}`).join('; '),
-    isWhole: shown.length === fields.length,
+    isWhole: shown.length === fields.length && shown.every(([, value]) => typeof value !== 'object'),
   };
 }
 

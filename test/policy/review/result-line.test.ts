@@ -37,6 +37,13 @@ describe('a result in one line', () => {
     expect(summarizeResult({ ...ISSUE, warning: '2 labels were skipped' }).line).toMatch(/^Warning: 2 labels/);
   });
 
+  it.each([
+    [{ errors: ['Label not found'] }, 'Errors: Label not found'],
+    [{ error: { message: 'Label not found' } }, 'Error: Message: Label not found'],
+  ])('starts with the error in %j', (problem, start) => {
+    expect(summarizeResult({ id: 1, name: 'a', status: 'ok', ...problem }).line).toBe(`${start}; Name: a; Status: ok`);
+  });
+
   it('keeps the whole of a text that it cuts', () => {
     const { line, rest } = summarizeResult({ text: ISSUE.body });
 
