@@ -4,6 +4,7 @@ import { nameForModel } from '../../../src/policy/plan/answers.ts';
 import { compareLists, warnOfSimilarSteps } from '../../../src/policy/plan/compare-steps.ts';
 import { nameSteps } from '../../../src/policy/plan/skip.ts';
 import type { RecordedStep } from '../../../src/policy/plan/state.ts';
+import { nameRemovedSteps } from '../../../src/policy/plan/step-name.ts';
 import { validateExactPlan, validateRecheck } from '../../../src/policy/run/workflow-agents.ts';
 import { anAgentInput } from '../../support/agent-record.ts';
 
@@ -48,6 +49,15 @@ it("a step without a target isn't paired with one that has little in common", ()
   };
 
   expect(compareLists([pay('A', 10)], [pay('D', 20)]).changes).toEqual([{ change: 'added' }]);
+});
+
+it("names removed steps with the agent's sentences, unless those would fill the request", () => {
+  const many = Array.from({ length: 100 }, () => ({ title: 'Execute SQL', reason: '削'.repeat(400) }));
+
+  expect(nameRemovedSteps([{ title: 'Execute SQL', reason: 'Empties the cart.' }])).toEqual([
+    'Execute SQL (the agent said: “Empties the cart.”)',
+  ]);
+  expect(nameRemovedSteps(many)).toEqual(many.map(({ title }) => title));
 });
 
 describe('steps that all have the same title', () => {
