@@ -11,8 +11,8 @@ import { AMOUNTS, BESIDE_AMOUNT, EXPLANATIONS, splitWords } from '../call/remark
 const TEXTS = [...EXPLANATIONS, ...BESIDE_AMOUNT, 'body', 'text', 'content', 'notes', 'changelog', 'value', 'sha'];
 const RECORDS = ['id', 'number', 'index', 'issue', 'ticket', 'order', 'invoice', 'claim', 'reference'];
 const NAMES = ['name', 'title', 'subject', 'tag', 'version', 'path', 'filename', 'key', 'slug'];
-// Many unrelated messages go to one `channel_id`.
-const PLACES = ['channel', 'chat', 'room', 'repo', 'repository', 'project', 'team', 'workspace', 'user', 'branch'];
+// Any other word may name a place, and many unrelated texts go to one `channel_id`, `list_id` or `queue_name`.
+const SUBJECTS = ['file', 'page', 'document', 'comment', 'task', 'release', 'pull', 'merge', 'request', 'pr'];
 
 interface Argument {
   readonly words: readonly string[];
@@ -67,7 +67,8 @@ function isAmount(argument: Argument): boolean {
 }
 
 function isIdentifier(argument: Argument): boolean {
-  if (argument.was === null || argument.words.some((word) => PLACES.includes(word))) return false;
+  const known = [...RECORDS, ...NAMES, ...SUBJECTS];
+  if (argument.was === null || !argument.words.every((word) => known.includes(word))) return false;
   return endsWithAny(argument, RECORDS) || endsWithAny(argument, NAMES);
 }
 
