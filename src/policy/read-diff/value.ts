@@ -1,3 +1,4 @@
+import type { Json } from '../../contract/json.ts';
 import { REDACTED, isRedacted, redactSecretsIn } from '../../values/secrets.ts';
 
 interface Parsed {
@@ -61,4 +62,27 @@ const MAY_NAME_SECRET = /[a-z]{3}[-_ ]?[a-z]{2}/i;
 
 export function namesSecret(name: string): boolean {
   return MAY_NAME_SECRET.test(name) && isRedacted(redactSecretsIn({ [name]: 0 }));
+}
+
+/** Returns a value for display. Its numbers stay text, so that none is rounded. */
+export function toPlainJson(value: ReadValue): Json {
+  switch (value.kind) {
+    case 'string':
+      return value.text;
+    case 'literal':
+      return /^(?:null|None)$/.test(value.text) ? null : simplifyLiteral(value.text);
+    case 'encoded':
+      return toPlainJson(value.content);
+    case 'list':
+      return value.items.map(toPlainJson);
+    case 'record':
+      return Object.fromEntries(Array.from(value.fields, ([name, field]) => [name, toPlainJson(field)]));
+  }
+}
+
+/** Returns `1.50` for Python's `Decimal('1.50')`, and `2026-01-05` for its `datetime.date(2026, 1, 5)`. */
+function simplifyLiteral(text: string): string {
+  const [, ...date] = /^datetime\.date\((\d{4}), (\d+), (\d+)\)$/.exec(text) ?? [];
+  if (date.length > 0) return date.map((part) => part.padStart(2, '0')).join('-');
+  return text.replace(/^Decimal\('([\d.-]+)'\)$/, '$1');
 }

@@ -39,7 +39,7 @@ export function introduceReads({ access, count, areRepeated, onlyIfDelayed }: Sh
 
 function describeRepetition(areRepeated: boolean, them: string): string {
   return areRepeated
-    ? `Mandate repeats ${them} before step 1, and if an answer has changed, the plan only runs if the agent keeps it. That's a second look, not a guarantee.`
+    ? `Mandate repeats ${them} before step 1. If an answer has changed, the agent has to confirm that the plan is still right, or it doesn't run. That's a second look, not a guarantee.`
     : `Mandate doesn't repeat ${them} before step 1, so the data may have changed since.`;
 }
 

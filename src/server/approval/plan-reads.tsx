@@ -19,7 +19,7 @@ import { layOutResults, PlainText } from './read-result.tsx';
 
 // Further ones share a single text, so that the page has a bounded number of elements.
 const MAX_LISTED = 100;
-const MAX_UNFOLDED_READS = 5;
+const MAX_UNFOLDED_READS = 20;
 
 /** Everything is folded with `details`, whose text the browser's search finds. */
 export function ReadsSection({ shown, heading = READS_HEADING }: { shown: ShownReads; heading?: string }): Html {
@@ -39,7 +39,11 @@ export function ReadsSection({ shown, heading = READS_HEADING }: { shown: ShownR
                 <p>{text}</p>
               ))}
               {read.text === '' && <p>The answer was empty.</p>}
-              {Boolean(read.text) && <div class="read-result">{results[index]}</div>}
+              {Boolean(read.text) && (
+                <div class="read-result" id={nameReadAnchor(index)}>
+                  {results[index]}
+                </div>
+              )}
             </Fold>
           ))}
           <Unlisted calls={reads.slice(MAX_LISTED)} />
@@ -47,6 +51,11 @@ export function ReadsSection({ shown, heading = READS_HEADING }: { shown: ShownR
       </FoldIf>
     </section>
   );
+}
+
+/** A browser opens the folds around a link's target. Later reads have no element of their own. */
+export function nameReadAnchor(index: number): string {
+  return index < MAX_LISTED ? `read-${index + 1}` : 'reads';
 }
 
 function summarizeReads(reads: readonly ShownRead[]): string {

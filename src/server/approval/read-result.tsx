@@ -1,4 +1,6 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
+import { parseReadData } from '../../policy/read-diff/parse-data.ts';
+import { toPlainJson } from '../../policy/read-diff/value.ts';
 import { parseResult } from '../../policy/review/read-results.ts';
 import { escapeLines } from '../../policy/review/reads-text.ts';
 import { isRecord } from '../../values/own-value.ts';
@@ -23,11 +25,17 @@ export function layOutResults(texts: readonly string[]): Html[] {
   for (const [position, [index, text]] of shortestFirst.entries()) {
     const share = Math.floor(left / (texts.length - position));
     const budget = { elements: share };
-    const value = parseResult(text);
+    const value = parseResult(text) ?? parsePythonResult(text);
     results[index] = value === undefined ? <PlainText text={text} /> : layOut(value, budget, 0);
     left -= share - budget.elements;
   }
   return results;
+}
+
+/** SQL servers print their rows in Python's notation. A result that was cut off stays text, so that its end shows. */
+function parsePythonResult(text: string): Json | undefined {
+  const parsed = /^\s*\[?\{'/.test(text) ? parseReadData(text) : undefined;
+  return parsed?.rest === '' && parsed.value.isCut !== true ? toPlainJson(parsed.value) : undefined;
 }
 
 /** Unlike `escapeMisleadingCharacters`, this adds no element for a hidden character, of which there may be thousands. */

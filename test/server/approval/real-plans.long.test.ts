@@ -50,7 +50,7 @@ describe.skipIf(inject('chromium') === '')('a plan from a real job', () => {
       expect(head.y + head.height).toBeLessThan(width === 390 ? 2 * height - bar.height : height);
     });
 
-    it('has its history, counts and explanation before the steps, and its questions, objective and reads after', async () => {
+    it('has its history, counts and explanation before the steps, and its questions and reads after', async () => {
       const page = await open('release');
       const parts = [
         '.plan-opening',
@@ -58,7 +58,6 @@ describe.skipIf(inject('chromium') === '')('a plan from a real job', () => {
         '.quote',
         '#step-1',
         '#step-13',
-        'h2:text("Objective")',
         'h2:text("questions")',
         '#reads',
       ];
@@ -94,6 +93,15 @@ describe.skipIf(inject('chromium') === '')('a plan from a real job', () => {
         expect(step).toContain(`The agent says “${reason}” SQL ${sql.replaceAll(/\s+/g, ' ')}`);
         expect(count(text, sql)).toBe(1);
       }
+    });
+
+    it("quotes what was read about a step's subject below it, and links to the whole read", async () => {
+      const page = await open('release');
+      const quotation = page.locator('#step-9 .step-evidence').first();
+      expect(await quotation.innerText()).toMatch(/Coupon can be applied twice.*by ben: .*production/s);
+
+      await quotation.getByRole('link').click();
+      await page.locator('.read-result:target').waitFor();
     });
 
     it('gives an earlier result one line', async () => {

@@ -1,0 +1,168 @@
+// Finds what the agent read about each step's subject, so that an approver doesn't have to trust its sentence. Names are
+// all there is to go by, so a match is shown as a quote from a read, and the lack of one means nothing.
+import type { Action } from '../../contract/action.ts';
+import type { ShownRead } from '../../contract/agent/shown-reads.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { labelTool, nameToolAlone } from '../../values/label.ts';
+import { isRecord, ownValue } from '../../values/own-value.ts';
+import { parseReadResult } from '../read-diff/parse-result.ts';
+import { toPlainJson } from '../read-diff/value.ts';
+
+export const MAX_RELATED = 4;
+
+// These say where to look or how, and not at what.
+const PLACE = /^(?:owner|repo|repository|org|project|workspace|database|schema)(?:_?(?:id|name))?$/i;
+const MANNER = /^(?:method|action|operation|state|status)$/;
+const STATEMENT = /^(?:sql|query|statement)$/;
+const INTEGER = /(?<![\w.-])\d+(?![\w.-])/g;
+
+export interface RelatedRead {
+  /** The read's position in the list that was given. */
+  readonly index: number;
+  /** The table that was read, or else the tool. */
+  readonly source: string;
+  /** The whole result, or the one item of its list that the step refers to. */
+  readonly subject: JsonObject | string;
+}
+
+interface ParsedRead {
+  readonly index: number;
+  readonly source: string;
+  readonly server: string | undefined;
+  readonly input: JsonObject;
+  /** Missing if the result is a list. */
+  readonly whole: JsonObject | string | undefined;
+  /** The items of a list, under keys such as `issue number 7` and `customer id 103`. */
+  readonly items: ReadonlyMap<string, readonly JsonObject[]>;
+}
+
+/** Returns each action's matches, and one more than `MAX_RELATED` at most. Of two reads about the same thing, the later one counts. */
+export function relateReads(actions: readonly Action[], reads: readonly ShownRead[]): RelatedRead[][] {
+  const parsed = reads.flatMap(parseRead).toReversed();
+  return actions.map(({ kind, target, payload }) => {
+    const values = { ...payload, ...target };
+    const statement = findStatement(values);
+    const found = statement === undefined ? matchCall(kind, values, parsed) : matchStatement(statement, parsed);
+    return found.slice(0, MAX_RELATED + 1);
+  });
+}
+
+function parseRead({ tool, input, outcome, text }: ShownRead, index: number): ParsedRead[] {
+  if (outcome !== 'read' || input === undefined || !text) return [];
+  const value = parseReadResult(text)?.value;
+  const result = value && toPlainJson(value);
+  const list = findList(result);
+  const table = /\bfrom\s+(?:\w+\.)?"?(\w+)/i.exec(findStatement(input) ?? '')?.[1];
+  const nouns = table === undefined ? listNouns(tool) : [toSingular(table.toLowerCase())];
+  const whole = isRecord(result) ? result : text;
+  return [
+    {
+      index,
+      source: table ?? nameToolAlone(tool),
+      server: labelTool(tool).server,
+      input,
+      whole: list === undefined ? whole : undefined,
+      items: indexItems((list?.filter(isRecord) ?? []) as JsonObject[], nouns),
+    },
+  ];
+}
+
+/** A list may be wrapped, as in `{ "total": 2, "items": [] }`. A record with an ID of its own isn't a wrapper. */
+function findList(result: Json | undefined): Json[] | undefined {
+  if (!isRecord(result)) return Array.isArray(result) ? result : undefined;
+  return 'id' in result || 'number' in result ? undefined : Object.values(result).find((each) => Array.isArray(each));
+}
+
+function indexItems(items: readonly JsonObject[], nouns: readonly string[]): Map<string, JsonObject[]> {
+  const index = new Map<string, JsonObject[]>();
+  for (const item of items) {
+    for (const [name, value] of Object.entries(item)) {
+      if (typeof value !== 'string') continue;
+      const owners = name === 'id' || name === 'number' ? nouns.map((noun) => `${noun} ${name}`) : [];
+      const referred = name.endsWith('_id') ? [`${name.slice(0, -'_id'.length)} ref`] : [];
+      for (const key of [...owners, ...referred].map((each) => `${each} ${value}`)) {
+        const known = index.get(key);
+        if (known === undefined) index.set(key, [item]);
+        else if (known.length <= MAX_RELATED) known.push(item);
+      }
+    }
+  }
+  return index;
+}
+
+function matchCall(kind: string, values: JsonObject, all: readonly ParsedRead[]): RelatedRead[] {
+  const { server } = labelTool(kind);
+  const reads = all.filter((read) => read.server === server && !contradicts(read.input, values));
+  return Object.entries(values).flatMap(([name, value]): RelatedRead[] => {
+    if (PLACE.test(name) || MANNER.test(name) || (typeof value !== 'string' && typeof value !== 'number')) return [];
+    const own = reads.find(({ whole, input }) => whole !== undefined && hasArgument(input, name, value));
+    if (own?.whole !== undefined) return [{ index: own.index, source: own.source, subject: own.whole }];
+
+    const keys = listKeys(name, kind).map((key) => `${key} ${value}`);
+    for (const { index, source, items } of reads) {
+      const [subject] = keys.flatMap((key) => items.get(key) ?? []);
+      if (subject !== undefined) return [{ index, source, subject }];
+    }
+    return [];
+  });
+}
+
+/** Issue 7 of another repository is another issue. */
+function contradicts(input: JsonObject, values: JsonObject): boolean {
+  return Object.entries(input).some(([name, value]) => {
+    const other = ownValue(values, name);
+    return !MANNER.test(name) && other !== undefined && JSON.stringify(other) !== JSON.stringify(value);
+  });
+}
+
+/** A file that was read as `path` may be moved as `source`. */
+function hasArgument(input: JsonObject, name: string, value: string | number): boolean {
+  return ownValue(input, name) === value || (typeof value === 'string' && input['path'] === value);
+}
+
+/** Returns `issue number` for `issue_number`, and for the `index` of `edit_issue`. A bare `milestone` is an ID. */
+function listKeys(name: string, kind: string): string[] {
+  const words = splitWords(name);
+  const suffix = words.findLast((word) => /^(?:id|index|number)$/.test(word));
+  const [noun] = words.filter((word) => word !== suffix);
+  const field = suffix === undefined || suffix === 'id' ? 'id' : 'number';
+  return (noun === undefined ? listNouns(kind) : [noun]).map((each) => `${each} ${field}`);
+}
+
+/** Returns the rows whose ID is in a statement that also names their table. With only one, also those that refer to it. */
+function matchStatement(statement: string, all: readonly ParsedRead[]): RelatedRead[] {
+  const reads = all.filter(({ input }) => findStatement(input) !== undefined);
+  const names = statement.toLowerCase().match(/[a-z]\w*/g) ?? [];
+  const nouns = new Set(names.map((name) => toSingular(name.replace(/_id$/, ''))));
+  const numbers = new Set(statement.match(INTEGER));
+  const findRows = (field: string): RelatedRead[] => {
+    const isNamed = ([noun = '', own, value = '']: string[]): boolean =>
+      own === field && numbers.has(value) && nouns.has(noun);
+    return reads.flatMap(({ index, source, items }) =>
+      [...items].flatMap(([key, rows]) =>
+        isNamed(key.split(' ')) ? rows.map((subject) => ({ index, source, subject })) : [],
+      ),
+    );
+  };
+  const own = findRows('id');
+  const rows = own.length > 1 ? own : [...own, ...findRows('ref')];
+  const distinct = new Map(rows.toReversed().map((row) => [JSON.stringify(row.subject), row]));
+  return rows.filter((row) => distinct.get(JSON.stringify(row.subject)) === row);
+}
+
+function findStatement(values: JsonObject): string | undefined {
+  const value = Object.entries(values).find(([name]) => STATEMENT.test(name))?.[1];
+  return typeof value === 'string' ? value : undefined;
+}
+
+function listNouns(tool: string): string[] {
+  return splitWords(tool.slice(tool.indexOf('/') + 1)).map(toSingular);
+}
+
+function splitWords(name: string): string[] {
+  return name.split(/[_-]|(?<=[a-z])(?=[A-Z])/).map((word) => word.toLowerCase());
+}
+
+function toSingular(word: string): string {
+  return word.replace(/ies$/, 'y').replace(/(?<!s)s$/, '');
+}

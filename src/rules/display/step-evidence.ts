@@ -1,0 +1,87 @@
+import type { Action } from '../../contract/action.ts';
+import type { ShownRead } from '../../contract/agent/shown-reads.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { MAX_RELATED, relateReads, type RelatedRead } from '../../policy/review/related-reads.ts';
+import { summarizeResult } from '../../policy/review/result-line.ts';
+import { toLabel } from '../../values/label.ts';
+import { asText, isRecord } from '../../values/own-value.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
+
+const MAX_TEXT = 240;
+// A row of a table is shown whole.
+const MAX_ROW_FIELDS = 8;
+const BOOKKEEPING = /^(?:created|updated)_?at$/i;
+const DISCUSSION = /comment|review|note|repl|message/i;
+
+interface Quotation {
+  readonly line: string;
+  /** The last entry of the subject's discussion, which often overrules the others. */
+  readonly latest?: string;
+}
+
+/** The step replaces a text that the agent has read. */
+interface Rewrite {
+  readonly label: string;
+  readonly change: { readonly was: string; readonly willBe: string };
+}
+
+/** What the agent read about a step's subject. A server wrote all of it. */
+export type Evidence = Pick<RelatedRead, 'index' | 'source'> & (Quotation | Rewrite);
+
+/** `reads` must be those that the viewer may see. `index` is a read's position among them. */
+export function listEvidence(actions: readonly Action[], reads: readonly ShownRead[]): Evidence[][] {
+  const related = relateReads(actions, reads);
+  return actions.map(({ payload }, at) =>
+    (related[at] ?? []).map(({ subject, ...read }, position) => ({
+      ...read,
+      ...(position < MAX_RELATED ? showSubject(subject, payload) : { line: 'The reads have more on this step.' }),
+    })),
+  );
+}
+
+function showSubject(subject: RelatedRead['subject'], payload: JsonObject): Quotation | Rewrite {
+  if (typeof subject !== 'string') {
+    const latest = quoteLatest(subject);
+    return { line: describeRecord(subject), ...(latest !== undefined && { latest }) };
+  }
+  const [name, willBe] = Object.entries(payload).find(([, value]) => isRewrite(subject, value)) ?? [];
+  if (name === undefined || typeof willBe !== 'string') return { line: shorten(subject) };
+  return { label: toLabel(name), change: { was: subject, willBe } };
+}
+
+function isRewrite(old: string, value: Json): boolean {
+  if (typeof value !== 'string' || !value.includes('\n')) return false;
+  const lines = new Set(value.split('\n'));
+  const oldLines = old.split('\n').filter((line) => line.trim() !== '');
+  return oldLines.filter((line) => lines.has(line)).length >= oldLines.length / 3;
+}
+
+function describeRecord(record: JsonObject): string {
+  const fields = Object.entries(record).filter(
+    ([name, value]) => value !== null && value !== '' && !BOOKKEEPING.test(name),
+  );
+  const isRow = fields.length <= MAX_ROW_FIELDS && fields.every(([, value]) => typeof value === 'string');
+  if (!isRow) return summarizeResult(record).line;
+  return shorten(fields.map(([name, value]) => `${toLabel(name)}: ${asText(value)}`).join('; '));
+}
+
+function quoteLatest(record: JsonObject): string | undefined {
+  const lists = Object.entries(record).flatMap(([name, each]) =>
+    DISCUSSION.test(name) && Array.isArray(each) ? [each] : [],
+  );
+  return lists.map(quoteLast).find((quotation) => quotation !== undefined);
+}
+
+function quoteLast(entries: readonly Json[]): string | undefined {
+  const last = entries.at(-1);
+  const text = isRecord(last) ? asText(last['body'] ?? last['text'] ?? last['content']) : undefined;
+  if (!isRecord(last) || !text) return undefined;
+  const person = last['user'] ?? last['author'];
+  const name = asText(isRecord(person) ? (person['login'] ?? person['username'] ?? person['name']) : person);
+  const which = entries.length === 1 ? 'One comment' : `Last of ${entries.length} comments`;
+  return `${which}${name ? `, by ${shorten(name)}` : ''}: “${shorten(text)}”`;
+}
+
+function shorten(text: string): string {
+  return truncateWithEllipsis(text.replaceAll(/\s+/g, ' ').trim(), MAX_TEXT);
+}

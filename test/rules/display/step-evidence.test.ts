@@ -1,0 +1,99 @@
+import { describe, expect, it } from 'vitest';
+import type { ShownRead } from '../../../src/contract/agent/shown-reads.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
+import { listEvidence } from '../../../src/rules/display/step-evidence.ts';
+
+const SHOP = { owner: 'ana', repo: 'shop' };
+
+function read(tool: string, input: JsonObject, result: unknown, outcome: ShownRead['outcome'] = 'read'): ShownRead {
+  const text = typeof result === 'string' ? result : JSON.stringify(result);
+  return { tool, input, outcome, text, count: 1, time: '2020-01-01T00:00:00.000Z' };
+}
+
+const find = (kind: string, payload: JsonObject, reads: ShownRead[]) =>
+  listEvidence([{ kind, target: {}, payload }], reads)[0];
+const issue = (number: number, title: string, more = {}) => ({
+  id: 100 + number,
+  number,
+  title,
+  user: { login: 'ben' },
+  ...more,
+});
+
+describe('what the agent read about a step', () => {
+  it("is its subject's item in a list, and what each ID among its values stands for", () => {
+    const reads = [
+      read('git/list_issues', SHOP, [issue(7, 'Saved card disappears'), issue(8, 'Saved address disappears')]),
+      read('git/list_milestones', SHOP, {
+        items: [
+          { id: 8, title: '3.2' },
+          { id: 4, title: '3.3' },
+        ],
+      }),
+    ];
+
+    expect(find('git/update_issue', { ...SHOP, issue_number: 8, milestone: 4 }, reads)).toEqual([
+      { index: 0, source: 'List issues', line: 'Number: 8; Title: Saved address disappears; ID: 108' },
+      { index: 1, source: 'List milestones', line: 'ID: 4; Title: 3.3' },
+    ]);
+  });
+
+  it('has the last comment of the latest read of that subject', () => {
+    const comments = [
+      { user: { login: 'ben' }, body: 'Approved.' },
+      { user: { login: 'chloe' }, body: 'Requesting changes.' },
+    ];
+    const pull = (count: number) =>
+      read(
+        'git/get_pull',
+        { ...SHOP, pull_number: 3 },
+        issue(3, 'Cache', { requested_reviewers: [], comments: comments.slice(0, count) }),
+      );
+
+    expect(find('git/merge_pr', { ...SHOP, pull_number: 3 }, [pull(1), pull(2)])).toMatchObject([
+      { index: 1, latest: 'Last of 2 comments, by chloe: “Requesting changes.”' },
+    ]);
+  });
+
+  it.each([
+    ['another repository', read('git/get_issue', { ...SHOP, repo: 'app', issue_number: 7 }, issue(7, 'Other'))],
+    ['another server', read('staging/get_issue', { ...SHOP, issue_number: 7 }, issue(7, 'Other'))],
+    ['another kind of thing', read('git/list_labels', SHOP, [{ id: 7, number: 7 }])],
+    ['only the repository', read('git/get_repo', SHOP, { id: 1, name: 'shop' })],
+    ['a read that failed', read('git/get_issue', { ...SHOP, issue_number: 7 }, 'Not found', 'failed')],
+  ])('is never about %s', (_what, other) => {
+    expect(find('git/update_issue', { ...SHOP, issue_number: 7 }, [other])).toEqual([]);
+  });
+
+  it('is a comparison if the step overwrites a file', () => {
+    const [was, willBe] = ['port: 80\nverify: true\nretries: 3\n', 'port: 80\nretries: 3\n'];
+    const reads = [read('files/read_text_file', { path: 'a.yaml' }, was)];
+
+    expect(find('files/write_file', { path: 'a.yaml', content: willBe }, reads)).toMatchObject([
+      { change: { was, willBe } },
+    ]);
+  });
+
+  describe('for an SQL statement', () => {
+    const rows = (table: string, text: string) => read('db/execute_sql', { sql: `SELECT * FROM ${table}` }, text);
+    const reads = [
+      rows('returns', "[{'id': 46, 'order_id': 7318, 'amount': Decimal('42.95'), 'on': datetime.date(2020, 1, 5)}]"),
+      rows('customers', JSON.stringify(Array.from({ length: 50 }, (_, id) => ({ id })))),
+    ];
+
+    it('is the rows whose IDs it has, from the tables that it names', () => {
+      const sql = 'INSERT INTO refunds (return_id, amount) VALUES (46, 12.46)';
+
+      expect(find('postgres/execute_sql', { sql }, reads)).toEqual([
+        { index: 0, source: 'returns', line: 'ID: 46; Order ID: 7318; Amount: 42.95; On: 2020-01-05' },
+      ]);
+    });
+
+    it('says so if there are more rows than it shows', () => {
+      const found = find('db/execute_sql', { sql: 'DELETE FROM customers WHERE id IN (1, 2, 3, 4, 5, 6)' }, reads);
+
+      expect(found).toHaveLength(5);
+      expect(found?.at(-1)).toMatchObject({ line: expect.stringContaining('more') });
+    });
+  });
+});
