@@ -4,6 +4,7 @@ import type { AgentRecord } from '../../src/policy/agent/record.ts';
 import type { ApprovedPlan } from '../../src/policy/plan/state.ts';
 import { viewAppliedPlans } from '../../src/policy/run/applied-plan.ts';
 import { findMissedWork } from '../../src/rules/display/missed-work.ts';
+import { readRecording } from '../support/recorded-plans.ts';
 
 const agent = { spec: { stage: { name: 'work' } } } as AgentRecord;
 
@@ -104,6 +105,13 @@ it("names only the latest version of a step that didn't run in any plan", () => 
   const plans = [aToolPlan(1, [release('One')], { lastDone: 0 }), aToolPlan(2, [release('Two')], { lastDone: 0 })];
 
   expect(listMissedNumbers(plans)).toEqual(['2.1']);
+});
+
+it('names nothing of a withdrawn plan on Gitea, whose release the next plan has published with other notes', () => {
+  const [first, next] = [readRecording('triage').plan.steps, readRecording('release').plan.steps];
+  const withdrawn = { ...aToolPlan(1, []), steps: first };
+
+  expect(listMissedNumbers([withdrawn, { ...aToolPlan(2, []), steps: next, lastDone: next.length }])).toEqual([]);
 });
 
 it('lets a later step stand in for only one', () => {

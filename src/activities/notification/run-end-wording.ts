@@ -6,7 +6,13 @@ import { formatMessageTime } from '../../policy/notification/message-request.ts'
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import { getRunStanding } from '../../policy/run/standing.ts';
 import { warnsOfFailedAction } from '../../policy/run/status-text.ts';
-import { findStepStopReason, labelAction, labelStep, nameStepInRun } from '../../policy/run/step-text.ts';
+import {
+  findStepOfAction,
+  findStepStopReason,
+  labelAction,
+  labelStep,
+  nameStepInRun,
+} from '../../policy/run/step-text.ts';
 import { findMissedWork, type MissedItem } from '../../rules/display/missed-work.ts';
 import { summarizeWarning } from '../../rules/display/run-warning.ts';
 
@@ -29,7 +35,10 @@ export function wordRunEnd(report: RunReport): RunEndWording {
   const lists = [
     { title: missed.heading, lines: [...missed.named, ...missed.counted].map((item) => describeItem(item, plans)) },
     { title: 'Warnings', lines: missed.warnings.map((each) => summarizeWarning(each, findTitle(each.actionId))) },
-    { title: 'Done', lines: effects.filter(({ status }) => status === 'completed').map(describeDone) },
+    {
+      title: 'Done',
+      lines: effects.filter(({ status }) => status === 'completed').map((effect) => describeDone(effect, plans)),
+    },
     {
       title: 'Other actions',
       lines: missed.otherEffects.filter(isNotDone).map((effect) => describeItem({ effect }, plans)),
@@ -62,9 +71,10 @@ function describeItem(item: MissedItem<EffectRecord>, plans: readonly AppliedPla
   return `${nameItem(item, plans)}: ${label}${reason ? ` (${reason})` : ''}`;
 }
 
-function describeDone(effect: EffectRecord): string {
+function describeDone(effect: EffectRecord, plans: readonly AppliedPlan[]): string {
+  const name = nameItem(findStepOfAction(effect.draftId, plans) ?? { effect }, plans);
   const url = effect.receipt?.['url'];
-  return typeof url === 'string' ? `${nameEffect(effect)}: ${url}` : nameEffect(effect);
+  return typeof url === 'string' ? `${name}: ${url}` : name;
 }
 
 /** Returns the rest of the report, without digests. */

@@ -10,6 +10,7 @@ import {
   OTHER_STEPS,
 } from '../../policy/run/report-tables.ts';
 import { getRunStanding } from '../../policy/run/standing.ts';
+import { quoteActionReason } from '../../policy/run/step-text.ts';
 import { Values } from '../approval/values.tsx';
 import { requestPath } from '../approval/request-summary.ts';
 import { formatRoughDuration, type Clock } from '../frame/clock.ts';
@@ -159,6 +160,7 @@ function createReportSections(report: RunReport, titles: ReportProps['titles'], 
           {mandate !== undefined && (
             <small> under a standing approval {!isOnlyApprover(viewer) && <>({escapeNonAscii(mandate)})</>}</small>
           )}
+          {reasonHtml(quoteActionReason(draft.draftId, report.plans))}
         </>,
         outcomeHtml(getDraftOutcome(draft), viewer),
         approversHtml(draft),
@@ -184,6 +186,10 @@ function stageResultHtml(stage: StageResult, viewer: Viewer): Html {
       <StageError stage={stage} viewer={viewer} />
     </div>
   );
+}
+
+function reasonHtml(quoted: string | undefined): Html {
+  return quoted === undefined ? <></> : <p class="small">{escapeMisleadingCharacters(quoted)}</p>;
 }
 
 function outcomeHtml(outcome: ShownOutcome, viewer: Viewer): Html {

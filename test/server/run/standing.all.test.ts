@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { attachRunReport } from '../../../src/activities/notification/run-report.ts';
 import { formatRunUnknowns } from '../../../src/cli/approval/unknown-text.ts';
-import { summaryText } from '../../../src/cli/run/report-text.ts';
+import { reportMarkdown, summaryText } from '../../../src/cli/run/report-text.ts';
 import { runText } from '../../../src/cli/run/run-text.ts';
 import type { Notification } from '../../../src/contract/notification.ts';
 import { createNotificationForFact } from '../../../src/policy/notification/fact-notification.ts';
@@ -146,11 +146,13 @@ describe.concurrent('a finished run', () => {
     for (const view of [shown, printed])
       expect(view).toMatch(/Slack.*Ticket: HD-4711.*The agent says: “He has left\.”/s);
     expect(await readHtml(`/runs/${run.id}`)).not.toContain('<b>unused');
+    for (const report of [await readPage(`/runs/${run.id}/report`), reportMarkdown(await world.client.report(run.id))])
+      expect(report).toMatch(/Slack.*The agent says: “He has left\.”/s);
 
     const [ended] = await world.mandate.store.ledger.listEntries({ run: run.id, type: 'run.ended' });
     const alert = await attachRunReport(createNotificationForFact(ended!) as Notification, world.mandate.store);
-    expect(JSON.stringify(alert)).toContain('Step 2: Revoke');
-    expect(JSON.stringify(alert)).not.toContain('unused');
+    expect(JSON.stringify(alert)).toMatch(/Step 2: Revoke.*Step 1: Revoke/);
+    expect(JSON.stringify(alert)).not.toMatch(/unused|has left/);
   });
 
   it('keeps its failure if the next plan does other work', async () => {
