@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { JsonObject } from '../../src/contract/json.ts';
 import type { AgentRecord } from '../../src/policy/agent/record.ts';
 import type { ApprovedPlan } from '../../src/policy/plan/state.ts';
+import { shortenReason } from '../../src/policy/plan/step-name.ts';
 import { viewAppliedPlans } from '../../src/policy/run/applied-plan.ts';
 import { findMissedWork } from '../../src/rules/display/missed-work.ts';
 import { readRecording } from '../support/recorded-plans.ts';
@@ -20,6 +21,27 @@ it('names an unticked step, unless a later plan has run it after all', () => {
 
   const { named } = findMissedWork({ endedAt: '2026-01-01T00:00:00Z', stages: [], effects: [], plans });
   expect(named).toMatchObject([{ step: { title: 'Jira' } }]);
+});
+
+function anUnfinishedPlan(number: number, step: JsonObject): ApprovedPlan {
+  const plan = aFinishedPlan(number, [`Step of plan ${number}`], []);
+  return { ...plan, lastDone: 0, steps: plan.steps.map((each) => ({ ...each, ...step })) };
+}
+
+it.each([
+  ['the same key', 'invoice-17', 2],
+  ['another key', 'invoice-18', undefined],
+])('whether a later step with %s replaces one', (_, keyDigest, replacedIn) => {
+  const approved = [anUnfinishedPlan(1, { keyDigest: 'invoice-17' }), anUnfinishedPlan(2, { keyDigest })];
+
+  expect(viewAppliedPlans(agent, approved, [], () => undefined)[0]?.steps[0]?.replacedIn).toBe(replacedIn);
+});
+
+it.each([140, 180])("redacts the agent's sentence before it's cut after %i characters and a token", (length) => {
+  const reason = `${'x'.repeat(length)} ghp_${'a1B2'.repeat(9)} and more words than fit into a line`;
+  const [plan] = viewAppliedPlans(agent, [anUnfinishedPlan(1, { reason })], [], () => undefined);
+
+  expect(`${plan?.steps[0]?.reason} ${shortenReason(reason)}`).not.toContain('ghp_');
 });
 
 it("doesn't name a step that a later plan has changed, even if the stage then fails", () => {

@@ -195,6 +195,12 @@ describe("a plan's rows", () => {
     expect(rows).toContain(`   | To: ${to}`);
   });
 
+  it("keep a value that isn't in the title after all", async () => {
+    const { rows } = await print([update(1, {}, { title: 'Update issue: ana/shop' })]);
+
+    expect(rows).toEqual(['1. Update issue: ana/shop', '   | Index: 1']);
+  });
+
   it('are the same for all steps of a kind, also if only some titles have a value', async () => {
     const { text } = await print([update(1, {}), update(2, {}, { inTitle: ['repo', 'owner'] })]);
 
