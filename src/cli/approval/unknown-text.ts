@@ -2,7 +2,7 @@ import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import type { LabelledText } from '../../contract/call/shown-call.ts';
 import type { RunEvent } from '../../contract/run/event.ts';
 import { labelledValuesText } from '../../policy/approval/agent-call-text.ts';
-import { explainUnknown, summarizeUnknown, type StoredUnknown } from '../../policy/dispatch/unknown-text.ts';
+import { describeUnknownOutcome, summarizeUnknown, type StoredUnknown } from '../../policy/dispatch/unknown-text.ts';
 import { groupUnknowns, type UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 import { shortenId } from '../ids.ts';
@@ -100,7 +100,7 @@ export function unknownEventText(
   cli = 'mandate',
 ): string {
   const stored = { error: body.error, errorCause: actionCause ?? body.errorCause };
-  const { sent, check } = explainUnknown(stored);
+  const { sent, check } = describeUnknownOutcome(stored);
   const lines = [
     `${name}: the outcome of the action is unknown.${sent ? ` ${sent.label} at ${formatLocalTime(sent.at)}.` : ''}`,
     summarizeUnknown(stored),
@@ -111,7 +111,7 @@ export function unknownEventText(
 }
 
 export function listExplanationRows(action: StoredUnknown): Row[] {
-  const { why, sent, quotes, check } = explainUnknown(action);
+  const { why, sent, quotes, check } = describeUnknownOutcome(action);
   return [
     ...(sent === undefined ? [] : [[sent.label.toLowerCase(), formatLocalTime(sent.at)] as const]),
     ['why', why],

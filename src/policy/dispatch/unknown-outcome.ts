@@ -3,7 +3,7 @@ import type { AlertWording } from '../../contract/notification.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toActionError } from './action-error.ts';
 import type { DraftState } from './draft-state.ts';
-import { explainUnknown, findSentAt, isAttemptCode } from './unknown-text.ts';
+import { describeUnknownOutcome, findSentAt, isAttemptCode } from './unknown-text.ts';
 
 export type UnknownOutcome = ActionError & Pick<DraftState, 'attemptError'>;
 
@@ -60,7 +60,7 @@ function combineErrors(draft: DraftState, reported: FailedAttempt, found?: Incon
 /** Phones only get the text, so the other side's words go in the rows. */
 export function wordUnknownAlert(draft: DraftState): AlertWording {
   const { draftId, action } = draft.request;
-  const { why, sent, quotes, check } = explainUnknown(draft);
+  const { why, sent, quotes, check } = describeUnknownOutcome(draft);
   const named = [
     'The outcome of ',
     [

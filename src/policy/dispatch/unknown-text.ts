@@ -78,7 +78,7 @@ export function isAttemptCode(code: ActionErrorCode): boolean {
   return code in ATTEMPTS;
 }
 
-export function explainUnknown(stored: StoredUnknown): UnknownExplanation {
+export function describeUnknownOutcome(stored: StoredUnknown): UnknownExplanation {
   // The ledger and older rows have no quote, so the stored sentence stands in for it.
   const { code, quote = stored.error, lookUp } = readErrorCause(stored);
   const { why, label, check = CHECK, isSent } = ATTEMPTS[code] ?? OTHERS[code] ?? UNCODED;
@@ -110,6 +110,6 @@ export function findSentAt({ errorCause, begunAtMs, startedAt, restoredFrom }: S
 
 /** Returns the cause and the other side's words, for a line in a list. */
 export function summarizeUnknown(stored: StoredUnknown): string {
-  const { why, quotes } = explainUnknown(stored);
+  const { why, quotes } = describeUnknownOutcome(stored);
   return [why, ...quotes.map(({ label, text }) => `${label}: ${text}`)].join(' ');
 }

@@ -32,7 +32,7 @@ export function UnknownDetails({ unknown: { sent, quotes, check }, viewer, omits
   );
 }
 
-export function ActionValues({ values = [] }: { values: readonly ShownArgument[] | undefined }): Html {
+export function SentValues({ values = [] }: { values: readonly ShownArgument[] | undefined }): Html {
   return values.length === 0 ? <></> : <Pairs pairs={values.map(toPair)} />;
 }
 

@@ -23,7 +23,7 @@ import {
   RawError,
   UnknownActionTitle,
 } from './unknown-calls.tsx';
-import { ActionValues, SettingsAdvice, UnknownDetails } from './unknown-details.tsx';
+import { SentValues, SettingsAdvice, UnknownDetails } from './unknown-details.tsx';
 import { WorkerDiedField } from './worker-died-field.tsx';
 
 /** The form fields of an unknown outcome. */
@@ -126,7 +126,7 @@ function UnknownOutcomeForm({
   return (
     <>
       <h2>{(question ?? step) === undefined ? title : <a href={requestPath(requestId)}>{title}</a>}</h2>
-      <ActionValues values={values.get(requestId)} />
+      <SentValues values={values.get(requestId)} />
       <p>
         <ResultIcon kind="unknown" /> <b>{unknown?.why ?? "Mandate doesn't know whether this happened."}</b>
       </p>

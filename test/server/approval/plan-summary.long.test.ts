@@ -65,7 +65,7 @@ describe.skipIf(inject('chromium') === '')('a plan at a glance', () => {
     await expectOnFirstScreen(page, 'Plan 1 ran 1 of 5 ticked steps, and stopped at step 3');
     const text = await readMain(page);
     expect(text).toMatch(
-      /not in this plan Revoke Jonas's access to Zoom .*Broken Changed.*Jira Unchanged.*mailbox New/,
+      /Drops 1 unfinished step.*Broken Changed.*Jira Unchanged.*mailbox New.*not in this plan Revoke Jonas's access to Zoom/,
     );
     expect(text.match(/read-only/g)).toHaveLength(1);
     expect(await page.locator('.warnings').count()).toBe(0);

@@ -130,7 +130,7 @@ describe.skipIf(inject('chromium') === '')('an exact plan in a browser', () => {
 
     await expectReadable(page);
     expect(await readMain(page)).toMatch(
-      /sent back Revoke.*Mira New.*Changed.*Needs another approval.*1,200\.00 EUR.*last plan Amount 900\.00 EUR.*Account DE02/,
+      /Mira New.*Changed.*Needs another approval.*1,200\.00 EUR.*last plan Amount 900\.00 EUR.*Account DE02.*sent back Revoke/,
     );
   });
 

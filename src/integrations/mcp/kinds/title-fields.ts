@@ -4,7 +4,7 @@ import { isRecord } from '../../../values/own-value.ts';
 import { REDACTED } from '../../../values/secrets.ts';
 
 /** What an argument says about its call, as far as its name tells. */
-export type Role =
+export type FieldRole =
   /** Chooses what a tool with several jobs does. */
   | 'method'
   /** Contains the subject, as a project does. */
@@ -18,7 +18,7 @@ export type Role =
 export interface Field {
   /** The name of the call's argument, which may contain the value at some depth. */
   readonly argument: string;
-  readonly role: Role;
+  readonly role: FieldRole;
   readonly label: string;
   readonly text: string;
   readonly isList: boolean;
@@ -111,7 +111,7 @@ function toField(argument: string, name: string, items: readonly Json[], tool: r
   return { argument, role, label: toFieldLabel(name), text: joinList(texts), isList: texts.length > 1 };
 }
 
-function findRole(name: string, tool: readonly string[]): Role {
+function findRole(name: string, tool: readonly string[]): FieldRole {
   const last = findLastWord(name);
   if (METHOD.test(name)) return 'method';
   if (HEADINGS.has(last)) return 'heading';
@@ -122,7 +122,7 @@ function findRole(name: string, tool: readonly string[]): Role {
   return IDENTIFIERS.has(last) || /^resource_?type$/i.test(name) ? 'identifier' : 'other';
 }
 
-function isShowable(text: string, role: Role, name: string): boolean {
+function isShowable(text: string, role: FieldRole, name: string): boolean {
   // A title is one line, in which other white space wouldn't show as it is.
   if (!/^\S+(?: \S+)*$/.test(text) || /\p{Cc}/u.test(text) || text.includes(REDACTED)) return false;
   if (role === 'heading') return text.length <= MAX_HEADING;
