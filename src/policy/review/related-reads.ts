@@ -5,6 +5,7 @@ import type { ShownRead } from '../../contract/agent/shown-reads.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { labelTool, nameToolAlone } from '../../values/label.ts';
 import { isRecord, ownValue } from '../../values/own-value.ts';
+import { groupBy } from '../plan/summary.ts';
 import { parseReadResult } from '../read-diff/parse-result.ts';
 import { toPlainJson } from '../read-diff/value.ts';
 
@@ -14,6 +15,8 @@ export const MAX_RELATED = 4;
 const PLACE = /^(?:owner|repo|repository|org|project|workspace|database|schema)(?:_?(?:id|name))?$/i;
 const MANNER = /^(?:method|action|operation|state|status)$/;
 const STATEMENT = /^(?:sql|query|statement)$/;
+// `id <> 103` is about every other row.
+const OTHER_ROWS = /(?:[<>]=?|!=|\bnot\s+in\s*\()\s*\d/i;
 const INTEGER = /(?<![\w.-])\d+(?![\w.-])/g;
 
 export interface RelatedRead {
@@ -29,11 +32,14 @@ interface ParsedRead {
   readonly index: number;
   readonly source: string;
   readonly server: string | undefined;
+  readonly nouns: readonly string[];
   readonly input: JsonObject;
   /** Missing if the result is a list. */
   readonly whole: JsonObject | string | undefined;
   /** The items of a list, under keys such as `issue number 7` and `customer id 103`. */
   readonly items: ReadonlyMap<string, readonly JsonObject[]>;
+  /** The keys of `items` by their value, because searching all of them for each step takes seconds. */
+  readonly keys: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Returns each action's matches, and one more than `MAX_RELATED` at most. Of two reads about the same thing, the later one counts. */
@@ -55,16 +61,24 @@ function parseRead({ tool, input, outcome, text }: ShownRead, index: number): Pa
   const table = /\bfrom\s+(?:\w+\.)?"?(\w+)/i.exec(findStatement(input) ?? '')?.[1];
   const nouns = table === undefined ? listNouns(tool) : [toSingular(table.toLowerCase())];
   const whole = isRecord(result) ? result : text;
+  const items = indexItems((list?.filter(isRecord) ?? []) as JsonObject[], nouns);
+  const keys = groupBy([...items.keys()], readKeyValue).map((group) => [readKeyValue(group[0]), group] as const);
   return [
     {
       index,
       source: table ?? nameToolAlone(tool),
       server: labelTool(tool).server,
+      nouns,
       input,
       whole: list === undefined ? whole : undefined,
-      items: indexItems((list?.filter(isRecord) ?? []) as JsonObject[], nouns),
+      items,
+      keys: new Map(keys),
     },
   ];
+}
+
+function readKeyValue(key: string): string {
+  return key.split(' ')[2] ?? '';
 }
 
 /** A list may be wrapped, as in `{ "total": 2, "items": [] }`. A record with an ID of its own isn't a wrapper. */
@@ -95,7 +109,10 @@ function matchCall(kind: string, values: JsonObject, all: readonly ParsedRead[])
   const reads = all.filter((read) => read.server === server && !contradicts(read.input, values));
   return Object.entries(values).flatMap(([name, value]): RelatedRead[] => {
     if (PLACE.test(name) || MANNER.test(name) || (typeof value !== 'string' && typeof value !== 'number')) return [];
-    const own = reads.find(({ whole, input }) => whole !== undefined && hasArgument(input, name, value));
+    // The `id` of `get_invoice` isn't that of `delete_customer`.
+    const alike =
+      name === 'id' ? reads.filter(({ nouns }) => listNouns(kind).some((noun) => nouns.includes(noun))) : reads;
+    const own = alike.find(({ whole, input }) => whole !== undefined && hasArgument(input, name, value));
     if (own?.whole !== undefined) return [{ index: own.index, source: own.source, subject: own.whole }];
 
     const keys = listKeys(name, kind).map((key) => `${key} ${value}`);
@@ -131,17 +148,19 @@ function listKeys(name: string, kind: string): string[] {
 
 /** Returns the rows whose ID is in a statement that also names their table. With only one, also those that refer to it. */
 function matchStatement(statement: string, all: readonly ParsedRead[]): RelatedRead[] {
+  if (OTHER_ROWS.test(statement)) return [];
   const reads = all.filter(({ input }) => findStatement(input) !== undefined);
   const names = statement.toLowerCase().match(/[a-z]\w*/g) ?? [];
   const nouns = new Set(names.map((name) => toSingular(name.replace(/_id$/, ''))));
   const numbers = new Set(statement.match(INTEGER));
   const findRows = (field: string): RelatedRead[] => {
-    const isNamed = ([noun = '', own, value = '']: string[]): boolean =>
-      own === field && numbers.has(value) && nouns.has(noun);
-    return reads.flatMap(({ index, source, items }) =>
-      [...items].flatMap(([key, rows]) =>
-        isNamed(key.split(' ')) ? rows.map((subject) => ({ index, source, subject })) : [],
-      ),
+    const isNamed = ([noun = '', own]: string[]): boolean => own === field && nouns.has(noun);
+    return reads.flatMap(({ index, source, items, keys }) =>
+      [...numbers]
+        .flatMap((number) => keys.get(number) ?? [])
+        .filter((key) => isNamed(key.split(' ')))
+        .flatMap((key) => items.get(key) ?? [])
+        .map((subject) => ({ index, source, subject })),
     );
   };
   const own = findRows('id');

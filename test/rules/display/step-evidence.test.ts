@@ -65,6 +65,13 @@ describe('what the agent read about a step', () => {
     expect(find('git/update_issue', { ...SHOP, issue_number: 7 }, [other])).toEqual([]);
   });
 
+  it("isn't another kind of thing that was read with the same `id`", () => {
+    const reads = [read('crm/get_invoice', { id: 2 }, { id: 2, name: 'Test data' })];
+
+    expect(find('crm/delete_invoice', { id: 2 }, reads)).toHaveLength(1);
+    expect(find('crm/delete_customer', { id: 2 }, reads)).toEqual([]);
+  });
+
   it('is a comparison if the step overwrites a file', () => {
     const [was, willBe] = ['port: 80\nverify: true\nretries: 3\n', 'port: 80\nretries: 3\n'];
     const reads = [read('files/read_text_file', { path: 'a.yaml' }, was)];
@@ -87,6 +94,10 @@ describe('what the agent read about a step', () => {
       expect(find('postgres/execute_sql', { sql }, reads)).toEqual([
         { index: 0, source: 'returns', line: 'ID: 46; Order ID: 7318; Amount: 42.95; On: 2020-01-05' },
       ]);
+    });
+
+    it.each(['<> 3', '!= 3', '> 3', 'NOT IN (3)'])("isn't the row that `id %s` spares", (condition) => {
+      expect(find('db/execute_sql', { sql: `DELETE FROM customers WHERE id ${condition}` }, reads)).toEqual([]);
     });
 
     it('says so if there are more rows than it shows', () => {
