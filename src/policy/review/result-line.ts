@@ -83,7 +83,7 @@ function unpack(value: Json): Json | undefined {
 function omitEmpty(value: Json): Json | undefined {
   if (value === null || value === '') return undefined;
   if (typeof value !== 'object') return value;
-  if (Array.isArray(value)) return value.length === 0 ? undefined : value.map((item) => omitEmpty(item) ?? item);
+  if (Array.isArray(value)) return value.map((item) => omitEmpty(item) ?? item);
 
   const fields = Object.entries(value).flatMap(([name, member]) => {
     const kept = omitEmpty(member);
@@ -103,7 +103,7 @@ function findLink(result: Json): string | undefined {
 function describe(result: Json, link: string | undefined): { readonly text: string; readonly isWhole: boolean } {
   if (Array.isArray(result)) {
     const isSimple = result.every((item) => typeof item !== 'object');
-    return { text: isSimple ? result.join(', ') : countText(result.length, 'item'), isWhole: isSimple };
+    return { text: isSimple ? result.join(', ') || 'none' : countText(result.length, 'item'), isWhole: isSimple };
   }
   if (!isRecord(result)) return { text: result === link ? '' : String(result), isWhole: true };
 

@@ -1,27 +1,34 @@
 import type { ResultLine } from '../../policy/review/result-line.ts';
-import { toLabel } from '../../values/label.ts';
-import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { Fold } from '../frame/fold.tsx';
-import type { Html } from '../frame/icon.tsx';
+import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 import { Values } from './values.tsx';
 
-/** Shows what an action has returned in one line, and folds the rest. The link comes from a server, so it's spelled out. */
+/** Shows what an action has returned in one line, which unfolds to the rest. A server chose the link, so it's spelled out. */
 export function ResultSummary({ result: { line, link, rest } }: { result: ResultLine }): Html {
   if (line === '' && link === undefined && rest === undefined) return <></>;
+  const text = (
+    <span>
+      <b>Result</b> {escapeMisleadingCharacters(line)}
+    </span>
+  );
   return (
-    <div class="result-line">
-      <p>
-        <b>Result</b> {escapeMisleadingCharacters(line)}{' '}
-        {link !== undefined && (
-          <a href={link} target="_blank" rel="noreferrer">
-            {link}
+    <div class="result-line small">
+      {rest === undefined ? (
+        text
+      ) : (
+        <details class="more">
+          <summary>
+            <Icon name="right" tone="arrow" /> {text}
+          </summary>
+          <Values value={rest} />
+        </details>
+      )}
+      {link !== undefined && (
+        <p>
+          <a href={link} rel="noreferrer">
+            {escapeNonAscii(link)}
           </a>
-        )}
-      </p>
-      {rest !== undefined && (
-        <Fold label="More of the result">
-          <Values value={rest} label={toLabel} />
-        </Fold>
+        </p>
       )}
     </div>
   );

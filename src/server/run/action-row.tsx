@@ -7,7 +7,8 @@ import { ResultIcon, type ResultKind } from '../frame/result.tsx';
 import type { OutcomeReason } from '../record/outcome-reason.ts';
 import { needsAttention, outcomeText, type ShownOutcome } from '../record/outcome.ts';
 import { ActionErrorDetail } from './action-error.tsx';
-import { ActionReceipt } from './action-receipt.tsx';
+import { summarizeResult } from '../../policy/review/result-line.ts';
+import { ResultSummary } from '../approval/result-summary.tsx';
 
 export interface ActionResult extends Pick<OutcomeReason, 'detail' | 'unknown'> {
   readonly kind: ResultKind;
@@ -41,7 +42,7 @@ export function ActionRow({ title, requestId, result, claim, receipt, viewer }: 
         {kind === 'unknown' && viewer.isOperator && <a href="/unknown">Did it happen?</a>}
         <ActionErrorDetail outcome={result} viewer={viewer} />
       </div>
-      <ActionReceipt receipt={receipt} />
+      <ResultSummary result={summarizeResult(receipt ?? {})} />
       {claim !== undefined && <p class="small">{escapeMisleadingCharacters(claim)}</p>}
     </li>
   );

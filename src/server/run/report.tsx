@@ -27,7 +27,8 @@ import {
   type ShownOutcome,
 } from '../record/outcome.ts';
 import { ActionErrorDetail } from './action-error.tsx';
-import { ActionReceipt } from './action-receipt.tsx';
+import { summarizeResult } from '../../policy/review/result-line.ts';
+import { ResultSummary } from '../approval/result-summary.tsx';
 import { getStageLook, runPath } from './run-text.ts';
 import { StageError } from './stage-error.tsx';
 import { RunWarnings } from './warnings.tsx';
@@ -164,7 +165,7 @@ function createReportSections(report: RunReport, titles: ReportProps['titles'], 
         </>,
         outcomeHtml(getDraftOutcome(draft), viewer),
         approversHtml(draft),
-        <ActionReceipt receipt={receipt} />,
+        <ResultSummary result={summarizeResult(receipt ?? {})} />,
       ]),
     },
     ...others.map(({ title, head, rows }) => ({

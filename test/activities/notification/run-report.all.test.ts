@@ -6,7 +6,10 @@ import { openSharedStore } from '../../support/databases.ts';
 it('sends the report with the end of a run', async () => {
   const { store, close } = await openSharedStore();
   const run = `run-${newId()}`;
-  const fact = (type: 'run.started' | 'stage.ended' | 'run.ended', body: object) => ({
+  const fact = (
+    type: 'run.started' | 'draft.created' | 'effect.settled' | 'stage.ended' | 'run.ended',
+    body: object,
+  ) => ({
     entryId: `${run}/${type}`,
     run,
     agent: null,
@@ -21,6 +24,13 @@ it('sends the report with the end of a run', async () => {
       inputs: {},
       stages: [{ path: 'stages[0]', name: 'pack', kind: 'agent' }],
     }),
+    fact('draft.created', { draftId: run, kind: 'open_ticket' }),
+    fact('effect.settled', {
+      draftId: run,
+      kind: 'open_ticket',
+      status: 'completed',
+      receipt: { url: 'https://desk.example/7', title: 'Anna is ill' },
+    }),
     fact('stage.ended', { path: 'stages[0]', stage: 'pack', name: 'pack', kind: 'agent', status: 'completed' }),
     fact('run.ended', { status: 'completed', stages: [{ path: 'stages[0]', status: 'completed' }] }),
   ]);
@@ -30,7 +40,11 @@ it('sends the report with the end of a run', async () => {
   const told = await attachRunReport(notification, store);
   await close();
 
-  expect(told.details['report']).toEqual([expect.stringContaining('Stages: pack, agent')]);
+  expect(told.details['report']).toEqual([
+    expect.stringContaining('Stages: pack, agent'),
+    expect.stringContaining('https://desk.example/7'),
+  ]);
+  expect(JSON.stringify(told)).not.toContain('Anna');
   expect(told.wording?.runEnd).toMatchObject({ headline: 'Completed: release' });
   expect(told.message).toBe(notification.message);
 });

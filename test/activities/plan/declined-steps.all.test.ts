@@ -25,7 +25,9 @@ it('warns of a step with the key of an unticked one, on the step and in the summ
   const inMessage = (await wordRequest(item, run.desk.store, undefined)).shownPlan;
   for (const shown of [inTerminal, inMessage]) {
     const lines = listPlanLines(shown!, item).map((line) => line.trim());
-    expect(lines).toContainEqual(expect.stringMatching(/^! Resembles an unticked step.*: step 2, “Pay 900.01 EUR to acme”$/));
+    expect(lines).toContainEqual(
+      expect.stringMatching(/^! Resembles an unticked step.*: step 2, “Pay 900.01 EUR to acme”$/),
+    );
     expect(lines).toContain('Warning: Resembles “Pay 900.00 EUR to acme”, which an approver unticked earlier.');
   }
 });

@@ -22,7 +22,8 @@ describe('a result in one line', () => {
     [{ text: '{"ticket":"HD-4711"}' }, 'Ticket: HD-4711'],
     [{ text: '{"id":9007199254740993}' }, 'ID: 9007199254740993'],
     [{ deleted: 0, isDone: false }, 'Deleted: 0; Is done: false'],
-    [{ text: '', items: [] }, ''],
+    [{ text: '', items: [] }, 'none'],
+    [{ text: '' }, ''],
   ])('has nothing to fold for %j', (receipt, line) => {
     expect(summarizeResult(receipt)).toEqual({ line });
   });

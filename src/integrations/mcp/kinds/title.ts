@@ -32,7 +32,9 @@ export function listTitleArguments(kind: Titled, required: readonly string[], pa
     ({ label, text }) => !text.includes(', ') && shown.filter((other) => other.label === label).length === 1,
   );
   const names = clear.flatMap(({ argument, joined = [] }) => [argument, ...joined]);
-  return names.filter((name) => typeof payload[name] !== 'object');
+  // "Delete user: 5" doesn't say whether that's an ID or a name.
+  const isBareNumber = shown.length === 1 && /^\d+$/.test(shown[0]?.text ?? '');
+  return isBareNumber ? [] : names.filter((name) => typeof payload[name] !== 'object');
 }
 
 function composeTitle(

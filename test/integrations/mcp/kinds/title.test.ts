@@ -113,6 +113,10 @@ describe('the arguments that a title stands in for', () => {
     expect(list({ ...REPO, path: 'a.md, branch test' })).toEqual(['owner', 'repo']);
   });
 
+  it("don't include a number that stands alone", () => {
+    expect(list({ file_id: 5 })).toEqual([]);
+  });
+
   it("don't include values that have the same label", () => {
     expect(list({ path: 'a.md', project_id: 5, project_number: 7 })).toEqual(['path']);
   });
