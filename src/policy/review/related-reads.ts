@@ -9,7 +9,7 @@ import { groupBy } from '../plan/summary.ts';
 import { parseReadResult } from '../read-diff/parse-result.ts';
 import { toPlainJson } from '../read-diff/value.ts';
 
-export const MAX_RELATED = 4;
+export const MAX_RELATED = 6;
 
 // These say where to look or how, and not at what.
 const PLACE = /^(?:owner|repo|repository|org|project|workspace|database|schema)(?:_?(?:id|name))?$/i;

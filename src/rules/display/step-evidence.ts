@@ -1,6 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import type { ShownRead } from '../../contract/agent/shown-reads.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
+import { countText } from '../../policy/review/phrases.ts';
 import { MAX_RELATED, relateReads, type RelatedRead } from '../../policy/review/related-reads.ts';
 import { summarizeResult } from '../../policy/review/result-line.ts';
 import { toLabel } from '../../values/label.ts';
@@ -8,6 +9,7 @@ import { asText, isRecord } from '../../values/own-value.ts';
 import { truncateWithEllipsis } from '../../values/truncate.ts';
 
 const MAX_TEXT = 240;
+const MAX_COMMENTS = 4;
 // A row of a table is shown whole.
 const MAX_ROW_FIELDS = 8;
 const BOOKKEEPING = /^(?:created|updated)_?at$/i;
@@ -15,8 +17,8 @@ const DISCUSSION = /comment|review|note|repl|message/i;
 
 interface Quotation {
   readonly line: string;
-  /** The last entry of the subject's discussion, which often overrules the others. */
-  readonly latest?: string;
+  /** The end of the subject's discussion, where an objection may follow an approval. */
+  readonly comments?: readonly string[];
 }
 
 /** The step replaces a text that the agent has read. */
@@ -41,8 +43,8 @@ export function listEvidence(actions: readonly Action[], reads: readonly ShownRe
 
 function showSubject(subject: RelatedRead['subject'], payload: JsonObject): Quotation | Rewrite {
   if (typeof subject !== 'string') {
-    const latest = quoteLatest(subject);
-    return { line: describeRecord(subject), ...(latest !== undefined && { latest }) };
+    const comments = quoteDiscussion(subject);
+    return { line: describeRecord(subject), ...(comments.length > 0 && { comments }) };
   }
   const [name, willBe] = Object.entries(payload).find(([, value]) => isRewrite(subject, value)) ?? [];
   if (name === undefined || typeof willBe !== 'string') return { line: shorten(subject) };
@@ -65,21 +67,21 @@ function describeRecord(record: JsonObject): string {
   return shorten(fields.map(([name, value]) => `${toLabel(name)}: ${asText(value)}`).join('; '));
 }
 
-function quoteLatest(record: JsonObject): string | undefined {
+function quoteDiscussion(record: JsonObject): string[] {
   const lists = Object.entries(record).flatMap(([name, each]) =>
-    DISCUSSION.test(name) && Array.isArray(each) ? [each] : [],
+    DISCUSSION.test(name) && Array.isArray(each) ? each : [],
   );
-  return lists.map(quoteLast).find((quotation) => quotation !== undefined);
+  const comments = lists.flatMap(quoteComment);
+  const omitted = comments.length - MAX_COMMENTS;
+  return omitted > 0 ? [`${countText(omitted, 'more comment')}, and then:`, ...comments.slice(omitted)] : comments;
 }
 
-function quoteLast(entries: readonly Json[]): string | undefined {
-  const last = entries.at(-1);
-  const text = isRecord(last) ? asText(last['body'] ?? last['text'] ?? last['content']) : undefined;
-  if (!isRecord(last) || !text) return undefined;
-  const person = last['user'] ?? last['author'];
+function quoteComment(entry: Json): string[] {
+  const text = isRecord(entry) ? asText(entry['body'] ?? entry['text'] ?? entry['content']) : undefined;
+  if (!isRecord(entry) || !text) return [];
+  const person = entry['user'] ?? entry['author'];
   const name = asText(isRecord(person) ? (person['login'] ?? person['username'] ?? person['name']) : person);
-  const which = entries.length === 1 ? 'One comment' : `Last of ${entries.length} comments`;
-  return `${which}${name ? `, by ${shorten(name)}` : ''}: “${shorten(text)}”`;
+  return [`${name ? shorten(name) : 'Someone'} wrote: “${shorten(text)}”`];
 }
 
 function shorten(text: string): string {

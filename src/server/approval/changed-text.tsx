@@ -39,6 +39,13 @@ function ValueOrEmpty({ text }: { text: string }): Html {
   return text === '' ? <i>empty</i> : <ValueText text={text} />;
 }
 
+/** Compares a file by its lines, and a paragraph by its words. Returns undefined if they differ too much. */
+export function markDifferences({ was, willBe }: TextChange): Html[] | undefined {
+  const trim = (text: string): string => text.replace(/\n$/, '');
+  if (trim(was) === trim(willBe)) return [<small>{was === willBe ? 'None.' : 'Only the final line break.'}</small>];
+  return was.trim().includes('\n') ? markItems(trim(was), trim(willBe)) : markPassages(was, willBe);
+}
+
 function markItems(was: string, willBe: string): Html[] | undefined {
   const split = (text: string): string[] => (text === '' ? [] : text.split('\n'));
   return diffArrays(split(was), split(willBe), { maxEditLength: MOST_MARKS })
@@ -59,7 +66,7 @@ function markItems(was: string, willBe: string): Html[] | undefined {
 }
 
 /** Compares whole words, so that a link or an amount is never shown in pieces. */
-export function markPassages(was: string, willBe: string): Html[] | undefined {
+function markPassages(was: string, willBe: string): Html[] | undefined {
   if (was === '' || willBe === '' || (!isLongValue(was) && !isLongValue(willBe))) return undefined;
   const split = (text: string): string[] => text.split(/(?<=[ \n。])(?![ \r\n])/);
   return diffArrays(split(was), split(willBe), { maxEditLength: MOST_MARKS })?.map((part, index, parts) => {

@@ -45,7 +45,9 @@ export function ClosedRequest({ item, state, viewer, progress, unused, continuat
       {unknown !== undefined && <UnknownDetails unknown={unknown} viewer={viewer} />}
       <StepReceipt state={state} />
       {progress !== undefined && progress.steps.length > 0 && !isWithdrawn(progress) && (
-        <p>Steps: {summarizeSteps(progress)}</p>
+        <p class={progress.steps.some(({ status }) => status === 'unknown') ? 'danger' : undefined}>
+          Steps: {summarizeSteps(progress)}
+        </p>
       )}
       {progress !== undefined && <PlanStopNotice plan={progress} viewer={viewer} />}
       {continuation !== undefined && (

@@ -38,7 +38,7 @@ describe('what the agent read about a step', () => {
     ]);
   });
 
-  it('has the last comment of the latest read of that subject', () => {
+  it('has the comments of the latest read of that subject', () => {
     const comments = [
       { user: { login: 'ben' }, body: 'Approved.' },
       { user: { login: 'chloe' }, body: 'Requesting changes.' },
@@ -51,7 +51,7 @@ describe('what the agent read about a step', () => {
       );
 
     expect(find('git/merge_pr', { ...SHOP, pull_number: 3 }, [pull(1), pull(2)])).toMatchObject([
-      { index: 1, latest: 'Last of 2 comments, by chloe: “Requesting changes.”' },
+      { index: 1, comments: ['ben wrote: “Approved.”', 'chloe wrote: “Requesting changes.”'] },
     ]);
   });
 
@@ -101,9 +101,13 @@ describe('what the agent read about a step', () => {
     });
 
     it('says so if there are more rows than it shows', () => {
-      const found = find('db/execute_sql', { sql: 'DELETE FROM customers WHERE id IN (1, 2, 3, 4, 5, 6)' }, reads);
+      const found = find(
+        'db/execute_sql',
+        { sql: 'DELETE FROM customers WHERE id IN (1, 2, 3, 4, 5, 6, 7, 8)' },
+        reads,
+      );
 
-      expect(found).toHaveLength(5);
+      expect(found).toHaveLength(7);
       expect(found?.at(-1)).toMatchObject({ line: expect.stringContaining('more') });
     });
   });

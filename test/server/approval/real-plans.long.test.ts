@@ -71,8 +71,8 @@ describe.skipIf(inject('chromium') === '')('a plan from a real job', () => {
       const page = await open('release');
       const links = await page.locator('.plan-summary a').all();
 
-      expect((await Promise.all(links.map((link) => link.getAttribute('href')))).toSorted()).toEqual(
-        [1, 12, 13, 2].map((number) => `#step-${number}`),
+      expect(await Promise.all(links.map((link) => link.getAttribute('href')))).toEqual(
+        [1, 2, 12, 13].map((number) => `#step-${number}`),
       );
     });
 
@@ -98,7 +98,7 @@ describe.skipIf(inject('chromium') === '')('a plan from a real job', () => {
     it("quotes what was read about a step's subject below it, and links to the whole read", async () => {
       const page = await open('release');
       const quotation = page.locator('#step-9 .step-evidence').first();
-      expect(await quotation.innerText()).toMatch(/Coupon can be applied twice.*by ben: .*production/s);
+      expect(await quotation.innerText()).toMatch(/Coupon can be applied twice.*ben wrote: .*production/s);
 
       await quotation.getByRole('link').click();
       await page.locator('.read-result:target').waitFor();

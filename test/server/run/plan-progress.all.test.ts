@@ -54,7 +54,7 @@ describe.concurrent('the progress of an exact plan', () => {
 
     const text = await readPage(run);
     expect(text).toContain(
-      "1 of 2 done, 1 skipped 1. Revoke Jonas's access to Slack Done Ticket: HD-4711 2. Revoke Jonas's access to Payroll Skipped by an approver",
+      "1 of 2 done, 1 skipped 1. Revoke Jonas's access to Slack Done Result Ticket: HD-4711 2. Revoke Jonas's access to Payroll Skipped by an approver",
     );
     for (const shown of [text, runText(await world.client.show(run.id))]) {
       expect(shown.match(/Slack/g)).toHaveLength(1);

@@ -95,6 +95,12 @@ describe("the unknown outcome of a plan's step", () => {
     }
   });
 
+  it("is counted on its plan's page", async () => {
+    const { planId } = (await world.mandate.store.requests.get(step.id))!.state.draft!.step!;
+
+    expect(await readPage(`/requests/${planId}`, 'eve')).toContain('0 of 1 done, 1 with an unknown outcome');
+  });
+
   it('shows an operator its values first, and advice on settings last', async () => {
     expect(await readPage('/unknown', 'ana')).toMatch(
       /FROM closed\).* Sent .* The action happened For next time: [^.]*returnedError/,
