@@ -29,3 +29,14 @@ it('the list of examples has every folder', () => {
 
   expect(folders.filter((name) => !read('examples/README.md').includes(`](${name})`))).toEqual([]);
 });
+
+it('SECURITY.md names each library that the build bundles', () => {
+  const bundled = /const BUNDLED = \[(.*?)\]/s.exec(read('scripts/build.mjs'))![1]!.match(/[@\w./-]+/g)!;
+
+  expect(bundled).toContain('zod');
+  expect(bundled.filter((name) => !read('SECURITY.md').includes(`\`${name}\``))).toEqual([]);
+});
+
+it("the Python package has the project's licence", () => {
+  expect(read('packages/python/LICENSE')).toBe(read('LICENSE'));
+});
