@@ -201,8 +201,10 @@ async function readFacts(ready: ReadyAction, input: DraftToJudge, deps: Executor
   );
 }
 
-async function refuseObstacle({ why, reason }: Obstacle, draft: Draft, { store }: ExecutorDeps): Promise<Refused> {
-  if (why !== 'not_covered') return createRefusal(why === 'expired' ? why : 'verify_failed', reason);
+async function refuseObstacle(obstacle: Obstacle, draft: Draft, { store }: ExecutorDeps): Promise<Refused> {
+  const { why, reason, errorCause } = obstacle;
+  if (why === 'expired') return createRefusal(why, reason);
+  if (why !== 'not_covered') return { ok: false, refusal: { result: 'verify_failed', error: reason, errorCause } };
   // People are not asked about a draft that would be refused anyway.
   const stop = await store.claims.findStopOfEffects(draft);
   return stop?.kind === 'revoked' ? createRefusal('revoked', explainRevocation(draft)) : createRefusal(why, reason);

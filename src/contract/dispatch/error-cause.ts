@@ -19,7 +19,7 @@ const ActionErrorCode = z.enum([
   'overtaken',
   'already_done',
   'duplicate_approved',
-  // These five are for actions that Mandate executes. No new request replaces them.
+  // With these five, no new request replaces the action.
   'denied',
   'facts_outdated',
   'approval_missing',
@@ -45,6 +45,8 @@ const ActionErrorCode = z.enum([
   'session_lost',
   // A restricted action has no valid attestation, or another action has used it.
   'unattested',
+  // After the approval, the agent's trust tier or the scope of its stage excludes the action.
+  'out_of_scope',
   // Nothing depends on the text. Other errors of a tool or a kind have this code.
   'other',
 ]);

@@ -17,7 +17,6 @@ import {
 } from '../../policy/call/call-request.ts';
 import type { CallState } from '../../policy/call/call-state.ts';
 import { STATUS_MARKS } from '../../policy/call/call-status.ts';
-import { toActionError } from '../../policy/dispatch/action-error.ts';
 import type { Obstacle } from '../../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import { toCallState, toRecord, withEdits, type Call } from './call.ts';
@@ -72,11 +71,10 @@ export async function withdrawDenied(agent: string, call: ToolCall, denial: Deni
 }
 
 /** Ends an approved action that has expired, or that the operator's configuration no longer permits. */
-export async function endAction(action: StoredCall, { why, reason }: Obstacle, deps: CallDeps): Promise<Changed> {
+export async function endAction(action: StoredCall, obstacle: Obstacle, deps: CallDeps): Promise<Changed> {
+  const { why, reason, errorCause } = obstacle;
   const ended = await changeCall(action, deps.store, (draft) =>
-    why === 'expired'
-      ? draft.expireDraft()
-      : draft.endWithoutExecution('verify_failed', toActionError('other', reason)),
+    why === 'expired' ? draft.expireDraft() : draft.endWithoutExecution('verify_failed', { error: reason, errorCause }),
   );
   return notifyWorkflow(deps.client, ended);
 }

@@ -64,6 +64,13 @@ async function expectRecorded(request: DispatchRequest, { status, error: reason 
   expect(desk.notices(request.run).map((each) => each.class)).toEqual(['effect_refused']);
 }
 
+async function expectCode({ draftId, run }: DispatchRequest, code: string): Promise<void> {
+  const stored = await desk.store.requests.get(draftId);
+  const [ended] = await desk.store.ledger.listEntries({ run, type: 'draft.ended' });
+  expect(stored?.state.draft?.errorCause).toEqual({ code });
+  expect(ended?.body['errorCause']).toEqual({ code });
+}
+
 describe('a draft is refused before people are asked', () => {
   it.each<[string, object, RegExp]>([
     ['when its kind is unknown', { action: { kind: 'rm', target: {}, payload: {} } }, /Unknown kind "rm"/],
@@ -142,6 +149,7 @@ describe('an approved draft is refused, with nothing consumed,', () => {
 
     const outcome = await desk.outcome(request.draftId);
     expect(outcome).toMatchObject({ status: 'verify_failed', error: expect.stringContaining('"production"') });
+    await expectCode(request, 'out_of_scope');
     await expectNothingConsumed(request);
     await expectRecorded(request, outcome);
   });
@@ -215,6 +223,7 @@ describe('an approved draft is refused, with nothing consumed,', () => {
     const { next } = await desk.carryOut(request.draftId, { deps: { approvalRules } });
 
     expect(next).toMatchObject({ result: { status: 'verify_failed' } });
+    await expectCode(request, 'approval_rules_changed');
     await expectNothingConsumed(request);
   });
 
