@@ -65,7 +65,7 @@ describeOnSqlite('the data of a released format', (fresh) => {
     expect(await auditDatabase(store)).toMatchObject({ ok: true, signatures: { valid: 1 } });
   });
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, '9-plan', 10, '10-replan', '10-mcp'])(
+  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, '9-plan', 10, '10-replan', '10-mcp', 11, '11-runs'])(
     'verifies in format %s, before and after its erasure',
     async (format) => {
       const { store } = await openRecorded(fresh, format);
@@ -77,8 +77,8 @@ describeOnSqlite('the data of a released format', (fresh) => {
       expect(before).toMatchObject({ ok: true, erased: 0, report: { erasedRows: 0, differences: [] } });
       expect(before.report?.rows).toBeGreaterThan(0);
       expect(after).toMatchObject({ ok: true, report: { rows: before.report?.rows, differences: [] } });
-      // The recording of format 4 only has open requests, and that of the second plan only an open run.
-      expect(after.report?.erasedRows === 0).toBe(format === 4 || format === '10-replan');
+      // The recording of format 4 only has open requests, and two others only have open runs.
+      expect(after.report?.erasedRows === 0).toBe([4, '10-replan', '11-runs'].includes(format));
     },
   );
 

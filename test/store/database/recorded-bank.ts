@@ -15,3 +15,8 @@ extends: built-in
 ask:
   - { tool: bank/pay, approvers: [lea] }
 `;
+
+// `format-11-runs.db.gz` also has a read, and was written with these.
+export const BALANCE_PIN = { inputSchema: { type: 'object', properties: { to: { type: 'string' } } } };
+
+export const READING_BANK_SETTINGS = { ...BANK_SETTINGS, read: ['balance'] };

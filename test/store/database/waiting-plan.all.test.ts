@@ -1,43 +1,12 @@
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { readAppliedPlans } from '../../../src/activities/run/read-plans.ts';
-import { readConfig } from '../../../src/config/config.ts';
-import { loadConfiguredKinds } from '../../../src/config/kinds.ts';
 import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
-import { PINS_FILE } from '../../../src/contract/dispatch/mcp-server.ts';
-import { RunServerPool } from '../../../src/integrations/mcp/runs/servers.ts';
 import { auditDatabase } from '../../../src/server/record/audit.ts';
-import { describeHost } from '../../../src/worker/host.ts';
-import { createOwnActionRules } from '../../../src/worker/roles/action-rules.ts';
-import type { RoleOptions } from '../../../src/worker/roles/role-options.ts';
-import { openPaymentRuns } from '../../activities/plan/payment-run.ts';
-import { BANK_COMMAND, listBankCalls } from '../../integrations/mcp/runs/bank.ts';
 import { describeOnSqlite } from '../../support/databases.ts';
-import { BANK_PIN, BANK_RULES, BANK_SETTINGS } from './recorded-bank.ts';
-
-type Fresh = Parameters<Parameters<typeof describeOnSqlite>[1]>[0];
-
-const RECORDED_AT = {
-  '9-plan': '2027-01-02T18:21:43Z',
-  '10-replan': '2027-01-04T09:24:07Z',
-  '10-mcp': '2027-01-04T09:24:23Z',
-};
-
-async function openRecorded(
-  fresh: Fresh,
-  format: keyof typeof RECORDED_AT,
-  options: { rules?: string; kind?: object } = {},
-) {
-  // Temporal's clock can't be set back to before the plan's deadline, so these tests call the activities.
-  vi.useFakeTimers({ toFake: ['Date'], now: new Date(RECORDED_AT[format]), shouldAdvanceTime: true });
-  onTestFinished(() => void vi.useRealTimers());
-  const { location } = await fresh({ isEmpty: true });
-  const recorded = await readFile(new URL(`./format-${format}.db.gz`, import.meta.url));
-  await writeFile((location as { file: string }).file, gunzipSync(recorded));
-  return openPaymentRuns({ ...options, location });
-}
+import { PageWorld } from '../../support/page-world.ts';
+import { readUnfoldedText } from '../../support/unfolded-text.ts';
+import { BANK_PIN } from './recorded-bank.ts';
+import { openRecorded, openRecordedBank } from './recorded-runs.ts';
 
 // A workflow agent wrote this database under `PAYABLES_RULES`. Its run `paid` has paid invoice R-1, whose number is its
 // key. The exact plan of the run `waiting` has three more invoices, for 600, 700 and 800, and waits for Lea.
@@ -116,34 +85,8 @@ describeOnSqlite('the second plan of version 0.8.0', (fresh) => {
 // With `bank/pay`, the run `tool-paid` has paid 600 to acme. The plan of the run `tool-waiting` lists 700 for globex
 // and 800 for initech, and waits for Lea.
 describeOnSqlite('the MCP steps of version 0.8.0', (fresh) => {
-  async function openBank(pin = BANK_PIN) {
-    const runs = await openRecorded(fresh, '10-mcp', { rules: BANK_RULES });
-    const { desk } = runs;
-    const { folder, store } = desk;
-    const write = (name: string, value: object) => writeFile(join(folder, name), JSON.stringify(value));
-    await write('tools.json', [{ name: 'pay', ...pin }]);
-    await write(PINS_FILE, { 'bank/pay': pin });
-    await write('mandate.yaml', { mcp: { bank: { command: BANK_COMMAND, ...BANK_SETTINGS } } });
-
-    // A built-in rule denies every call to a server that runs in the data folder.
-    const config = readConfig({ MANDATE_DATA: join(folder, 'data'), MANDATE_CONFIG: join(folder, 'mandate.yaml') });
-    const host = describeHost(process.env, folder);
-    await loadConfiguredKinds(config);
-    const toolServers = new RunServerPool(config.mcpServers, {
-      dataFolder: config.dataFolder,
-      executorId: 'desk',
-      maxSessions: 1,
-      credentials: {},
-      env: host.env,
-    });
-    onTestFinished(() => toolServers.stop());
-    const actionRules = createOwnActionRules({ store, config, host } as RoleOptions);
-    desk.configure({ actionRules, settings: { ...config, toolServers } });
-    return { ...runs, listCalls: () => listBankCalls(folder) };
-  }
-
   it('call their tool once each after the approval', async () => {
-    const { resume, listCalls, desk } = await openBank();
+    const { resume, listCalls, desk } = await openRecordedBank(fresh, '10-mcp');
     const run = await resume('tool-waiting');
 
     await run.vote('lea');
@@ -154,8 +97,31 @@ describeOnSqlite('the MCP steps of version 0.8.0', (fresh) => {
     expect(await auditDatabase(desk.store)).toMatchObject({ ok: true });
   });
 
+  it("keep their titles on the plan's page, and run on the approval of the stored digest", async () => {
+    const { resume, listCalls, desk } = await openRecordedBank(fresh, '10-mcp');
+    const run = await resume('tool-waiting');
+    const pages = new PageWorld(desk.store);
+    if ((await desk.store.principals.get('lea')) === undefined) await pages.people('lea');
+
+    const page = await pages.get(`/requests/${run.planId}`, await pages.signIn('lea'));
+    await run.vote('lea', { digest: 'sha256:ea3f3ffc441c30d969fd2bcb18bf0cc5727dd6ac431930062ed0aecd2567257a' });
+    await run.apply();
+
+    const titles = ['Pay: to globex, amount 700', 'Pay: to initech, amount 800'];
+    const text = readUnfoldedText(await page.text());
+    expect(page.status).toBe(200);
+    for (const title of titles) expect(text).toContain(title);
+    expect(await readAppliedPlans(run.runId, desk.store, Infinity)).toMatchObject([
+      { steps: titles.map((title) => ({ title, status: 'done' })) },
+    ]);
+    expect(listCalls()).toHaveLength(2);
+  });
+
   it("don't run if their tool has been pinned again", async () => {
-    const { resume, listCalls, desk } = await openBank({ ...BANK_PIN, description: 'Pays a supplier, for a fee.' });
+    const { resume, listCalls, desk } = await openRecordedBank(fresh, '10-mcp', {
+      ...BANK_PIN,
+      description: 'Pays a supplier, for a fee.',
+    });
     const run = await resume('tool-waiting');
 
     await run.vote('lea');
@@ -168,7 +134,7 @@ describeOnSqlite('the MCP steps of version 0.8.0', (fresh) => {
   });
 
   it('stay done, and keep their key from running again', async () => {
-    const { pay, approve, listCalls, desk } = await openBank();
+    const { pay, approve, listCalls, desk } = await openRecordedBank(fresh, '10-mcp');
     const action = { kind: 'bank/pay', target: {}, payload: { to: 'acme', amount: 600 } };
 
     const repeat = await pay({}, { action });
