@@ -27,7 +27,7 @@ interface ReadyAnswer extends Action {
 export interface WaitingAnswer extends Action {
   readonly status: 'waiting';
   readonly message: string;
-  /** `limit` includes a pause, and `call` is an equal call that is being executed. */
+  /** `limit` includes a pause, and `call` is a duplicate call that is being executed. */
   readonly waitsFor: 'person' | 'limit' | 'call';
 }
 

@@ -21,7 +21,7 @@ export interface Claim {
   readonly input: unknown;
   readonly note: string | undefined;
   finish(result: unknown): Promise<Finished>;
-  /** For a result that an equal call could not use, such as a stream. */
+  /** For a result that a duplicate call could not use, such as a stream. */
   finishUnstored(): Promise<void>;
   /** Throws, unless `lookUp` finds the effect. */
   fail(error: unknown, options?: FailureOptions): Promise<Finished>;
@@ -31,7 +31,7 @@ const TOO_SLOW = Symbol('too slow');
 const CALL_AGAIN = 'Make the same call again.';
 const SLOW_VALIDATION = `validating an approver's changes took too long. ${CALL_AGAIN}`;
 
-/** Returns the permission to execute, or the result of an equal call. */
+/** Returns the permission to execute, or the result of a duplicate call. */
 export async function begin(options: GovernOptions, given: Call): Promise<Claim | Finished> {
   const attempt = crypto.randomUUID();
   const call = { ...given, input: copyArguments(given.input) };

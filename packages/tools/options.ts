@@ -1,7 +1,10 @@
 import { warnOnce } from './warnings.ts';
 
 export interface GovernOptions<Input = unknown, Result = unknown> {
-  /** The conversation or job. Equal calls of one session are one action. Default in LangGraph and Mastra: the thread. */
+  /**
+   * The conversation or job. Duplicate calls of one session are one action. Default in LangGraph and Mastra: the
+   * thread.
+   */
   readonly session?: string | FromRuntime | undefined;
   /** The name in rules and requests, for a single tool. Default: its own name, or its key in the record. */
   readonly name?: string | undefined;
@@ -19,7 +22,7 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly withdrawOnAbort?: boolean | undefined;
   /** Identifies an action across sessions, such as the order of a refund. `false`: this call needs no key. */
   readonly key?: ((input: Input) => string | number | false | undefined) | undefined;
-  /** Executes an equal call again if the model makes it again, as a switch needs. With `ask`, a person decides. */
+  /** Executes a duplicate call again if the model makes it again, as a switch needs. With `ask`, a person decides. */
   readonly repeatable?: boolean | 'ask' | undefined;
   /**
    * The arguments that only explain a call. A person decides about a call that differs from an earlier one only in

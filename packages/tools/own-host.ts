@@ -18,7 +18,7 @@ export interface ModelCall<Input> {
 }
 
 export interface CallResult<Result> {
-  /** The result of an equal call that ran earlier has passed through JSON. */
+  /** The result of a duplicate call that ran earlier has passed through JSON. */
   readonly result: Result;
   /** What the model must know besides the result: that the call was not repeated, or that an approver edited it. */
   readonly note: string | undefined;

@@ -148,7 +148,7 @@ function endsEarly({ pause, later }: GovernOptions): boolean {
 
 function canWait({ asking, until }: Wait, { waitsFor }: WaitingAnswer): boolean {
   if (Date.now() >= until) return false;
-  // The end of an equal call that is running would not resume a paused run.
+  // The end of a duplicate call that is running would not resume a paused run.
   if (waitsFor === 'call') return true;
   return !endsEarly(asking.options);
 }

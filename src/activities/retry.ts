@@ -8,7 +8,7 @@ import type { CallAttempt, CallAttemptLog } from '../store/dispatch/calls.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
 
 interface AttemptOptions<T> {
-  /** Name for the log, such as `notify ops` or `witness webhook`. */
+  /** Name for the log, such as `notify ops` or `witness of webhook` for a lookup. */
   readonly name: string;
   /** Subject for the log: the id of a draft or notification. */
   readonly subject: string;

@@ -11,7 +11,7 @@ export const RequestAnswer = z.enum([
   'taken_back',
   'expired',
   'approved_by_timeout',
-  // People were not asked, because they had approved in advance, or had decided about an equal call.
+  // People were not asked, because they had approved in advance, or had decided about a duplicate call.
   'standing_approval',
   'earlier_approval',
   'earlier_rejection',

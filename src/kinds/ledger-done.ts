@@ -56,7 +56,7 @@ function explainClosedItem({ run }: Draft, item: string): string {
   return `Item "${item}" of the pipeline of run ${run} is already done. Continue with another item.`;
 }
 
-/** Safe to repeat, so that the witness can record what an attempt could not. */
+/** Safe to repeat, so that the lookup can record what an attempt could not. */
 async function recordClosedItemInLedger(draft: Draft, item: string, store: Store): Promise<JsonObject> {
   await store.ledger.append([createDraftFact(draft, 'item.closed', { item })]);
   return { item };

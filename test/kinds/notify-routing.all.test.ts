@@ -102,7 +102,7 @@ describe('an update of the routing', () => {
     expect(await previous('draft-3', 'approval_required/P1')).toEqual({ version: 0, channels: ['ops'] });
   });
 
-  it('is done once for a draft, and its witness finds it', async () => {
+  it('is done once for a draft, and its lookup finds it', async () => {
     expect(await ready().lookUp(surroundings('draft-1'))).toMatchObject({
       unknown: expect.stringContaining('has not changed the notification route of effect_unknown') as string,
     });

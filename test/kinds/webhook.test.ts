@@ -182,7 +182,7 @@ describe('a delivery', () => {
   });
 });
 
-describe('the witness', () => {
+describe('the lookup', () => {
   it('finds a delivery whose receiver keeps it and says so', async () => {
     const given = context(`${receiver.url}/kept/500`);
     await expect(webhook.execute(given)).rejects.toThrow(UNKNOWN);

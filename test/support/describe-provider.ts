@@ -14,7 +14,7 @@ export interface Provider<Does extends Action> {
   readonly done: (action: Does) => number;
   /** Responses that do not say whether the action was executed, with a description. */
   readonly unsure: readonly (readonly [what: string, instead: Mishap['instead'], words: RegExp])[];
-  /** The witness's answers if it found the action or not. */
+  /** The lookup's answers if it found the action or not. */
   readonly found: object;
   readonly notFound: RegExp;
   /** Responses that repeat the provider's token. */
@@ -32,7 +32,7 @@ export function describeProvider<Does extends Action>(provider: Provider<Does>):
   const { api, kinds, anAction, done, unsure } = provider;
 
   describe('an uncertain outcome', () => {
-    it.each(unsure)('is unknown after %s, until the witness finds the effect', async (_what, instead, words) => {
+    it.each(unsure)('is unknown after %s, until the lookup finds the effect', async (_what, instead, words) => {
       const action = anAction();
       const context = kinds().around(action);
       api().mishap({ done: true, instead });

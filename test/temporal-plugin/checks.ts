@@ -83,7 +83,7 @@ export function checkActivities(shop: Shop): void {
       expect(await shop.finish(handle)).toEqual([[5], ['5']]);
     });
 
-    it('waits for the outcome of an equal call that has thrown', async () => {
+    it('waits for the outcome of a duplicate call that has thrown', async () => {
       const handle = await shop.start([refund(5, { fault: 'busy' }), refund(5, { fault: 'busy' })], { attempts: 2 });
       await shop.polled(handle, 2);
 

@@ -39,7 +39,7 @@ afterAll(() => world.stop());
 // `ping` is allowed, and a `refund` of 250 asks.
 const { access, aTool, approve, startProxy } = createToolHelpers(() => world);
 
-describe('equal calls', () => {
+describe('duplicate calls', () => {
   it('executes twenty at once one time, and gives each the result', async () => {
     const { call, spy } = aTool('ping', {}, () => ({ pong: 1 }));
 
@@ -148,7 +148,7 @@ describe('waiting', () => {
     expect(await call({ amount: 250 })).toBe('ok');
   });
 
-  it('does not pause for an equal call that is running, whose end would not resume the run', async () => {
+  it('does not pause for a duplicate call that is running, whose end would not resume the run', async () => {
     const pause = vi.fn<() => never>();
     const attempts = new Set<string | undefined>();
     const url = await startProxy((_, body) => (attempts.add(/"attempt":"(.*?)"/.exec(body)?.[1]), false));

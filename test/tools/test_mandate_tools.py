@@ -113,7 +113,7 @@ class Case(unittest.TestCase):
 
 
 class Govern(Case):
-    def test_equal_calls_are_executed_once_however_they_pass_their_arguments(self):
+    def test_duplicate_calls_are_executed_once_however_they_pass_their_arguments(self):
         ping = governed()(self.tool)
         self.assertEqual([ping(), ping(None), ping(value=None)], [{"runs": 1}] * 3)
 

@@ -25,7 +25,7 @@ class RunAnswer(_ActionAnswer):
 
 
 class DoneAnswer(_ActionAnswer):
-    """An equal call has been executed. It has a `message` in place of a result that is not stored."""
+    """A duplicate call has been executed. It has a `message` in place of a result that is not stored."""
 
     status: Literal["done"]
     at: str
@@ -45,11 +45,11 @@ class WaitingAnswer(_ActionAnswer):
     status: Literal["waiting"]
     message: str
     waitsFor: Literal["person", "limit", "call"]
-    """`limit` includes a pause, and `call` is an equal call that is being executed."""
+    """`limit` includes a pause, and `call` is a duplicate call that is being executed."""
 
 
 class UnknownAnswer(_ActionAnswer):
-    """An equal call has started, and may have had its effect."""
+    """A duplicate call has started, and may have had its effect."""
 
     status: Literal["unknown"]
     message: str

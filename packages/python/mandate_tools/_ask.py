@@ -161,7 +161,7 @@ class Wait:
     def _can_wait(self, answer: WaitingAnswer) -> bool:
         if self.attempt.cancelled.is_set() or time.time() >= self.until:
             return False
-        # The end of an equal call that is running would not resume a paused run.
+        # The end of a duplicate call that is running would not resume a paused run.
         return self.waits_for_people or answer["waitsFor"] == "call"
 
     def _poll(self, waiting: WaitingAnswer) -> Answer:

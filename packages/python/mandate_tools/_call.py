@@ -43,7 +43,7 @@ class CallResult:
     """How a call has ended that has a result."""
 
     result: Any
-    """The result of an equal call that ran earlier has passed through JSON."""
+    """The result of a duplicate call that ran earlier has passed through JSON."""
     note: str | None = None
     """What the model must know besides the result: that the call was not repeated, or that an approver edited it."""
 
@@ -75,7 +75,7 @@ class Call(ModelCall):
     outlasts_cancellation: bool = False
     """Whether the caller still gets the tool's outcome if it's cancelled during the report."""
     restore: Callable[[Any], Any] | None = None
-    """Gives the stored result of an equal call its type."""
+    """Gives the stored result of a duplicate call its type."""
     to_hints: Callable[[], Fields] | None = None
     """With `later`: returns what the adapter needs to make the call again, and raises if it could not."""
     due: DueCall | None = None

@@ -119,7 +119,7 @@ class _Execution:
             error = CallError(answer["status"], message, answer.get("id"), is_tool_error="error" in answer)
             error.requested_changes = answer.get("requestedChanges")
             raise error
-        # The note and `look_up` need the arguments with which the equal call ran.
+        # The note and `look_up` need the arguments with which the duplicate call ran.
         self._edit(answer.get("edits"))
         return False
 

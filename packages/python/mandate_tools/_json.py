@@ -34,7 +34,7 @@ def to_json(value: Any, name: str = "") -> Any:
     if isinstance(value, (list, tuple)):
         return [to_json(each, name) for each in value]
     if isinstance(value, (set, frozenset)):
-        # The order of a set differs between processes, and equal calls must look equal.
+        # The order of a set differs between processes, and duplicate calls must look equal.
         return sorted((to_json(each, name) for each in value), key=encode)
     if isinstance(value, dict) and all(isinstance(each, (str, int)) for each in value):
         return {each: to_json(item, name or each) for each, item in value.items()}

@@ -16,7 +16,7 @@ class GovernOptions(TypedDict, total=False):
     """How the calls of a tool are governed."""
 
     session: str | int | uuid.UUID | Callable[[], Any] | Callable[[Any], Any] | None
-    """The conversation or job, or a function of the run's context. Equal calls of one session are one action."""
+    """The conversation or job, or a function of the run's context. Duplicate calls of one session are one action."""
     name: str | None
     """The name in rules and requests, for a single tool. Default: its own."""
     context: Mapping[str, Any] | Callable[..., Any] | None
@@ -37,7 +37,7 @@ class GovernOptions(TypedDict, total=False):
     key: Callable[[dict[str, Any]], Any] | None
     """Identifies an action across sessions, from the arguments. It returns False if a call needs no key."""
     repeatable: bool | Literal["ask"]
-    """Executes an equal call again. With "ask", a person decides."""
+    """Executes a duplicate call again. With "ask", a person decides."""
     remarks: bool | Iterable[str] | None
     """The arguments that only explain a call. A person decides about a repeat that differs only in these.
 

@@ -40,7 +40,7 @@ export function interceptors(): WorkflowInterceptors {
   const localIds = new WeakMap<object, string>();
   let ownSeq = FIRST_OWN_SEQ;
 
-  /** Numbers equal calls, so that a call keeps its id if a reset changes the order of the others. */
+  /** Numbers duplicate calls, so that a call keeps its id if a reset changes the order of the others. */
   function nextCallId(text: string): string {
     const call = hashCall(text);
     counts.set(call, (counts.get(call) ?? 0) + 1);

@@ -11,7 +11,7 @@ export interface Moment {
   readonly order: number;
 }
 
-/** What equal calls share. */
+/** What duplicate calls share. */
 export interface Action {
   readonly id: string;
   /** The call that has created the action. */
@@ -55,7 +55,7 @@ export interface Action {
   isReplaced?: boolean;
   /** Set if a call with other facts has taken its place. */
   isSuperseded?: boolean;
-  /** Set if its tool was never started or failed temporarily, so that the next equal call can use the approval. */
+  /** Set if its tool was never started or failed temporarily, so that the next duplicate call can use the approval. */
   isInterrupted?: boolean;
   /** The attempt that has read of its withdrawal. */
   toldTo?: string | undefined;
@@ -125,7 +125,7 @@ export function listWaiters(action: Action): string[] {
   return [...sessions.keys()].filter((session) => sessions.get(session) !== false);
 }
 
-/** Returns whether equal calls with other call IDs are separate calls, even while they wait. */
+/** Returns whether duplicate calls with other call IDs are separate calls, even while they wait. */
 export function waitsAlone({ later, repeatable, key }: ToolCall): boolean {
   return later === true && repeatable === true && key === undefined;
 }

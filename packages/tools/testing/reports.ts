@@ -59,7 +59,7 @@ function recordFailure(state: State, action: Action, { error, unstarted, tempora
   if (later !== undefined) state.addDue(action, { callId: action.callId, ...later }, action.made);
 }
 
-/** Lets the next equal call continue an action, unless its agent has withdrawn it in the meantime. */
+/** Lets the next duplicate call continue an action, unless its agent has withdrawn it in the meantime. */
 function interrupt(action: Action): void {
   action.isReplaced = true;
   if (action.isWithdrawnByAgent === true) action.status = 'withdrawn';

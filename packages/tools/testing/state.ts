@@ -68,7 +68,7 @@ export class State {
     return action;
   }
 
-  /** Ends an open action, so that an equal call is judged anew. */
+  /** Ends an open action, so that a duplicate call is judged anew. */
   withdraw(action: Action, reason: string): void {
     action.status = 'withdrawn';
     action.error = reason;

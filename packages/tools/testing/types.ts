@@ -41,7 +41,7 @@ export type RecordedStatus =
   | 'withdrawn'
   | 'watched';
 
-/** A call at the time that the test has read it. Equal calls share one record, but each attempt has its own. */
+/** A call at the time that the test has read it. Duplicate calls share one record, but each attempt has its own. */
 export interface RecordedCall {
   /** The id of the action and of its request. */
   readonly id: string;

@@ -21,7 +21,7 @@ import { toEarlierRejectionError } from '../../policy/approval/earlier-rejection
 import { verifySignedDraft } from '../../policy/dispatch/draft.ts';
 import { findObstacle, type ClaimFacts, type Obstacle } from '../../policy/dispatch/obstacle.ts';
 import { findRejection } from '../approval/earlier-rejections.ts';
-import { mergeNonDelegableClasses } from '../../kinds/non-delegable.ts';
+import { mergeRestrictedClasses } from '../../policy/dispatch/non-delegable.ts';
 import { parseActionWithItsKind, type ReadyAction } from '../../kinds/table.ts';
 import { findRequiredAttestations } from './attestation-check.ts';
 import { readClaimFacts } from './claim-facts.ts';
@@ -178,7 +178,7 @@ async function checkNonDelegableClasses(
   { draft, declared }: DraftToJudge,
   { store, founderKeys }: ExecutorDeps,
 ): Promise<{ ok: true; attestations: readonly AttestationStatement[] } | Refused> {
-  const classes = mergeNonDelegableClasses(action.nonDelegable, declared);
+  const classes = mergeRestrictedClasses(action.nonDelegable, declared);
   if (classes.length === 0) return { ok: true, attestations: [] };
   const { digest, id: draftId } = draft;
   const found = await findRequiredAttestations({ store, founderKeys, digest, classes, draftId, nowMs: Date.now() });

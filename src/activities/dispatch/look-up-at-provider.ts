@@ -7,7 +7,7 @@ import { toShortRedactedErrorSentence } from './error-sentence.ts';
 import type { FoundOutcome } from '../../kinds/kind.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 
-/** Asks the witness of a kind whether an action happened. Never throws for a provider that fails. */
+/** Uses a kind's lookup to find out whether an action happened. Never throws for a provider that fails. */
 export async function lookUpAtProvider(
   { draft, signature }: SignedDraft,
   deps: ExecutorDeps,
@@ -24,6 +24,7 @@ export async function lookUpAtProvider(
   if (!ready.ok) return { unknown: ready.reason };
   try {
     const seen = await callWithRetries({
+      // The name is stored in the log of calls, so it keeps the old word for a lookup.
       name: `witness of ${kind}`,
       subject: draft.id,
       call: (attemptSignal) => ready.lookUp({ ...deps, draft, signal: AbortSignal.any([signal, attemptSignal]) }),

@@ -38,7 +38,7 @@ async function findHeir(id: string, { toolCalls }: Pick<Store, 'toolCalls'>): Pr
   if (current !== state && getApprovalId(current) === getApprovalId(state)) return current.requestId;
   // Up to 0.3.0, an action didn't name the one that it replaced.
   const { identity, repetition } = state.draft.call;
-  const later = await toolCalls.listEqual(identity, '', deriveCallId(identity, repetition + 1));
+  const later = await toolCalls.listDuplicates(identity, '', deriveCallId(identity, repetition + 1));
   const heir = later.findLast(
     (each) => each.state.draft.call.repetition > repetition && getApprovalId(each.state) === getApprovalId(state),
   );

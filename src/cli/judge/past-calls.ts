@@ -15,7 +15,7 @@ import { PRINTED_REASON, rewordForAuthor } from '../../judge/display/author-reas
 import { addComparedCall, NOT_COMPARED, toVersion2, type VersionComparison } from '../rules/compare-versions.ts';
 import { excerptCall } from './past-excerpt.ts';
 
-/** The equal calls of a project that a rule would have stopped. Secrets are redacted. */
+/** The duplicate calls of a project that a rule would have stopped. Secrets are redacted. */
 export interface StoppedCall {
   readonly count: number;
   readonly verdict: Permission;

@@ -8,7 +8,7 @@ export const AGENT_CALL_KIND = 'agent_call';
 export const ALLOWED_FOR = 'allowed_for';
 export const ONE_CALL = 'this call';
 
-/** How long a rejection, or the approval of one call, applies to equal calls of a hook. */
+/** How long a rejection, or the approval of one call, applies to duplicate calls of a hook. */
 export const DECISION_VALID_MS = 24 * 3600 * 1_000;
 
 /** What people are told when a call starts to wait for them. */

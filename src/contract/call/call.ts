@@ -35,7 +35,7 @@ export const GivenFacts = JsonObject.refine(
  *    in place of a claim.
  */
 export const ToolCall = z.strictObject({
-  /** The conversation or job. Equal calls of one session are one action. */
+  /** The conversation or job. Duplicate calls of one session are one action. */
   session: Line.min(1).max(200),
   tool: Line.min(1).max(200),
   /** The name that the model used, if it differs. Lines that restrict it apply too. It is no part of the identity. */
@@ -59,7 +59,7 @@ export const ToolCall = z.strictObject({
   attempt: Attempt.optional(),
   /** Identifies the action across sessions, in place of session and input. */
   key: Line.min(1).max(200).optional(),
-  /** Executes an equal call again if it has a new `callId`. With `ask`, a person decides about each repetition. */
+  /** Executes a duplicate call again if it has a new `callId`. With `ask`, a person decides about each repetition. */
   repeatable: z.union([z.boolean(), z.literal('ask')]).default(false),
   /**
    * The arguments that only explain the call; `true` means the usual ones, such as `reason`. A person decides about a
@@ -79,7 +79,7 @@ export const ToolCall = z.strictObject({
   store: z.boolean().default(true),
   /** The outcome becomes unknown if it is not reported in this time after the claim. */
   timeoutSeconds: z.int().min(1).max(3_600).default(60),
-  /** How long the answer may wait for a decision, or for an equal call that is running. */
+  /** How long the answer may wait for a decision, or for a duplicate call that is running. */
   waitSeconds: z.number().min(0).max(50).default(0),
   /** How long the caller will go on asking, for the countdown in the inbox. Default: `waitSeconds`. */
   totalWaitSeconds: z.number().min(0).optional(),
@@ -128,7 +128,10 @@ export const CallAnswer = z.discriminatedUnion('status', [
     status: z.enum(['waiting', 'unknown']),
     ...ACTION,
     message: z.string(),
-    /** With `waiting`. `limit` includes a pause and the delay before a retry, and `call` is an equal call that is being executed. */
+    /**
+     * With `waiting`. `limit` includes a pause and the delay before a retry, and `call` is a duplicate call that is
+     * being executed.
+     */
     waitsFor: z.enum(['person', 'limit', 'call']).exactOptional(),
     /** The same as `waitsFor: 'call'`, for older clients. */
     isRunning: z.literal(true).exactOptional(),
@@ -183,7 +186,7 @@ export const OutcomeAnswer = z.discriminatedUnion('status', [
 ]);
 export type OutcomeAnswer = z.infer<typeof OutcomeAnswer>;
 
-/** Ends a request that no caller has claimed. An equal call afterwards asks again. */
+/** Ends a request that no caller has claimed. A duplicate call afterwards asks again. */
 export const Withdrawal = z.strictObject({
   /** Approvers read it. */
   reason: z.string().min(1).max(500).refine(isWellFormedUnicode, 'must be valid Unicode').optional(),
@@ -218,7 +221,7 @@ export const WatchedCall = z.strictObject({
 });
 export type WatchedCall = z.infer<typeof WatchedCall>;
 
-/** What Mandate would have done with a watched call. `repeat`: an equal call had run. `fail`: its look-up failed. */
+/** What Mandate would have done with a watched call. `repeat`: a duplicate call had run. `fail`: its look-up failed. */
 export const WatchAnswer = z.object({
   status: z.literal('recorded'),
   id: z.string(),

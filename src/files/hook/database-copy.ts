@@ -17,7 +17,7 @@ export interface CopiedStop {
   readonly tool?: string | undefined;
 }
 
-/** A request that is open, or whose decision still answers an equal call. */
+/** A request that is open, or whose decision still answers a duplicate call. */
 export interface CopiedRequest {
   readonly key: string;
   /** Set for an approval that lasts for this session. */

@@ -2,8 +2,8 @@ import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 
 /**
- * Returns the digest that the call of a hook shares with the stored actions of equal calls. It does without `digestOf`,
- * whose module would bring the schemas into the hook's program and double its size.
+ * Returns the digest that the call of a hook shares with the stored actions of duplicate calls. It does without
+ * `digestOf`, whose module would bring the schemas into the hook's program and double its size.
  */
 export function toQuestionKey({ tool = '', folder = '' }: JsonObject, payload: JsonObject): string {
   const { [ALLOWED_FOR]: _allowedFor, ...input } = payload;

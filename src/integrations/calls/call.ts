@@ -23,9 +23,9 @@ export interface Entrance {
   /** Judges the call, or its edited form, by the current rules. Called in each round until the claim. */
   judge(input: JsonObject): Promise<Ruling>;
   describe(): Description;
-  /** Returns whether people's decision about an equal call applies to this one. */
+  /** Returns whether people's decision about a duplicate call applies to this one. */
   isDecidedFor(request: CallRequest): boolean;
-  /** Returns whether people have approved an equal call for the rest of this call's session. */
+  /** Returns whether people have approved a duplicate call for the rest of this call's session. */
   isSessionApproval?(request: CallRequest): boolean;
   /** Set if people can approve the tool, with any arguments, for the rest of the session. */
   readonly offersSession?: true;
@@ -53,7 +53,7 @@ export interface CallerLink {
   readonly signal?: AbortSignal | undefined;
   /** Rejects if the caller may no longer act, because its agent key is invalid or its run has ended. */
   readonly checkCaller?: (() => Promise<void>) | undefined;
-  /** Called before each wait, whether for people, a limit or an equal call. */
+  /** Called before each wait, whether for people, a limit or a duplicate call. */
   readonly beforeWait?: (() => void) | undefined;
   /** Called when the call starts to wait for people. */
   readonly onWaiting?: ((requestId: string) => void | Promise<void>) | undefined;
@@ -158,7 +158,7 @@ export function isPoll({ attemptDigest, given }: Call): boolean {
   return attemptDigest === undefined && given.waitSeconds > 0;
 }
 
-/** Returns whether equal calls with other call IDs are separate calls, even while they wait. */
+/** Returns whether duplicate calls with other call IDs are separate calls, even while they wait. */
 export function waitsAlone({ given }: Call): boolean {
   return given.later === true && given.repeatable === true && given.key === undefined;
 }

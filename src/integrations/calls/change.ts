@@ -54,10 +54,11 @@ export async function saveUpdate(
 const UNIQUE_VIOLATIONS = ['23505', 'SQLITE_CONSTRAINT_UNIQUE'];
 
 /**
- * PostgreSQL cannot lock a row that does not exist yet, so an equal call may insert a new action first. And the action
- * of another call may claim the same arguments first, or a withdrawal may race with the action that continues its call.
+ * PostgreSQL cannot lock a row that does not exist yet, so a duplicate call may insert a new action first. And the
+ * action of another call may claim the same arguments first, or a withdrawal may race with the action that continues
+ * its call.
  */
-export function yieldToEqualCall(error: unknown): 'changed' {
+export function yieldToDuplicate(error: unknown): 'changed' {
   if (error instanceof SuccessionRace || UNIQUE_VIOLATIONS.includes(getErrorCode(error))) return 'changed';
   throw error;
 }

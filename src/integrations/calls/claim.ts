@@ -14,7 +14,7 @@ import type { StoredCall } from '../../store/call/tool-calls.ts';
 import type { ClaimRequest } from '../../store/dispatch/claim.ts';
 import { reopen } from './ask.ts';
 import { isIdentifiedByArguments, digestContext, identifyEdited, type Call } from './call.ts';
-import { buildCallUpdate, changeCall, yieldToEqualCall, type Changed } from './change.ts';
+import { buildCallUpdate, changeCall, yieldToDuplicate, type Changed } from './change.ts';
 import { storeCopy } from './copy.ts';
 import type { CallDeps } from './deps.ts';
 import { GIVEN_BACK, isGivenBack, giveBackUndelivered } from './give-back.ts';
@@ -127,7 +127,7 @@ async function saveClaim(
     },
     unsaved && { ...action, unsaved },
   );
-  const version = await claiming.catch(yieldToEqualCall);
+  const version = await claiming.catch(yieldToDuplicate);
   return version === 'changed' ? version : { ...action, version, state };
 }
 

@@ -73,7 +73,7 @@ export function warnOfExecution(at: string): Warning {
   };
 }
 
-/** Returns when an equal call was last executed. Each action passes this on to the next one. */
+/** Returns when a duplicate call was last executed. Each action passes this on to the next one. */
 function findExecution({ action, latest, sameArguments }: Known): string | undefined {
   if (action !== undefined) return action.state.draft.call.doneAt;
   const times = [latest, sameArguments].flatMap((each) => {
@@ -104,7 +104,7 @@ async function findPossibleRepeat(
 
   const others = selectRepeatable(alike, Date.now()).filter((other) => {
     if (other.draft.call.identity === identity) return false;
-    // An approver has changed the other call into this one, so the two are equal calls.
+    // An approver has changed the other call into this one, so the two are duplicate calls.
     if (identifyCall(agent, { session, tool, input: getArguments(other.draft) }) === identity) return false;
     if (!needsWarning(other, input, judged.concerns)) return false;
     // The first call does not become a repeat because a second one waits.

@@ -10,7 +10,7 @@ import { createCaller } from '../../store/approval/create-caller.ts';
 import { checkPredecessor } from '../../store/call/successors.ts';
 import { NO_WORKFLOW, type StoredCall } from '../../store/call/tool-calls.ts';
 import { toCallState, withEdits, type Call } from './call.ts';
-import { buildCallUpdate, yieldToEqualCall, type Changed } from './change.ts';
+import { buildCallUpdate, yieldToDuplicate, type Changed } from './change.ts';
 import { hidesLostClaim } from './claim.ts';
 import type { CallDeps } from './deps.ts';
 import { describeSuccession, inherit, resolveIdClash, type Predecessors } from './inherit.ts';
@@ -81,7 +81,7 @@ async function insertAction(
     .upsertRequest<number | 'changed' | 'taken'>(caller, (existing) =>
       existing === undefined ? { ...update, createCallerAnswer: (saved) => saved } : resolveIdClash(existing, state),
     )
-    .catch(yieldToEqualCall);
+    .catch(yieldToDuplicate);
   return typeof version === 'string' ? version : { ...action, lastCall: caller.call, version };
 }
 

@@ -66,7 +66,7 @@ function identifyRefusal({ sessionId, given, entrance }: Call, rule: string): st
 }
 
 export async function withdrawDenied(agent: string, call: ToolCall, denial: Denial, deps: CallDeps): Promise<void> {
-  for (const action of await deps.store.toolCalls.listEqual(identifyCall(agent, call), ''))
+  for (const action of await deps.store.toolCalls.listDuplicates(identifyCall(agent, call), ''))
     if (isUnclaimed(action.state)) await withdrawAction(action, denial, deps);
 }
 
@@ -86,7 +86,7 @@ export function withdrawAction(action: StoredCall, denial: Denial, deps: CallDep
   return withdrawRequest(action, { error, errorCause }, deps, STATUS_MARKS.denied);
 }
 
-/** Withdraws an open action. An equal call is then judged anew, and may ask again in a new request. */
+/** Withdraws an open action. A duplicate call is then judged anew, and may ask again in a new request. */
 export async function withdrawRequest(
   action: StoredCall,
   reason: ActionError,

@@ -259,7 +259,7 @@ export function remember(before: Progress, step: CallStep, result: Changed): Pro
   const ruling = step.do === 'create' && step.latest === undefined && written?.unsaved ? step.ruling : undefined;
   const kept = { written, ruling, hasWaited, replaced: before.replaced };
   if (action === undefined) return { ...before, ...kept };
-  // An equal call may save its own action under this id, which must not become the action of this call.
+  // A duplicate call may save its own action under this id, which must not become the action of this call.
   if (action.unsaved !== undefined) return { ...kept, stage: 'unsaved' };
   const joinedId = action.state.requestId;
   if (step.do === 'withdraw') {

@@ -20,8 +20,8 @@ import { createLaterId } from './later-id.ts';
 import { signalWorkflow } from './workflow.ts';
 
 // A caller that disconnects before it reads `run` never starts its tool. Its claim is given back. An action never has a
-// second claim, so this one ends as interrupted, and the action of the next equal call inherits the approval. The same
-// happens after a temporary failure.
+// second claim, so this one ends as interrupted, and the action of the next duplicate call inherits the approval. The
+// same happens after a temporary failure.
 
 export const GIVEN_BACK = {
   status: 'failed',
@@ -59,7 +59,7 @@ export async function giveBackUndelivered(
 /** Gives back the claim of an attempt that never got an answer, and so does not know its action. */
 export async function giveBackAttempt(agent: string, call: ToolCall, deps: OutcomeDeps): Promise<CallAnswer> {
   const attemptDigest = digestOf(call.attempt ?? null);
-  for (const { state } of await deps.store.toolCalls.listEqual(identifyCall(agent, call), ''))
+  for (const { state } of await deps.store.toolCalls.listDuplicates(identifyCall(agent, call), ''))
     if (state.draft.call.holder === attemptDigest) await giveBack(state.requestId, () => true, deps);
   return GIVEN_BACK;
 }

@@ -9,21 +9,24 @@ import type { RequestUpdate, StoredRequest } from '../../store/approval/requests
 import type { Call } from './call.ts';
 
 export interface Predecessors {
-  /** The latest action of an equal call. */
+  /** The latest action of a duplicate call. */
   readonly before: CallRequest | undefined;
-  /** The action whose call the new one continues. It is `before`, unless equal calls wait side by side. */
+  /** The action whose call the new one continues. It is `before`, unless duplicate calls wait side by side. */
   readonly replaced: CallRequest | undefined;
-  /** The request in which people have approved an equal call for the whole session. It is `before`, or an earlier one. */
+  /**
+   * The request in which people have approved a duplicate call for the whole session. It is `before`, or an earlier
+   * one.
+   */
   readonly sessionApproval: CallRequest | undefined;
 }
 
 /**
- * Returns a new action with what the actions of equal calls leave to it:
+ * Returns a new action with what the actions of duplicate calls leave to it:
  *
  * - An approval for the session. Ana allows `npm publish` for a session, and each repeat of exactly that command gets a
  *   new action that is already approved. (To allow an MCP tool with any arguments is the job of `applyToolApproval`.)
  * - An approval that was never used, because an outage or a temporary failure ended its action without an effect.
- * - The hold after a restore, which lets no equal call run until an operator confirms that it has not run before.
+ * - The hold after a restore, which lets no duplicate call run until an operator confirms that it has not run before.
  *
  * Rejections need not be inherited, because they are looked up by the arguments for each new request.
  */
@@ -87,9 +90,9 @@ function leavesApproval(before: CallRequest, { entrance, given }: Call, nowMs: n
 }
 
 /**
- * Returns what to do if the id of a new action exists. Usually an equal call was faster, and `changed` makes the gate
- * read its action. If a request of another sort has the id, `taken` makes it try the next id. But a rejection that was
- * restored from Temporal lacks the fields of its call: it gets them now, so that it answers this call.
+ * Returns what to do if the id of a new action exists. Usually a duplicate call was faster, and `changed` makes the
+ * gate read its action. If a request of another sort has the id, `taken` makes it try the next id. But a rejection that
+ * was restored from Temporal lacks the fields of its call: it gets them now, so that it answers this call.
  */
 export function resolveIdClash(
   { state, lastCall: lastWriter }: StoredRequest,

@@ -9,7 +9,7 @@ import { toActionError } from '../../policy/dispatch/action-error.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import type { Store } from '../../store/open.ts';
 import type { Call } from './call.ts';
-import { changeCall, yieldToEqualCall } from './change.ts';
+import { changeCall, yieldToDuplicate } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawRequest } from './end.ts';
 import type { CallStep } from './step.ts';
@@ -33,13 +33,13 @@ export async function matchDueCall(current: Call, former: Call | undefined, stor
   return [current, former].find((form) => form?.identity === identity) ?? OTHER_CALL;
 }
 
-/** Makes a due call wait for the action of an equal call, whose outcome is then its own. */
+/** Makes a due call wait for the action of a duplicate call, whose outcome is then its own. */
 export async function followAction(
   { due, action }: { readonly due: LaterCall; readonly action: StoredCall },
   deps: CallDeps,
 ): Promise<'changed'> {
   const { requestId } = action.state;
-  await deps.store.laterCalls.follow(due, requestId).catch(yieldToEqualCall);
+  await deps.store.laterCalls.follow(due, requestId).catch(yieldToDuplicate);
   const own = await deps.store.toolCalls.get(due.actionId);
   if (own !== undefined && isUnclaimed(own.state))
     await withdrawRequest(
@@ -88,8 +88,8 @@ async function listToldActions({ identity, given }: Call, step: CallStep, store:
   if (step.do !== 'deny' || step.ruling.isFaulty === true) return [];
   if (step.action !== undefined) return [step.action];
   // The denial has left these as they were: one whose claim was given back, and that of another session.
-  const equal = await store.toolCalls.listEqual(identity, '');
-  return equal.filter(({ state }) => {
+  const duplicates = await store.toolCalls.listDuplicates(identity, '');
+  return duplicates.filter(({ state }) => {
     if (!isReplaceable(state, Date.now())) return given.key !== undefined && isUnclaimed(state);
     // Under a key, the denial may be about other arguments.
     return state.draft.digests.includes(digestAsRequested(state.draft, given.input));

@@ -109,38 +109,41 @@ export async function findAction(call: Call, { joinedId }: Progress, deps: CallD
   const { identity, callId, attemptDigest, sessionId, given, entrance } = call;
   const { store } = deps;
   const { stop } = await store.agentSessions.getStatus(sessionId);
-  const related = await store.toolCalls.listEqual(identity, callId, joinedId);
-  const equal = related.filter(({ state }) => state.draft.call.identity === identity);
-  const mayReuseId = entrance.mayReuseId ?? (entrance.awaitsSettlement && hadNoEffect(equal.at(-1)));
+  const related = await store.toolCalls.listDuplicates(identity, callId, joinedId);
+  const duplicates = related.filter(({ state }) => state.draft.call.identity === identity);
+  const mayReuseId = entrance.mayReuseId ?? (entrance.awaitsSettlement && hadNoEffect(duplicates.at(-1)));
   const repeatable = given.repeatable !== false;
   const lookup = { callId, attemptDigest, mayReuseId, repeatable, waitsAlone: waitsAlone(call), joinedId };
   const sessionApproval = await findSessionApproval(call, deps);
   // A session whose call is approved for all its length neither waits for the requests of others, nor uses up their approvals.
   const usable =
-    sessionApproval === undefined ? equal : equal.filter(({ state }) => entrance.isSessionApproval?.(state));
+    sessionApproval === undefined ? duplicates : duplicates.filter(({ state }) => entrance.isSessionApproval?.(state));
   const chosen = chooseCall(usable, { ...lookup, isDecidedFor: (request) => entrance.isDecidedFor(request) });
-  const ofEqualCall = chosen && !(await isRejectionLifted(chosen.state, call, deps)) ? chosen : undefined;
-  const polled = await findOwn(call, equal, deps);
+  const ofDuplicate = chosen && !(await isRejectionLifted(chosen.state, call, deps)) ? chosen : undefined;
+  const polled = await findOwn(call, duplicates, deps);
   if (polled === 'gone') return polled;
   const { due, own, replaced } = polled;
-  const action = own ?? ofEqualCall;
-  const latest = equal.at(-1);
+  const action = own ?? ofDuplicate;
+  const latest = duplicates.at(-1);
   const retrying =
     action === undefined && latest !== undefined && (await reservesKey(latest.state, call, deps)) ? latest : undefined;
   const found = { stop, action, latest, retrying, sessionApproval, due, replaced };
   if (!isIdentifiedByArguments(call) || (action !== undefined && !isUnclaimed(action.state))) return found;
   const edited = action && identifyEdited(call, action.state.draft);
-  const executions = listExecutions(edited ? await store.toolCalls.listEqual(edited, '') : related, edited ?? identity);
+  const executions = listExecutions(
+    edited ? await store.toolCalls.listDuplicates(edited, '') : related,
+    edited ?? identity,
+  );
   const answering = executions.find(({ state }) => preventsRepetition(state, lookup));
   return { ...found, action: answering ?? action, sameArguments: executions.at(-1) };
 }
 
 /**
- * Returns the action that a call continues, if the call names it: a poller by its due call, and one of several equal
- * calls by its call ID. It is read after the equal calls: if another caller replaces the action in between, this one
- * finds the new action here, or else fails to create one with the same id.
+ * Returns the action that a call continues, if the call names it: a poller by its due call, and one of several
+ * duplicate calls by its call ID. It is read after the duplicate calls: if another caller replaces the action in
+ * between, this one finds the new action here, or else fails to create one with the same id.
  */
-async function findOwn(call: Call, equal: readonly StoredCall[], { store }: CallDeps): Promise<Own | 'gone'> {
+async function findOwn(call: Call, duplicates: readonly StoredCall[], { store }: CallDeps): Promise<Own | 'gone'> {
   const { agent, callId, given } = call;
   if (given.dueId !== undefined) {
     const due = (await store.laterCalls.get(agent, given.dueId))?.later;
@@ -148,7 +151,7 @@ async function findOwn(call: Call, equal: readonly StoredCall[], { store }: Call
     if (due === undefined || action === undefined || due.endedAs !== undefined) return 'gone';
     return { due, ...(await continueAction(action, store)) };
   }
-  const last = waitsAlone(call) ? equal.findLast(({ state }) => state.draft.call.callId === callId) : undefined;
+  const last = waitsAlone(call) ? duplicates.findLast(({ state }) => state.draft.call.callId === callId) : undefined;
   const awaitsRetry = last?.state.draft.call.retryAtMs !== undefined && isReplaceable(last.state, Date.now());
   return awaitsRetry ? continueAction(last, store) : {};
 }

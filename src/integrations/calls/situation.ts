@@ -8,8 +8,9 @@ import type { Access } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import type { Ruling } from './ruling.ts';
 
-// A call is what an agent sends, perhaps many times. Equal calls share one stored action. The code also calls its row a
-// request: `draft` says what is done and how far that has come, and `question` has the votes if people were asked.
+// A call is what an agent sends, perhaps many times. Duplicate calls share one stored action. The code also calls its
+// row a request: `draft` says what is done and how far that has come, and `question` has the votes if people were
+// asked.
 
 /** Everything that the next step of a call depends on. */
 export type Situation =
@@ -51,11 +52,11 @@ export interface Found {
   readonly stop?: SessionStatus['stop'] | undefined;
   /** The action that answers the call. */
   readonly action?: StoredCall | undefined;
-  /** The latest action of an equal call. */
+  /** The latest action of a duplicate call. */
   readonly latest?: StoredCall | undefined;
   /** Set if the call's key belongs to other arguments that await their retry. */
   readonly retrying?: StoredCall | undefined;
-  /** The request in which people have approved an equal call for the whole session. A new action inherits that. */
+  /** The request in which people have approved a duplicate call for the whole session. A new action inherits that. */
   readonly sessionApproval?: CallRequest | undefined;
   /** The latest action that has executed the same arguments. */
   readonly sameArguments?: StoredCall | undefined;

@@ -19,7 +19,7 @@ const SHORTEST_MS = 100;
 // Even a call that does not wait learns whether a worker refuses its request, or a standing approval covers it.
 const OPEN_WITHIN_MS = 15_000;
 
-/** The time that one call waits for people, for a limit, or for an equal call. */
+/** The time that one call waits for people, for a limit, or for a duplicate call. */
 export class Wait {
   private readonly call: Call;
   private readonly deps: CallDeps;

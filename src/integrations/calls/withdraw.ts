@@ -16,7 +16,7 @@ import { leaveLaterCall } from '../../store/call/later-calls.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import type { Store } from '../../store/open.ts';
 import type { Call } from './call.ts';
-import { buildCallUpdate, changeCall, saveUpdate, yieldToEqualCall, type CallChange, type Changed } from './change.ts';
+import { buildCallUpdate, changeCall, saveUpdate, yieldToDuplicate, type CallChange, type Changed } from './change.ts';
 import type { OutcomeDeps } from './deps.ts';
 import { findCall } from './report.ts';
 import {
@@ -197,7 +197,7 @@ function cancel(action: CallRequest, { agent, reason, isCaller }: Withdrawer): C
 /** Replacing an action doesn't change its version, so that has to be checked as well. */
 function saveUnlessReplaced(action: StoredCall, store: Store, change: CallChange): Promise<Changed> {
   const check: CallChange['check'] = (tx) => store.toolCalls.requireNoSuccessor(tx, action.state);
-  return saveUpdate(action, store, isUnclaimed(action.state) ? change : { ...change, check }).catch(yieldToEqualCall);
+  return saveUpdate(action, store, isUnclaimed(action.state) ? change : { ...change, check }).catch(yieldToDuplicate);
 }
 
 function toFact({ requestId, draft }: CallRequest, { agent, session, reason }: Withdrawer, result: Result): Fact {

@@ -27,8 +27,8 @@ export async function startWorkflow(client: Client, request: CallRequest): Promi
 }
 
 /**
- * Starts the workflow of a call that no workflow has opened. One that is older than the call belongs to an equal call
- * that a restored database has lost, and would never open this one, so it is replaced.
+ * Starts the workflow of a call that no workflow has opened. One that is older than the call belongs to a duplicate
+ * call that a restored database has lost, and would never open this one, so it is replaced.
  */
 export async function startMissingWorkflow(client: Client, request: CallRequest): Promise<void> {
   await startWorkflow(client, request);

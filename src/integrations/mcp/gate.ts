@@ -73,7 +73,7 @@ export interface AskedCall {
   readonly rounds?: readonly string[] | undefined;
   /** The time after which the client gives up a call, if its settings for the server have one. */
   readonly callSeconds?: number | undefined;
-  /** Set if the last change of the session was an equal call, and has ended with this error. */
+  /** Set if the last change of the session was a duplicate call, and has ended with this error. */
   readonly earlierError?: string | undefined;
 }
 
@@ -124,6 +124,6 @@ export type RunOutcome =
 
 export type PermitReport = RunOutcome & {
   readonly permit: RunPermit;
-  /** Whether the client receives the answer, so that its next equal call is a new one. */
+  /** Whether the client receives the answer, so that its next duplicate call is a new one. */
   readonly isDelivered: boolean;
 };

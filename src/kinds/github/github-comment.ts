@@ -14,7 +14,7 @@ import {
   containsMarker,
   MAX_MARKER,
   prependMarker,
-} from './witness.ts';
+} from './lookup.ts';
 
 // GitHub's limit for a comment, which includes the marker.
 const MAX_BODY = 65_536 - MAX_MARKER;

@@ -14,7 +14,7 @@ import { requireCertainRefusal, sendEffect, toReadFailure } from '../refusal.ts'
 import type { ProviderApi } from '../../lib/http/api.ts';
 import { explainNoPullRequest, NO_TOKEN, openGitHub } from './access.ts';
 import { Repo } from './settings.ts';
-import { createMarker, GITHUB, prependMarker } from './witness.ts';
+import { createMarker, GITHUB, prependMarker } from './lookup.ts';
 
 const Target = z.strictObject({ repo: Repo, fork: Repo.exactOptional(), head: Branch, base: PullRequest.shape.base });
 type Target = z.infer<typeof Target>;

@@ -8,7 +8,7 @@ import { requireCertainRefusal, sendEffect } from '../refusal.ts';
 import { createProviderApi } from '../../lib/http/api.ts';
 import type { SocialAccount } from './accounts.ts';
 import { countMastodonCharacters } from './countable-text.ts';
-import { normalizeText, lookUpUniquePost, createPostReceipt } from './witness.ts';
+import { normalizeText, lookUpUniquePost, createPostReceipt } from './lookup.ts';
 
 const Target = z.strictObject({ network: z.enum(['mastodon']), account: Name });
 type Target = z.infer<typeof Target>;

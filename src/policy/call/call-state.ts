@@ -43,7 +43,7 @@ export interface JoinedCall {
 
 /** Which call the action belongs to. */
 interface CallOrigin {
-  /** The digest that equal calls share. */
+  /** The digest that duplicate calls share. */
   readonly identity: string;
   /** The number of earlier actions with this identity. */
   readonly repetition: number;
@@ -117,7 +117,7 @@ interface CallJudgement extends VerdictReason {
   readonly followsApplied?: true | undefined;
   /** The digest of the facts by which the call was last judged. The facts themselves are stored apart. */
   readonly contextDigest?: string | undefined;
-  /** When an equal call was executed, if people decide about each repetition. */
+  /** When a duplicate call was executed, if people decide about each repetition. */
   readonly doneAt?: string | undefined;
   /** Set if approvers can allow the tool for the rest of the session. */
   readonly offersSession?: true | undefined;

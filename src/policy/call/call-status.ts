@@ -19,9 +19,9 @@ export type CallStatus =
   | 'rejected'
   /** It has expired, the configuration does not permit it, or its agent or an operator has cancelled it. */
   | 'lapsed'
-  /** The rules have changed, or an approver was disabled. An equal call is judged as if it had never existed. */
+  /** The rules have changed, or an approver was disabled. A duplicate call is judged as if it had never existed. */
   | 'withdrawn'
-  /** An outage or a temporary failure has ended it without an effect. The next equal call inherits its approval. */
+  /** An outage or a temporary failure has ended it without an effect. The next duplicate call inherits its approval. */
   | 'interrupted';
 
 /** Returns the state of a call's action. It is stored as the status of the draft, and two marks. */
@@ -69,7 +69,7 @@ export function hasEndedWithdrawn(action: CallRequest): boolean {
   return action.draft.call.isWithdrawnByAgent === true && hasCallEnded(action) && !hasStarted(action);
 }
 
-/** Returns whether an interrupted action has people's approval, which the next equal call can still use. */
+/** Returns whether an interrupted action has people's approval, which the next duplicate call can still use. */
 export function keepsApproval(request: CallRequest, nowMs: number): boolean {
   const { question, draft } = request;
   const isUsable = draft.call.endedAs === undefined && nowMs < draft.expiresAtMs;

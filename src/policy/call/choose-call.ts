@@ -18,20 +18,20 @@ export interface CallLookup {
 }
 
 /**
- * Returns the action that answers a call, or undefined if the call needs a new one. `equal` are the actions of its
+ * Returns the action that answers a call, or undefined if the call needs a new one. `duplicates` are the actions of its
  * identity, the oldest first: at least the open ones, the latest, the joined one and those of its call id.
  */
-export function chooseCall<Equal extends { readonly state: CallRequest }>(
-  equal: readonly Equal[],
+export function chooseCall<Duplicate extends { readonly state: CallRequest }>(
+  duplicates: readonly Duplicate[],
   lookup: CallLookup,
-): Equal | undefined {
-  const latest = equal.at(-1);
+): Duplicate | undefined {
+  const latest = duplicates.at(-1);
   if (!lookup.repeatable) return latest && answers(latest.state, lookup) ? latest : undefined;
   const candidates = [
-    ...equal.filter(({ state }) => isOwn(state, lookup)).reverse(),
-    ...equal.filter(({ state }) => !isFinalStatus(state.draft.status)),
-    ...equal.filter(({ state }) => state.requestId === lookup.joinedId),
-    ...equal.slice(-1),
+    ...duplicates.filter(({ state }) => isOwn(state, lookup)).reverse(),
+    ...duplicates.filter(({ state }) => !isFinalStatus(state.draft.status)),
+    ...duplicates.filter(({ state }) => state.requestId === lookup.joinedId),
+    ...duplicates.slice(-1),
   ];
   return candidates.find(({ state }) => answers(state, lookup));
 }

@@ -26,7 +26,7 @@ export interface DecisionRow {
   readonly decidedAt: string;
   /** Null unless votes ended the request. */
   readonly waitSeconds: number | null;
-  /** The digest that equal calls share. Null for other requests. */
+  /** The digest that duplicate calls share. Null for other requests. */
   readonly subject: string | null;
   /** The digest of the call's folder and tool, which a rule for it depends on. */
   readonly place: string;

@@ -6,7 +6,7 @@ import { digestGist } from '../../policy/call/remarks.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { McpCallRow, StoredMcpCall } from '../../store/call/mcp-calls.ts';
 
-/** For this long, a result that a client has missed has a bearing on equal calls. */
+/** For this long, a result that a client has missed has a bearing on duplicate calls. */
 export const MISSED_MS = 7 * 86_400_000;
 
 // A client that has crashed comes back within this time, in a new session.
@@ -19,7 +19,7 @@ export interface UnfinishedCall extends StoredMcpCall {
 }
 
 /** An earlier call with the same tool and arguments. */
-export interface EqualCall extends UnfinishedCall {
+export interface DuplicateCall extends UnfinishedCall {
   /** Whether the data folder has the note that it was sent. */
   readonly isSent: boolean;
   /** Whether that note says that the server has answered with an error. */
@@ -28,24 +28,26 @@ export interface EqualCall extends UnfinishedCall {
   readonly isLost: boolean;
 }
 
-export type Match = { readonly continues: EqualCall } | Pick<McpCallRow, 'concern' | 'follows'>;
+export type Match = { readonly continues: DuplicateCall } | Pick<McpCallRow, 'concern' | 'follows'>;
 
 /**
- * Tells a retry from a new call, which MCP cannot. A message continues an equal call whose client has not received the
- * final answer. If it could be either, it is a new call with a concern, about which a person decides.
+ * Tells a retry from a new call, which MCP cannot. A message continues a duplicate call whose client has not received
+ * the final answer. If it could be either, it is a new call with a concern, about which a person decides.
  */
 export function matchCall(
   { message, session }: Pick<McpCallRow, 'message' | 'session'>,
-  equal: readonly EqualCall[],
+  duplicates: readonly DuplicateCall[],
   nowMs: number,
 ): Match {
   // Such a call is over. Instead of asking whether it happened, and then about its repetition, one request asks both.
-  const erred = equal.filter((call) => !call.isAnswered && call.hasErred && !call.isLost && hasStatus(call, 'unknown'));
-  const unanswered = equal.filter((call) => !call.isAnswered && !erred.includes(call));
+  const erred = duplicates.filter(
+    (call) => !call.isAnswered && call.hasErred && !call.isLost && hasStatus(call, 'unknown'),
+  );
+  const unanswered = duplicates.filter((call) => !call.isAnswered && !erred.includes(call));
   const left = unanswered.filter(({ isAwaited }) => !isAwaited);
   const continues =
-    equal.find((call) => call.message === message) ??
-    equal.find(({ rejectedIn, changedMs }) => rejectedIn === session && nowMs - changedMs < MISSED_MS) ??
+    duplicates.find((call) => call.message === message) ??
+    duplicates.find(({ rejectedIn, changedMs }) => rejectedIn === session && nowMs - changedMs < MISSED_MS) ??
     unanswered.find((call) => call.isLost || hasStatus(call, 'unknown')) ??
     left.find((call) => isContinued(call, session, nowMs));
   if (continues !== undefined) return { continues };
@@ -97,7 +99,7 @@ export function warnOfError(code: 'erred' | 'failed', reported: string): Warning
 }
 
 /** Returns whether a message is surely the retry of a call whose client has left. */
-function isContinued(call: EqualCall, session: string, nowMs: number): boolean {
+function isContinued(call: DuplicateCall, session: string, nowMs: number): boolean {
   if (call.action !== undefined && !isFinalStatus(call.action.draft.status)) return true;
   const ageMs = nowMs - call.changedMs;
   if (!hasStatus(call, 'done')) return ageMs < MISSED_MS;

@@ -13,7 +13,7 @@ import {
   hasFailedUnseen,
   matchCall,
   MISSED_MS,
-  type EqualCall,
+  type DuplicateCall,
   type UnfinishedCall,
 } from './match-call.ts';
 import { SentCalls, type SentCall } from './sent-calls.ts';
@@ -36,7 +36,7 @@ export interface CallMessage extends Pick<McpCallRow, 'scope' | 'session' | 'def
   readonly signal: AbortSignal;
   /** The call that the client has named. */
   readonly key?: string | undefined;
-  /** The keys of calls that wait for their client's input. An equal message is not their retry. */
+  /** The keys of calls that wait for their client's input. A duplicate message is not their retry. */
   readonly rounds?: readonly string[] | undefined;
 }
 
@@ -63,7 +63,9 @@ export class OpenCalls {
     this.sent = new SentCalls(dataFolder);
   }
 
-  /** Returns the call that a message continues, or a new one. Until its release, equal messages do not continue it. */
+  /**
+   * Returns the call that a message continues, or a new one. Until its release, duplicate messages do not continue it.
+   */
   async hold(given: CallMessage): Promise<OpenCall> {
     await this.tidy();
     const { mcpCalls } = this.store;
@@ -102,7 +104,7 @@ export class OpenCalls {
   release(key: string, attempt: string): void {
     const turn = this.awaited.get(key)?.turn;
     if (turn === undefined) return;
-    // An equal message that arrived before the answer must still see that this client waits.
+    // A duplicate message that arrived before the answer must still see that this client waits.
     void this.inTurn(turn, async () => this.awaited.get(key)?.attempt === attempt && this.awaited.delete(key));
   }
 
@@ -112,7 +114,7 @@ export class OpenCalls {
       await nextTurn();
       await this.store.mcpCalls.markAnswered(call.key, rejectedIn);
       this.sent.remove(call);
-      // If that fails, the next equal call receives this answer once more.
+      // If that fails, the next duplicate call receives this answer once more.
     }).catch(() => undefined);
   }
 
@@ -133,13 +135,13 @@ export class OpenCalls {
     return done;
   }
 
-  /** Returns the equal call that a message continues, or else `created`. */
+  /** Returns the duplicate call that a message continues, or else `created`. */
   private async findCall(given: CallMessage, created: McpCallRow): Promise<StoredMcpCall> {
     const mayBeRetried = ({ key }: McpCallRow): boolean => !this.isAwaited(key) || given.rounds?.includes(key) !== true;
     const notes = this.sent.list();
-    const equalNotes = notes.filter(({ digest }) => digest === created.digest);
-    const equal = await this.listEqual(given, created, equalNotes);
-    const match = matchCall(created, equal.filter(mayBeRetried), Date.now());
+    const duplicateNotes = notes.filter(({ digest }) => digest === created.digest);
+    const duplicates = await this.listDuplicates(given, created, duplicateNotes);
+    const match = matchCall(created, duplicates.filter(mayBeRetried), Date.now());
     const call: StoredMcpCall = 'continues' in match ? match.continues : { ...created, ...match };
     const { key, action } = call;
     if (action !== undefined && (hasStarted(action) || !hasCallEnded(action))) return call;
@@ -174,23 +176,27 @@ export class OpenCalls {
     return this.awaited.get(key)?.signal.aborted === false;
   }
 
-  private async listEqual(given: CallMessage, created: McpCallRow, notes: readonly SentCall[]): Promise<EqualCall[]> {
+  private async listDuplicates(
+    given: CallMessage,
+    created: McpCallRow,
+    notes: readonly SentCall[],
+  ): Promise<DuplicateCall[]> {
     const { mcpCalls } = this.store;
-    const calls = new Map((await mcpCalls.listEqual(created)).map((call) => [call.key, call]));
+    const calls = new Map((await mcpCalls.listDuplicates(created)).map((call) => [call.key, call]));
     for (const { key, sentMs } of notes.filter((note) => !calls.has(note.key))) {
       // A restored database lacks the row. Temporal may have brought the action back.
       const row = { ...createRow(given, created.digest, key), message: '', lastSession: '', changedMs: sentMs };
       calls.set(key, (await mcpCalls.get(key)) ?? { ...row, ...(await mcpCalls.getAction(row.identity)) });
     }
-    const equal: EqualCall[] = [];
+    const duplicates: DuplicateCall[] = [];
     for (const call of calls.values()) {
       const sent = notes.find(({ key }) => key === call.key);
       const isLost = await this.isLost(sent);
       const isAwaited = this.isAwaited(call.key);
       const noted = { isSent: sent !== undefined, hasErred: sent?.hasErred === true, isLost };
-      equal.push({ ...call, isAnswered: call.isAnswered && !isLost, isAwaited, ...noted });
+      duplicates.push({ ...call, isAnswered: call.isAnswered && !isLost, isAwaited, ...noted });
     }
-    return equal;
+    return duplicates;
   }
 
   private async isLost(sent: SentCall | undefined): Promise<boolean> {

@@ -6,7 +6,7 @@ import { sha256Hex } from '../../contract/canonical.ts';
 /** The note that a call was sent, and that no client has its final answer. It has only digests and a time. */
 export interface SentCall {
   readonly key: string;
-  /** Equal calls share it. */
+  /** Duplicate calls share it. */
   readonly digest: string;
   /** Calls that differ only in remarks share it. Missing in notes of 0.5.0 and earlier. */
   readonly gist?: string | undefined;

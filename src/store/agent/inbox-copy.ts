@@ -63,7 +63,7 @@ async function listRequestsInForce(db: Kysely<Tables>): Promise<CopiedRequest[]>
   return rows.flatMap(({ state }) => copyRequest(JSON.parse(state) as RequestState) ?? []);
 }
 
-/** Returns undefined for a request that no longer answers an equal call. */
+/** Returns undefined for a request that no longer answers a duplicate call. */
 function copyRequest({ question, draft }: RequestState): CopiedRequest | undefined {
   if (question === undefined) return undefined;
   const { status, endedAtMs, action } = question.approval;

@@ -73,7 +73,7 @@ export function createApprovalReader(database: Database) {
     return earlier;
   }
 
-  /** Leaves out the interrupted actions whose approval the next equal call has inherited, which has its own row. */
+  /** Leaves out the interrupted actions whose approval the next duplicate call has inherited, which has its own row. */
   async function dropContinued(requests: readonly ListedRequest[]): Promise<readonly ListedRequest[]> {
     const ids = requests.flatMap(({ row, state }) => (state.draft?.call?.isInterrupted ? [row.requestId] : []));
     if (ids.length === 0) return requests;

@@ -97,7 +97,7 @@ export function createCallLog(database: Database) {
       return Number(count);
     },
 
-    /** Returns those of the watched calls that the gate would have answered with the result of an equal call. */
+    /** Returns those of the watched calls that the gate would have answered with the result of a duplicate call. */
     async selectRepeats(ids: readonly string[]): Promise<string[]> {
       if (ids.length === 0) return [];
       const rows = await database.read((db) =>

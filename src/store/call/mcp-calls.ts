@@ -14,7 +14,7 @@ export interface McpCallRow {
   readonly key: string;
   /** Calls of the same agent, project and server can continue each other. */
   readonly scope: string;
-  /** Equal calls share it. */
+  /** Duplicate calls share it. */
   readonly digest: string;
   /** Calls that differ only in remarks share it. Missing in calls of 0.5.0 and earlier. */
   readonly gist?: string | undefined;
@@ -26,7 +26,9 @@ export interface McpCallRow {
   readonly message: string;
   /** Set once a client has received the final answer. */
   readonly isAnswered: boolean;
-  /** The session that has received a rejection. Its equal calls receive it too, so that people are not asked again. */
+  /**
+   * The session that has received a rejection. Its duplicate calls receive it too, so that people are not asked again.
+   */
   readonly rejectedIn?: string | undefined;
   readonly changedMs: number;
   readonly session: string;
@@ -38,7 +40,7 @@ export interface McpCallRow {
   readonly exactInput?: string | undefined;
   /** Why the call may be a retry, about which people then decide. */
   readonly concern?: Warning | undefined;
-  /** The key of the equal call whose result no client has received. */
+  /** The key of the duplicate call whose result no client has received. */
   readonly follows?: string | undefined;
 }
 
@@ -67,8 +69,8 @@ export function createMcpCalls(database: Database) {
     get: async (key: string): Promise<StoredMcpCall | undefined> =>
       (await list((query) => query.where('mcp_calls.id', '=', key)))[0],
 
-    /** Returns the equal calls that a message could continue, oldest first. */
-    listEqual: ({ digest, message, session }: Pick<McpCallRow, 'digest' | 'message' | 'session'>) =>
+    /** Returns the duplicate calls that a message could continue, oldest first. */
+    listDuplicates: ({ digest, message, session }: Pick<McpCallRow, 'digest' | 'message' | 'session'>) =>
       list((query) =>
         query
           .where('mcp_calls.digest', '=', digest)

@@ -78,7 +78,7 @@ export async function saveCall(
   };
 }
 
-/** Returns until when an interrupted action is listed as waiting for the next equal call. */
+/** Returns until when an interrupted action is listed as waiting for the next duplicate call. */
 function findKeptUntilMs({ call, expiresAtMs }: CallDraft, wasAsked: boolean): number | undefined {
   if (!call.isInterrupted) return undefined;
   if (wasAsked) return expiresAtMs;

@@ -87,7 +87,7 @@ export function createToolCalls(database: Database) {
      * Returns those actions of an identity that are open, the latest, of this call id or `joinedId`, oldest first. Adds
      * the actions of other identities that have executed these arguments.
      */
-    listEqual: (identity: string, callId: string, joinedId = ''): Promise<StoredCall[]> =>
+    listDuplicates: (identity: string, callId: string, joinedId = ''): Promise<StoredCall[]> =>
       list(async (db) => {
         // Most identities have one action, so the index of call ids has only the further ones. With `> 0`, SQLite
         // would read all of those through the index of identities.

@@ -9,7 +9,7 @@ import { adviseOnSettings, findSentAt } from '../../policy/dispatch/unknown-text
 import { HAS_UNKNOWN_OUTCOME } from '../approval/request-lists.ts';
 import type { Database } from '../database/database.ts';
 
-/** An unknown outcome that has kept an equal call from running. */
+/** An unknown outcome that has kept a duplicate call from running. */
 export interface BlockingCall {
   readonly id: string;
   readonly agent: string;
@@ -55,7 +55,7 @@ export function createUnknownCalls(database: Database) {
 
     listGroups: async (): Promise<UnknownGroup[]> => groupUnknowns(await list()),
 
-    /** Saves that an equal call could not run. The first time stays. */
+    /** Saves that a duplicate call could not run. The first time stays. */
     async markBlocking(id: string): Promise<void> {
       const blockedAt = new Date().toISOString();
       await database.write((tx) =>

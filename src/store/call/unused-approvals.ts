@@ -43,7 +43,7 @@ interface OpenRow {
 
 const MAX_LISTED = 20;
 
-// The action of the next equal call inherits the approval of an interrupted one.
+// The action of the next duplicate call inherits the approval of an interrupted one.
 export const HAS_NO_SUCCESSOR = sql<boolean>`not exists (select 1 from tool_calls as successor
   where successor.identity = tool_calls.identity and successor.repetition > tool_calls.repetition)`;
 

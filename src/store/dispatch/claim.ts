@@ -25,7 +25,7 @@ export interface ClaimRequest {
   readonly time: string;
   /** The latest end of the attempt. */
   readonly dueAt: string;
-  /** The signed draft, which a witness needs to look up its outcome. */
+  /** The signed draft, which a lookup needs to find its outcome. */
   readonly signed: SignedDraft;
 }
 

@@ -48,7 +48,7 @@ describe('a comment on GitHub', () => {
     expect(commentsOf(request)).toBe(1);
   });
 
-  it('is found by its witness when the answer was lost, and not posted again', async () => {
+  it('is found by its lookup when the answer was lost, and not posted again', async () => {
     const request = aComment('Fixed in 1.2.1.');
     github.mishap(BAD_GATEWAY);
 
@@ -83,7 +83,7 @@ describe('a post on Mastodon', () => {
     expect(mastodon.statuses.filter(({ text }) => text === '1.2.0 is out.')).toHaveLength(1);
   });
 
-  it('is found by its witness when the answer was lost, and not posted again', async () => {
+  it('is found by its lookup when the answer was lost, and not posted again', async () => {
     const request = aPost('1.2.1 is out.');
     mastodon.mishap(BAD_GATEWAY);
 

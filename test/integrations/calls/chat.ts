@@ -276,11 +276,12 @@ export class Chat {
     const { input, context, dueId } = caller.call.given;
     const { question, draft } = await this.read(caller.id);
     const approval = this.approvals.get(question?.approvedIn ?? caller.id);
-    const isEqualCall = (id: string): boolean => this.holders.get(id)?.call.given.input['reason'] === input['reason'];
+    const isDuplicateCall = (id: string): boolean =>
+      this.holders.get(id)?.call.given.input['reason'] === input['reason'];
     const needsApproval = this.setup.verdict === 'ask' || approval !== undefined;
     const repeated = this.setup.isReworded ? started : [];
 
-    if (this.holders.has(caller.id) || started.some(isEqualCall)) this.faults.push('double');
+    if (this.holders.has(caller.id) || started.some(isDuplicateCall)) this.faults.push('double');
     if (repeated.some((id) => approval?.started.includes(id) !== true)) this.faults.push('unasked repeat');
     for (const id of repeated) {
       const otherId = getApprovalId(await this.read(id));
@@ -319,7 +320,9 @@ export class Chat {
   /** Returns the latest action of each wording. */
   private async listActions(): Promise<CallRequest[]> {
     const identities = REASONS.map((_, each) => this.send({ input: this.toInput(each) }).call.identity);
-    const actions = await Promise.all(identities.map((identity) => this.deps.store.toolCalls.listEqual(identity, '')));
+    const actions = await Promise.all(
+      identities.map((identity) => this.deps.store.toolCalls.listDuplicates(identity, '')),
+    );
     return actions.flat().map(({ state }) => state);
   }
 

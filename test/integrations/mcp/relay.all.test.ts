@@ -238,7 +238,7 @@ describe('changing', () => {
     expect(project.calls()).toEqual(['pay dan 0', 'pay eve 0']);
   });
 
-  it('asks about each of two equal calls, and executes both', async () => {
+  it('asks about each of two duplicate calls, and executes both', async () => {
     const project = world.addProject();
     const session = await project.connect();
     const calls = [1, 2].map(() => session.call('pay', { to: 'fay' }));
@@ -253,7 +253,7 @@ describe('changing', () => {
     expect(project.calls()).toHaveLength(2);
   });
 
-  it('cancels a change at the server, keeps its late result of 12 MB, and executes the next equal call', async () => {
+  it('cancels a change at the server, keeps its late result of 12 MB, and executes the next duplicate call', async () => {
     const project = world.addProject(ALLOWED);
     const session = await project.connect();
     const input = { until: 'go', bytes: 12_000_000 };

@@ -290,7 +290,7 @@ describe('an answer of GitHub', () => {
   });
 });
 
-describe('the witness', () => {
+describe('the lookup', () => {
   it('finds the comment on a later page', async () => {
     const busy = await startFakeGitHub();
     try {

@@ -28,7 +28,7 @@ async function filesIn(folder: string): Promise<string[]> {
 }
 
 describe('a registry that is a folder', () => {
-  it('has the validated bytes under the version, and the witness finds whose they are', async () => {
+  it('has the validated bytes under the version, and the lookup finds whose they are', async () => {
     const before = await publishArtifact.lookUp(context());
     const acted = await publishArtifact.execute(context());
 

@@ -119,7 +119,7 @@ describe('the answer of a registry to a publication', () => {
     ['502', { status: 502, kept: true }],
     ['503', { status: 503, kept: true }],
     ['nothing, breaking the connection, having done it', 'cut-late'],
-  ])('is unknown with %s, until the witness has looked', async (_what, fate) => {
+  ])('is unknown with %s, until a lookup has run', async (_what, fate) => {
     registry.fate = fate;
 
     await expect(publishArtifact.execute(context())).rejects.toThrow(UNKNOWN);

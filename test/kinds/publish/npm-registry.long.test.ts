@@ -136,7 +136,7 @@ describe('publishing to a real npm registry', () => {
   });
 });
 
-describe('its witness', () => {
+describe('its lookup', () => {
   it('finds what this draft has published, and nothing before it has', async () => {
     const { context } = await aPackage('witnessed');
 

@@ -263,7 +263,7 @@ describeProvider({
   },
 });
 
-describe('the witness', () => {
+describe('the lookup', () => {
   it('only looks: it posts nothing', async () => {
     const action = aPost();
     const before = mastodon.requests.length;

@@ -1,27 +1,34 @@
 import { describe, expect, it, test } from 'vitest';
-import { NON_DELEGABLE, mergeNonDelegableClasses } from '../../../src/kinds/non-delegable.ts';
 import { NonDelegable } from '../../../src/contract/dispatch/non-delegable.ts';
 import { mergeRestrictedClasses } from '../../../src/policy/dispatch/non-delegable.ts';
 
-test('contract, policy and executor have the same closed list', () => {
-  expect(NON_DELEGABLE).toEqual(NonDelegable.options);
+test('the restricted classes are a closed list', () => {
+  expect(NonDelegable.options).toEqual([
+    'force_push_shared',
+    'ruleset_disable',
+    'account_switch',
+    'cross_account_ops',
+    'irreversible_capital_commit',
+    'constitutional_rewrite',
+    'authority_class_expansion',
+    'venture_kill',
+    'permission_escalation',
+    'public_truth_claim',
+  ]);
 });
 
-describe.each([
-  ['the policy', mergeRestrictedClasses],
-  ['the executor', mergeNonDelegableClasses],
-])('%s', (_who, classesOf) => {
-  it.each(NonDelegable.options)('refuses %s, computed or declared', (each) => {
-    expect(classesOf([each], [])).toEqual([each]);
-    expect(classesOf([], [each])).toEqual([each]);
+describe('mergeRestrictedClasses', () => {
+  it.each(NonDelegable.options)('includes %s, computed or declared', (each) => {
+    expect(mergeRestrictedClasses([each], [])).toEqual([each]);
+    expect(mergeRestrictedClasses([], [each])).toEqual([each]);
   });
 
   it('adds declared classes and never removes any', () => {
-    expect(classesOf(['venture_kill'], ['force_push_shared', 'venture_kill'])).toEqual([
+    expect(mergeRestrictedClasses(['venture_kill'], ['force_push_shared', 'venture_kill'])).toEqual([
       'force_push_shared',
       'venture_kill',
     ]);
-    expect(classesOf(['venture_kill'], [])).toEqual(['venture_kill']);
-    expect(classesOf([], [])).toEqual([]);
+    expect(mergeRestrictedClasses(['venture_kill'], [])).toEqual(['venture_kill']);
+    expect(mergeRestrictedClasses([], [])).toEqual([]);
   });
 });

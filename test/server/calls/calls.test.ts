@@ -52,7 +52,7 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     return answer;
   }
 
-  it('runs an allowed call without a workflow, and gives an equal call its result', async () => {
+  it('runs an allowed call without a workflow, and gives a duplicate call its result', async () => {
     const call = { ...aCall('ping', { n: 1 }), callId: 'a' };
     const { id = '', status } = await execute(call, { pong: 1 });
 
@@ -68,7 +68,7 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     await expect(workflowOf(id).describe()).rejects.toThrow('not found');
   });
 
-  it('runs twenty equal calls once, and gives each the result', async () => {
+  it('runs twenty duplicate calls once, and gives each the result', async () => {
     const call = { ...aCall('ping'), waitSeconds: 50 };
     const answers = await Promise.all(Array.from({ length: 20 }, () => execute(call)));
 

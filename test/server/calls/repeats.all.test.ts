@@ -74,7 +74,7 @@ describeOnSharedDatabases('errors and repeats of calls', (useDatabase) => {
     expect(await world.call(call)).toMatchObject({ status: 'done', id, edits: LOW });
   });
 
-  it('refuses the claim of an edit if an equal call has claimed since it was checked', async () => {
+  it('refuses the claim of an edit if a duplicate call has claimed since it was checked', async () => {
     const given = ToolCall.parse({ ...aCall('refund', HIGH), attempt: randomUUID() });
     const approved = await findCall('support', await lower(given), world.mandate.store);
     const entrance = createFrameworkEntrance(given, () => world.calls.loadRules('support'));

@@ -108,7 +108,7 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
     expect(read(await mcp.ask('pay', input))).toContain('Waiting');
   });
 
-  it('runs equal calls that follow each other, and reversible ones that overlap', async () => {
+  it('runs duplicate calls that follow each other, and reversible ones that overlap', async () => {
     const [mcp, input] = [start(), anInput()];
     for (const _ of [1, 2]) await mcp.end(await mcp.ask('pay', input), HAPPENED);
 

@@ -70,7 +70,7 @@ describeOnSqlite('the time that a list takes', (fresh) => {
       'requests_unasked',
       (database) => createRequestTable(database).list({ includeAllowed: true, until: '2020', agent: 'a', limit: 1 }),
     ],
-    ['tool_calls_by_call', (database) => createToolCalls(database).listEqual('identity', 'call-1')],
+    ['tool_calls_by_call', (database) => createToolCalls(database).listDuplicates('identity', 'call-1')],
   ])('searches the index %s', async (index, work) => {
     const created = await fresh();
     await (await created.open()).migrate();

@@ -42,7 +42,7 @@ class Game {
   async send(step: Request): Promise<unknown> {
     const attempt = randomUUID();
     if ('ask' in step) return this.post('', this.toBody(step.ask));
-    if ('witness' in step) return this.post(`/${this.findId(step)}/outcome`, { attempt, outcome: step.witness });
+    if ('lookup' in step) return this.post(`/${this.findId(step)}/outcome`, { attempt, outcome: step.lookup });
     if ('withdraw' in step) {
       const { session, reason } = step.withdraw;
       return this.post(`/${this.findId(step)}/withdraw`, { reason, session: session && this.prefix + session });

@@ -31,11 +31,11 @@ import { WAITING_SITUATIONS } from './waiting-situations.ts';
 export const SITUATIONS: Situations = {
   'an allowed call runs once': [ALLOW, runs(SAME_ID), gets('done', SAME_ID), gets('done'), runs({ session: 'b' })],
   'a result is not stored': [ALLOW, runs({ store: false }), gets('done')],
-  'an equal call is running': [ALLOW, gets('run'), waits()],
+  'a duplicate call is running': [ALLOW, gets('run'), waits()],
   'an answer is lost': [ALLOW, gets('run', { attempt: 'a'.repeat(16) }), gets('run', { attempt: 'a'.repeat(16) })],
   'a denial does not last': [DENY, gets('denied'), ALLOW, runs(), DENY, gets('done')],
   'a call that only asks claims nothing': [ALLOW, { ask: {}, gets: 'ready' }, ASK, waits(), APPROVE, runs()],
-  'equal calls share a request': [ASK, waits(), ALLOW, waits(), APPROVE, { ask: {}, gets: 'ready' }, runs()],
+  'duplicate calls share a request': [ASK, waits(), ALLOW, waits(), APPROVE, { ask: {}, gets: 'ready' }, runs()],
   'a rejection lasts': [ASK, waits(), { reject: 'too much' }, gets('rejected'), ALLOW, gets('rejected'), runs(LOW)],
   'a denial beats an approval': [ASK, waits(), LOWER, DENY, gets('denied'), ASK, waits()],
   'a waiting call learns of decisions': [
@@ -70,8 +70,8 @@ export const SITUATIONS: Situations = {
   'a look-up finds an unknown effect': [
     ALLOW,
     throws(),
-    { witness: 'failed', gets: 'refused' },
-    { witness: 'happened', gets: 'recorded' },
+    { lookup: 'failed', gets: 'refused' },
+    { lookup: 'happened', gets: 'recorded' },
     gets('done'),
   ],
   'a tool takes too long': [

@@ -39,7 +39,7 @@ export type Request = { readonly gets: string; readonly of?: number } & (
   | { readonly wait: Call; readonly during: Decision }
   | { readonly watch: Call; readonly ends?: CallOutcome['outcome'] }
   /** A report by another attempt than the one that has claimed. */
-  | { readonly witness: CallOutcome['outcome'] }
+  | { readonly lookup: CallOutcome['outcome'] }
   | { readonly withdraw: Withdrawal }
   /** Lists the waiting calls of a session, and gets their statuses. */
   | { readonly listWaiting: string }

@@ -133,7 +133,7 @@ describe.concurrent('an executor that is killed', () => {
       async (handle) => {
         // The heartbeat times out first, and then the wait for an executor that could look the effect up.
         const outcome = await becomes(handle, 'needs_reconciliation', 150);
-        // There is no witness, so a person settles the outcome.
+        // There is no lookup, so a person settles the outcome.
         const answer = await reconcile(handle, 'happened', { url: receiver.url });
 
         expect(outcome).toMatchObject({ result: 'unknown', error: expect.stringMatching(/stopped responding/) });
@@ -142,7 +142,7 @@ describe.concurrent('an executor that is killed', () => {
       },
     ));
 
-  it('between the effect and its record leaves an unknown outcome if there is no witness', () =>
+  it('between the effect and its record leaves an unknown outcome if there is no lookup', () =>
     withKilled(
       { namespace: 'kill-4', at: 'before the settlement', draft: () => draftTo('/ok') },
       async (handle, request, mandate) => {
@@ -155,7 +155,7 @@ describe.concurrent('an executor that is killed', () => {
       },
     ));
 
-  it('between the effect and its record is settled by the witness', () =>
+  it('between the effect and its record is settled by the lookup', () =>
     withKilled(
       { namespace: 'kill-5', at: 'before the settlement', draft: aPublication },
       async (handle, request, mandate) => {
@@ -165,14 +165,14 @@ describe.concurrent('an executor that is killed', () => {
         });
         const published = path.join(mandate.config.registriesFolder, 'notes', 'notes', '1.0.0', 'notes.txt');
         expect(await readFile(published, 'utf8')).toBe('These bytes were checked.\n');
-        // Operators are notified of a slow witness, which is recorded at any time.
+        // Operators are notified of a slow lookup, which is recorded at any time.
         const reconciled = await mandate.store.ledger.listEntries({ run: request.run, type: 'effect.reconciled' });
         expect(reconciled).toMatchObject([{ body: { by: 'witness', status: 'completed' } }]);
         expect((await effectsOf(mandate, request)).at(-1)).toBe('effect.reconciled');
       },
     ));
 
-  it('is outlived by its effect: the witness finds one that shows up late', () =>
+  it('is outlived by its effect: the lookup finds one that shows up late', () =>
     withKilled(
       { namespace: 'kill-6', at: 'after the claim', draft: aPublication },
       async (handle, request, mandate) => {

@@ -72,7 +72,7 @@ class _Outbound(WorkflowOutboundInterceptor):
         return self.next.start_local_activity(dataclasses.replace(input, headers=headers))
 
     def _next_call_id(self, name: str, args: Sequence[Any]) -> str:
-        """Numbers equal calls, so that a call keeps its id if a reset changes the order of the others."""
+        """Numbers duplicate calls, so that a call keeps its id if a reset changes the order of the others."""
         text = name.encode()
         # The application's converter would use up a generator, and may accept more than JSON.
         with contextlib.suppress(Exception):

@@ -52,7 +52,7 @@ class ToolCall:
 
     @property
     def waits_alone(self) -> bool:
-        """Whether equal calls with other call IDs are separate calls, even while they wait."""
+        """Whether duplicate calls with other call IDs are separate calls, even while they wait."""
         return self.later and self.repeatable is True and self.key is None
 
     def equals(self, other: ToolCall) -> bool:
@@ -66,7 +66,7 @@ class ToolCall:
 
 @dataclasses.dataclass(eq=False)
 class Action:
-    """What equal calls share."""
+    """What duplicate calls share."""
 
     call: ToolCall
     """The call that has created the action."""
@@ -112,7 +112,7 @@ class Action:
     told_to: str | None = None
     """The attempt that has read of its withdrawal."""
     is_interrupted: bool = False
-    """Set if its tool was never started or failed temporarily, so that the next equal call can use the approval."""
+    """Set if its tool was never started or failed temporarily, so that the next duplicate call can use the approval."""
     attempt: int | None = None
     """The number of this attempt, once the call has failed temporarily."""
     retry_at: float | None = None

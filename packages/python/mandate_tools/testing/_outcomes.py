@@ -65,7 +65,7 @@ def _record_failure(state: State, action: Action, report: Fields) -> None:
 
 
 def _interrupt(action: Action) -> None:
-    """Lets the next equal call continue an action, unless its agent has withdrawn it in the meantime."""
+    """Lets the next duplicate call continue an action, unless its agent has withdrawn it in the meantime."""
     action.is_replaced = True
     if action.is_withdrawn_by_agent:
         action.status = "withdrawn"

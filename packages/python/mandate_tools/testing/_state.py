@@ -81,7 +81,7 @@ class State:
         return action
 
     def withdraw(self, action: Action, reason: str) -> None:
-        """Ends an open action, so that an equal call is judged anew."""
+        """Ends an open action, so that a duplicate call is judged anew."""
         action.status = "withdrawn"
         action.error = reason
         action.is_replaced = True

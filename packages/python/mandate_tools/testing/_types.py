@@ -53,7 +53,7 @@ class JudgedCall:
 
 @dataclasses.dataclass(frozen=True)
 class RecordedCall:
-    """A call at the time that the test has read it. Equal calls share one record, but each attempt has its own."""
+    """A call at the time that the test has read it. Duplicate calls share one record, but each attempt has its own."""
 
     id: str
     """The id of the action and of its request."""

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { errorMessage } from '../../../contract/text.ts';
 import { readHoldSeconds, type ProviderAnswer } from '../../../lib/http/answer.ts';
 import { createProviderApi, type ProviderApi } from '../../../lib/http/api.ts';
-import { GITHUB } from '../../../kinds/github/witness.ts';
+import { GITHUB } from '../../../kinds/github/lookup.ts';
 
 /** A pull request or an issue cannot be read, or not be worked on. The message is written for users. */
 export class PullRequestError extends Error {
