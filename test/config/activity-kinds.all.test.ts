@@ -4,12 +4,8 @@ import { parseWrittenConfig } from '../../src/config/file.ts';
 import { loadConfiguredKinds } from '../../src/config/kinds.ts';
 import { DispatchInput } from '../../src/contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
-import {
-  describeKindForModel,
-  parseActionWithItsKind,
-  replaceConfiguredKinds,
-  type ReadyAction,
-} from '../../src/kinds/table.ts';
+import type { ReadyAction } from '../../src/kinds/action-parser.ts';
+import { describeKindForModel, parseActionWithItsKind, replaceConfiguredKinds } from '../../src/kinds/table.ts';
 import { createTrialReader } from '../../src/kinds/trial-input.ts';
 import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';
 import { DraftLifecycle } from '../../src/policy/dispatch/draft-lifecycle.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { ExecutionContext } from '../../src/kinds/kind.ts';
-import { createConfiguredActionParser } from '../../src/kinds/table.ts';
+import { createConfiguredActionParser } from '../../src/kinds/action-parser.ts';
 
 const CREDENTIALS = {
   BANK_TOKEN: 'Zq81 hfk2/\nmmd0Kx7',

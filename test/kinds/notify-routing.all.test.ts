@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createArtifactStore } from '../../src/store/artifact-store.ts';
 import type { ExecutionContext } from '../../src/kinds/kind.ts';
-import { parseActionWithItsKind, type ReadyAction } from '../../src/kinds/table.ts';
+import type { ReadyAction } from '../../src/kinds/action-parser.ts';
+import { parseActionWithItsKind } from '../../src/kinds/table.ts';
 import { digestOf } from '../../src/contract/canonical.ts';
 import { openStore, type Store } from '../../src/store/open.ts';
 

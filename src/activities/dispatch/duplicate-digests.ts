@@ -1,6 +1,7 @@
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
-import { parseActionWithItsKind, type ReadyAction } from '../../kinds/table.ts';
+import type { ReadyAction } from '../../kinds/action-parser.ts';
+import { parseActionWithItsKind } from '../../kinds/table.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import { digestGist } from '../../policy/call/remarks.ts';
 import {

@@ -1,6 +1,6 @@
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { McpKind } from '../../contract/dispatch/mcp-server.ts';
-import type { ReadyAction } from '../../kinds/table.ts';
+import type { ReadyAction } from '../../kinds/action-parser.ts';
 import type { ToolObstacle, ToolSession } from '../../kinds/tool-servers.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { joinSession, saveSessionLoss, type Elsewhere } from '../session/join-session.ts';

@@ -4,6 +4,7 @@ import { actionWorkflowId } from '../../contract/ids.ts';
 import { createEmptyChanges } from '../../policy/approval/request-state.ts';
 import { STARTED_STATUSES } from '../../policy/dispatch/action-key.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
+import { restoreDraftEnd, restoreDraftStart } from '../../policy/dispatch/draft-restore.ts';
 import {
   createDraft,
   isEndedAfterExecution,
@@ -44,7 +45,7 @@ export async function tryRecordingActionEnd(workflow: CompletedWorkflow, deps: R
     outcome,
     atMs: workflow.endedMs,
     isNeeded: ({ status }) => !isFinalStatus(status) && (knowsOfClaim || !STARTED_STATUSES.includes(status)),
-    apply: (draft) => draft.restoreEnd(outcome),
+    apply: (draft) => restoreDraftEnd(draft, outcome),
   };
   await recordStep(step, workflow, deps);
   const stored = (await deps.store.requests.get(outcome.draftId))?.state.draft;
@@ -65,7 +66,7 @@ export function recordActionStart(
     atMs,
     version,
     isNeeded: ({ claimedAt }) => claimedAt === undefined,
-    apply: (draft) => draft.restoreStart(action, error, atMs),
+    apply: (draft) => restoreDraftStart(draft, action, error, atMs),
   };
   return recordStep(step, workflow ?? { input: undefined, execution: '', startedMs: atMs }, deps);
 }

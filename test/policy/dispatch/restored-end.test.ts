@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { DispatchInput } from '../../../src/contract/dispatch/dispatch.ts';
 import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';
 import { DraftLifecycle } from '../../../src/policy/dispatch/draft-lifecycle.ts';
+import { restoreDraftEnd, restoreDraftStart } from '../../../src/policy/dispatch/draft-restore.ts';
 import { createDraft, toDispatchOutcome } from '../../../src/policy/dispatch/draft-state.ts';
 import { isAllowed } from '../../../src/policy/request-row.ts';
 
@@ -23,7 +24,7 @@ it.each([
 ] as const)('tells the report whether a restored action that %s was allowed', (_name, status, wasAsked, expected) => {
   const restored = new DraftLifecycle(createDraft(request, 0), createEmptyChanges());
 
-  restored.restoreEnd(toDispatchOutcome({ ...restored.draft, status }, wasAsked));
+  restoreDraftEnd(restored, toDispatchOutcome({ ...restored.draft, status }, wasAsked));
 
   expect(isAllowed({ requestId: draftId, workflowId: '', createdAtMs: 0, draft: restored.draft })).toBe(expected);
 });
@@ -32,7 +33,12 @@ it("restores the digest of an edited action that has started, by which Temporal'
   const restored = new DraftLifecycle(createDraft(request, 0), createEmptyChanges());
   const digests = [...restored.draft.digests, 'sha256:edited'];
 
-  restored.restoreStart(toDispatchOutcome({ ...restored.draft, status: 'executing', digests }, true), 'Restored.', 0);
+  restoreDraftStart(
+    restored,
+    toDispatchOutcome({ ...restored.draft, status: 'executing', digests }, true),
+    'Restored.',
+    0,
+  );
 
   expect(restored.draft).toMatchObject({ status: 'needs_reconciliation', digests });
 });
