@@ -58,7 +58,7 @@ describe("what a kind's schema adds or drops", () => {
     expect(toRowArguments(await readState())).toMatchObject({ arguments: { schemaAdjustments: shown } });
   });
 
-  it('is generated once, for a repeated opening, the execution and the lookup', async () => {
+  it('is generated only once, and reused when the request reopens, runs or is looked up', async () => {
     const received = deploy(z.object({ id, losesAnswer: z.boolean() }));
     const { request, added, approve } = await propose({ losesAnswer: true });
 
@@ -145,7 +145,7 @@ describe("what a kind's schema adds or drops", () => {
     });
   });
 
-  it("follows today's schema in an action that 0.6.0 stored", async () => {
+  it('comes from the current schema if 0.6.0 stored the action', async () => {
     deploy(z.object({ count }));
     const { request, approve, readState } = await propose();
     const state = await readState();

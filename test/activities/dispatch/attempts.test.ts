@@ -33,7 +33,7 @@ describe('a temporary failure', () => {
   it.each([
     [{}, 3],
     [{ attempts: 5 }, 5],
-  ])('ends with the last failure when the attempts of %j are used up', async (retry, count) => {
+  ])('ends the action with the last failure once the attempts of %j are used up', async (retry, count) => {
     const starts = configurePayKind((number) => ({ ...BUSY, failed: `Busy ${number}.` }), {
       ...retry,
       initialSeconds: 0,
@@ -63,7 +63,7 @@ describe('a temporary failure', () => {
   it.each([
     ['timeout', { timeoutSeconds: 20 }, /would not fit into the action's timeout/],
     ['expiry', { ttlSeconds: 20 }, /would expire before the next one/],
-  ])('ends at once if the delay would outlast the %s', async (_name, limit, reason) => {
+  ])('ends the action at once if the delay would outlast the %s', async (_name, limit, reason) => {
     const starts = configurePayKind(() => BUSY, { initialSeconds: 30 });
 
     const outcome = await desk.follow(aPayment(limit));
@@ -79,16 +79,21 @@ describe('a temporary failure', () => {
   });
 });
 
-describe('no attempt follows', () => {
+describe("an action isn't retried after", () => {
   const throwing = (): never => {
     throw new Error('The connection was lost.');
   };
 
   it.each<[string, () => unknown, string, string]>([
-    ['an unmarked failure', () => ({ failed: 'No.' }), 'completed_with_error', 'failed'],
-    ['a mark other than true', () => ({ failed: 'No.', temporary: 'false' }), 'completed_with_error', 'failed'],
+    ["a failure that isn't marked as temporary", () => ({ failed: 'No.' }), 'completed_with_error', 'failed'],
+    [
+      "a failure whose `temporary` isn't true",
+      () => ({ failed: 'No.', temporary: 'false' }),
+      'completed_with_error',
+      'failed',
+    ],
     ['an error', throwing, 'needs_reconciliation', 'unknown'],
-    ['a mark without a failure', () => ({ temporary: true }), 'needs_reconciliation', 'unknown'],
+    ['a result with `temporary` but no failure', () => ({ temporary: true }), 'needs_reconciliation', 'unknown'],
     ['a receipt next to a temporary failure', () => ({ ...BUSY, ...PAID }), 'completed', 'ok'],
   ])('%s', async (_name, second, status, logged) => {
     const starts = configurePayKind((number) => (number === 1 ? BUSY : (second() as ExecutionResult)));
@@ -100,7 +105,7 @@ describe('no attempt follows', () => {
   });
 });
 
-describe('a hold', () => {
+describe('a delay that the provider asks for', () => {
   const findHoldEndMs = (): Promise<number | undefined> => desk.store.limits.findProviderPauseEndMs({ tool: 'pay' });
 
   it('delays the next attempt', async () => {
@@ -110,7 +115,7 @@ describe('a hold', () => {
     expect((starts[1] ?? 0) - (starts[0] ?? 0)).toBeGreaterThanOrEqual(200);
   });
 
-  it('delays other actions while its own action waits, and after that has ended', async () => {
+  it('delays other actions, both while its own action waits and after it has ended', async () => {
     const starts = configurePayKind(() => ({ ...BUSY, holdSeconds: 300 }));
     const request = aPayment({ timeoutSeconds: 600 });
     const shutdown = new AbortController();
@@ -127,7 +132,7 @@ describe('a hold', () => {
     expect(starts).toHaveLength(1);
   });
 
-  it('applies if the last attempt reports it', async () => {
+  it('also applies if it comes from the last attempt', async () => {
     configurePayKind((number) => (number === 3 ? { ...BUSY, holdSeconds: 300 } : BUSY));
 
     await desk.follow(aPayment());
@@ -148,9 +153,12 @@ describe('a hold', () => {
     expect(starts[1]).toBeGreaterThanOrEqual(untilMs);
   });
 
-  it.each([Number.NaN, Infinity])('of %d seconds leaves a failure certain', async (holdSeconds) => {
-    configurePayKind(() => ({ ...BUSY, holdSeconds }));
+  it.each([Number.NaN, Infinity])(
+    "of %d seconds doesn't turn a failure into an unknown outcome",
+    async (holdSeconds) => {
+      configurePayKind(() => ({ ...BUSY, holdSeconds }));
 
-    expect(await desk.follow(aPayment())).toMatchObject({ status: 'completed_with_error' });
-  });
+      expect(await desk.follow(aPayment())).toMatchObject({ status: 'completed_with_error' });
+    },
+  );
 });

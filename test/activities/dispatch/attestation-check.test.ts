@@ -29,7 +29,7 @@ async function ask(
 }
 
 describeOnEachDatabase('looking for attestations', (fresh) => {
-  it('finds the one that lifts the refusal, and consumes nothing', async () => {
+  it('finds the attestation that permits the action, without using it up', async () => {
     const store = await openFresh(fresh);
     const given = anAttestation(ADA);
     await store.attestations.saveAttestation(given);
@@ -41,7 +41,7 @@ describeOnEachDatabase('looking for attestations', (fresh) => {
     expect(again).toEqual(first);
   });
 
-  it('wants one for each class', async () => {
+  it('requires an attestation for each restricted class', async () => {
     const store = await openFresh(fresh);
     await store.attestations.saveAttestation(anAttestation(ADA));
     const classes = ['venture_kill', 'permission_escalation'] as const;

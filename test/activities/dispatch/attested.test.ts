@@ -53,8 +53,8 @@ async function attest(
 
 const carriedOut = async (request: DispatchRequest): Promise<string> => (await desk.follow(request)).status;
 
-describe('a non-delegable effect', () => {
-  it('is carried out for a fresh attestation, once, and the next draft of the same action needs another', async () => {
+describe('a restricted action', () => {
+  it('runs once with a fresh attestation, and needs a new one to run again', async () => {
     const first = aDraft();
     const second = aDraft({ action: first.action });
     await attest(first);
@@ -66,7 +66,7 @@ describe('a non-delegable effect', () => {
     expect(used.map(({ body }) => body)).toMatchObject([{ founder: 'ada', scope: 'venture_kill' }]);
   });
 
-  it('is carried out for one of some drafts that ask for the same attestation at the same time', async () => {
+  it('runs only once if several copies try to use one attestation at the same time', async () => {
     const first = aDraft();
     const drafts = [first, ...[1, 2, 3].map(() => aDraft({ action: first.action }))];
     await attest(first);
@@ -80,7 +80,7 @@ describe('a non-delegable effect', () => {
 
   it.each([
     ['of another class', { scope: 'account_switch' as const }],
-    ['that is over', { agoSeconds: 901 }],
+    ['that has expired', { agoSeconds: 901 }],
     ['by a stranger', { key: stranger.privateKey }],
   ])('is refused with an attestation %s, and uses nothing up', async (_what, options) => {
     const request = aDraft();
@@ -94,7 +94,7 @@ describe('a non-delegable effect', () => {
     expect(found).toMatchObject([{ usedBy: undefined }]);
   });
 
-  it('with two classes needs an attestation of each', async () => {
+  it('needs two attestations if it has two restricted classes', async () => {
     const request = aDraft({ declared: ['venture_kill', 'account_switch'] });
     await attest(request);
     const both = aDraft({ declared: ['venture_kill', 'account_switch'] });

@@ -12,8 +12,8 @@ beforeEach(async () => {
 });
 afterEach(async () => rm(folder, { recursive: true }));
 
-describe('the keys of a file', () => {
-  it('are made on first use, the same for all who come at the same time', async () => {
+describe('the signing keys in a key file', () => {
+  it('are created on first use, and callers that arrive at the same time get the same ones', async () => {
     const made = await Promise.all(Array.from({ length: 8 }, () => createKeyFileReader(file)()));
 
     expect(new Set(made.map(({ current }) => current)).size).toBe(1);
@@ -21,7 +21,7 @@ describe('the keys of a file', () => {
     expect(await readdir(join(folder, 'data'))).toEqual(['draft-key.json']);
   });
 
-  it('are refused as soon as others can read them, though they had been read before', async () => {
+  it('are refused once other users can read the file, even if they were loaded before', async () => {
     const keys = createKeyFileReader(file);
     await keys();
 
@@ -31,7 +31,7 @@ describe('the keys of a file', () => {
     await expect(keys()).rejects.toThrow(/mode 604.*chmod 600/);
   });
 
-  it('are usable again once the file is mended', async () => {
+  it('work again once the file is fixed', async () => {
     const keys = createKeyFileReader(file);
     const good = await keys();
     await writeFile(file, '{"current":');

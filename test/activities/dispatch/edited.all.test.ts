@@ -35,7 +35,7 @@ async function approvedAs(
   return request;
 }
 
-describe('a draft that an approver has edited', () => {
+describe('an action that an approver has edited', () => {
   it('is executed byte for byte in its edited form', async () => {
     const request = await approvedAs(EDITED);
 
@@ -59,7 +59,7 @@ describe('a draft that an approver has edited', () => {
     expect((await desk.store.claims.get(request.draftId))?.signed?.draft.payload).toEqual({ body: EDITED });
   });
 
-  it('has one digest where the edit changed nothing', async () => {
+  it('keeps a single digest if the edit changed nothing', async () => {
     const request = await approvedAs({ text: 'Ship it on Monday.' });
 
     const outcome = await desk.goOn(request.draftId);
@@ -94,7 +94,7 @@ describe('a draft that an approver has edited', () => {
     expect(outcome.error).toContain(digestWith(request, EDITED));
   });
 
-  it('is settled in its edited form after an unknown outcome', async () => {
+  it('is reconciled in its edited form after an unknown outcome', async () => {
     const request = await approvedAs(EDITED, '/answer/500');
     const digest = digestWith(request, EDITED);
 
@@ -104,7 +104,7 @@ describe('a draft that an approver has edited', () => {
     expect(await desk.outcome(request.draftId)).toMatchObject({ status: 'completed', digest });
   });
 
-  it('keeps its id, which the edited action cannot use for a new request', async () => {
+  it("keeps its ID, and a new request for the edited action can't reuse it", async () => {
     const request = await approvedAs(EDITED);
     await desk.goOn(request.draftId);
 

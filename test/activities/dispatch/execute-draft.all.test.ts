@@ -38,7 +38,7 @@ function whose<Name extends 'claimRequestEffect' | 'settleRequestEffect'>(
   return { deps: { store: { ...store, requests: { ...store.requests, [name]: method } } } };
 }
 
-describe('an executed action', () => {
+describe('the executor', () => {
   it('executes exactly the approved action, and only after the approval', async () => {
     const request = aDispatch(`${receiver.url}/ok`);
     await desk.propose(request);
@@ -62,7 +62,7 @@ describe('an executed action', () => {
     ]);
   });
 
-  it('is given up after its timeoutSeconds', async () => {
+  it('stops waiting for an action after its timeoutSeconds', async () => {
     const request = await approved('/hang', { timeoutSeconds: 1 });
 
     const { status } = await desk.goOn(request.draftId);
@@ -71,7 +71,7 @@ describe('an executed action', () => {
     expect(['needs_reconciliation', 'completed_with_error']).toContain(status);
   });
 
-  it('is signed in its approved form with the current key', async () => {
+  it('signs the approved form of an action with the current key', async () => {
     const request = await approved();
 
     await desk.carryOut(request.draftId);
@@ -80,7 +80,7 @@ describe('an executed action', () => {
     expect(signed?.draft).toMatchObject({ ...request.action, id: request.draftId, keyId: DESK_KEYS.current });
   });
 
-  it('is nothing that has been rejected, cancelled, or left undecided', async () => {
+  it("doesn't run an action that was rejected or cancelled, or is undecided", async () => {
     for (const end of ['reject', 'cancel'] as const) {
       const request = aDispatch(`${receiver.url}/ok`);
       await desk.propose(request);
@@ -93,7 +93,7 @@ describe('an executed action', () => {
     }
   });
 
-  it('never starts after the draft has expired, even if the claim took that long', async () => {
+  it("doesn't start an action that expired while it was being claimed", async () => {
     vi.useFakeTimers({ toFake: ['Date'] });
     const late = await approved('/ok', { ttlSeconds: 60 });
     const slow = await approved('/ok', { ttlSeconds: 60 });
@@ -113,7 +113,7 @@ describe('an executed action', () => {
   });
 });
 
-describe('while the Temporal server cannot be reached', () => {
+describe("an executor that can't reach Temporal", () => {
   const unreachable = (): Promise<void> => Promise.reject(new Error('14 UNAVAILABLE'));
 
   it('claims nothing, so that the action is executed later', async () => {
@@ -127,7 +127,7 @@ describe('while the Temporal server cannot be reached', () => {
     expect(receiver.count(request.draftId)).toBe(1);
   });
 
-  it('retries to report a claim before it starts the effect', async () => {
+  it('keeps trying to report its claim before it starts the effect', async () => {
     const request = await approved();
     const reported: number[] = [];
     const report = async (version: number): Promise<void> => {
@@ -170,8 +170,8 @@ describe('while the Temporal server cannot be reached', () => {
   });
 });
 
-describe('at most once', () => {
-  it('holds for any number of attempts that race, of one call and of several', async () => {
+describe('an action runs at most once', () => {
+  it('when attempts race, whether they belong to one activity call or several', async () => {
     const request = await approved('/slow/300');
     const calls = ['same', 'same', 'same', 'other', 'third', 'fourth'];
 
@@ -186,7 +186,7 @@ describe('at most once', () => {
     expect(await desk.outcome(request.draftId)).toMatchObject({ status: 'completed' });
   });
 
-  it('holds when the call is made again after its end: it has the recorded one', async () => {
+  it('when a finished activity is called again, which returns the recorded outcome', async () => {
     const request = await approved();
     const first = await desk.carryOut(request.draftId, { call: 'one' });
 
@@ -200,7 +200,7 @@ describe('at most once', () => {
     expect(receiver.count(request.draftId)).toBe(1);
   });
 
-  it('holds when the answer to the claim is lost, and nothing is lost with it', async () => {
+  it("and still completes when the database's answer to the claim is lost", async () => {
     const request = await approved();
     const unheard = whose('claimRequestEffect', (claim) => async (...given) => {
       await claim(...given);
@@ -213,7 +213,7 @@ describe('at most once', () => {
     expect(receiver.count(request.draftId)).toBe(1);
   });
 
-  it('holds when the request changes during its judgement, which is repeated', async () => {
+  it('when its request changes during the checks, which are then repeated', async () => {
     const request = await approved();
     let cancelled = false;
     const slow = whose('claimRequestEffect', (claim) => async (...given) => {
@@ -228,7 +228,7 @@ describe('at most once', () => {
     expect(receiver.count(request.draftId)).toBe(0);
   });
 
-  it('holds for an executor that was suspended after its claim: it starts nothing', async () => {
+  it('when its executor is suspended after the claim, and then starts nothing', async () => {
     const request = await approved('/ok', { ttlSeconds: 3_600, timeoutSeconds: 600 });
     const stood = whose('claimRequestEffect', (claim) => async (...given) => {
       const claimed = await claim(...given);
@@ -247,7 +247,7 @@ describe('at most once', () => {
     expect(receiver.count(request.draftId)).toBe(0);
   });
 
-  it('holds for an executor that was suspended before its claim while another one executed the action', async () => {
+  it('when one executor is suspended before the claim and another one runs it', async () => {
     const request = await approved();
     const stood = whose('claimRequestEffect', (claim) => async (...given) => {
       await desk.lookUp(request.draftId);
@@ -262,7 +262,7 @@ describe('at most once', () => {
     expect(receiver.count(request.draftId)).toBe(1);
   });
 
-  it('holds for a request whose row was restored: a draft has at most one claim', async () => {
+  it("when its request's row is restored, because it can't get a second claim", async () => {
     const request = await approved();
     const { requests } = desk.store;
     const before = await requests.get(request.draftId);
@@ -278,7 +278,7 @@ describe('at most once', () => {
     expect(receiver.count(request.draftId)).toBe(1);
   });
 
-  it('holds for a restored database, whose older requests are not executed', async () => {
+  it("when the database is restored, because an outdated request isn't executed", async () => {
     const request = await approved();
     const { version = 0 } = (await desk.store.requests.get(request.draftId)) ?? {};
 
@@ -293,10 +293,10 @@ describe('at most once', () => {
   });
 });
 
-describe('a database that is away', () => {
+describe('a database outage', () => {
   const away = (): Promise<never> => Promise.reject(new StoreUnavailable('away'));
 
-  it('before the claim starts nothing: the draft stays approved and is tried again', async () => {
+  it("before the claim leaves the action approved, and it's tried again", async () => {
     const request = await approved();
 
     await expect(
@@ -315,7 +315,7 @@ describe('a database that is away', () => {
     expect(await desk.goOn(request.draftId)).toMatchObject({ status: 'completed' });
   });
 
-  it('after the effect is retried, so that a known outcome is not lost', async () => {
+  it("after the effect doesn't lose the outcome, because saving it is retried", async () => {
     const request = await approved();
     let tries = 0;
     const back = whose(
@@ -330,7 +330,7 @@ describe('a database that is away', () => {
     expect(held.next).toMatchObject({ result: { status: 'completed' } });
   });
 
-  it('for longer leaves an unknown outcome with the known facts', async () => {
+  it('that outlasts the retries leaves an unknown outcome with what the executor knows', async () => {
     const request = await approved();
     const gone = whose('settleRequestEffect', () => () => {
       vi.setSystemTime(Date.now() + 60_000);
@@ -347,7 +347,7 @@ describe('a database that is away', () => {
     expect((await desk.store.claims.get(request.draftId))?.settlement).toBeNull();
   });
 
-  it('does not have its own settlement taken for a late truth when the answer to that was lost', async () => {
+  it("that loses the answer to a saved outcome doesn't make the retry record it as a late outcome", async () => {
     const request = await approved();
     const unheard = whose('settleRequestEffect', (settle) => async (caller, ...given) => {
       await settle(caller, ...given);

@@ -33,7 +33,7 @@ it.each([
   },
 );
 
-it('counts the day from the deadline that has approved an action, even if no worker ran then', async () => {
+it("counts an action's expiry from the timeout that approved it, even if no worker was running", async () => {
   configurePayKind(() => PAID);
   const request = aPayment({ approval: { ...approval, onTimeout: 'approve' } });
   await desk.propose(request);

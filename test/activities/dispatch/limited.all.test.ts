@@ -35,7 +35,7 @@ function wait(seconds: number): void {
 
 const waitsFor = ({ status, deferred }: DispatchOutcome): unknown => [status, deferred?.result];
 
-describe('a draft that is limited', () => {
+describe('an action under a rate limit', () => {
   it('waits for the given time and is then executed', async () => {
     const desk = await deskWith({ cooldown: { seconds: 30 } });
     const second = to('/ok');
@@ -54,7 +54,7 @@ describe('a draft that is limited', () => {
     ]);
   });
 
-  it('is judged again: if its standing approval was withdrawn, people are asked', async () => {
+  it('is checked again after the wait, and needs approval if its standing approval was withdrawn', async () => {
     const desk = await deskWith({ cooldown: { seconds: 30 } });
     const { id } = await grantIn(desk.store, aMandate({ maxUses: 5 }, { targets: [{ url: `${receiver.url}/**` }] }));
     const asked = { approval: { approvers: [{ id: 'ana' }] } };
@@ -74,7 +74,7 @@ describe('a draft that is limited', () => {
     expect(await desk.store.standingApprovals.get(id)).toMatchObject({ uses: 1 });
   });
 
-  it('gives up at the end of its life, with nothing consumed', async () => {
+  it('expires if the wait is too long, and uses nothing up', async () => {
     const desk = await deskWith({ hourlyCap: 1 });
     await desk.follow(to('/ok'));
     const request = to('/ok', { ttlSeconds: 30 });
@@ -87,7 +87,7 @@ describe('a draft that is limited', () => {
     expect(await desk.store.claims.get(request.draftId)).toBeUndefined();
   });
 
-  it('waits for the breaker that failures have opened, and the probe that succeeds closes it; each is told once', async () => {
+  it('waits while the circuit breaker is open, and operators get one alert when it opens and one when it closes', async () => {
     const desk = await deskWith({ breaker: { threshold: 2, recoverySeconds: 30 } });
     const [opening, probe] = [to('/answer/400'), to('/ok')];
     await desk.follow(to('/answer/400'));
@@ -101,7 +101,7 @@ describe('a draft that is limited', () => {
     expect(desk.notices(probe.run).map((each) => each.class)).toEqual(['breaker_closed']);
   });
 
-  it('has an unknown outcome count as a failure, once, however often it is looked for', async () => {
+  it("counts as one failure if its outcome is unknown, however often it's looked up", async () => {
     const desk = await deskWith({ breaker: { threshold: 2, recoverySeconds: 30 } });
     const unknown = to('/answer/500');
     await desk.follow(unknown);
@@ -112,7 +112,7 @@ describe('a draft that is limited', () => {
     expect(desk.notices(unknown.run).map((each) => each.class)).toEqual(['effect_unknown']);
   });
 
-  it('waits out the thermal pause with all others, of which operators are told once', async () => {
+  it('waits with all other actions after too many have run, and operators get one alert', async () => {
     const desk = await deskWith({ thermal: { max: 2, windowSeconds: 900, pauseSeconds: 30 } });
     for (const request of [to('/ok'), to('/ok')]) await desk.follow(request);
     const hot = [to('/ok'), to('/ok')];
@@ -138,7 +138,7 @@ describe('a draft that is limited', () => {
     expect(await desk.follow(to('/ok'))).toMatchObject({ status: 'completed' });
   });
 
-  it('is not held up by attempts that lost the race for their claim, which have used up nothing', async () => {
+  it("isn't delayed by attempts that lost the race for a claim, because they use nothing up", async () => {
     const desk = await deskWith({ hourlyCap: 2 });
     const request = to('/ok');
     await desk.propose(request);
@@ -148,7 +148,7 @@ describe('a draft that is limited', () => {
     expect(receiver.count(request.draftId)).toBe(1);
   });
 
-  it('is not held up by the limits of another agent', async () => {
+  it("isn't delayed by another agent's limits", async () => {
     const desk = await deskWith({ perAgent: { cooldown: null, hourlyCap: 1, breaker: null, thermal: null } });
     await desk.follow(to('/ok', { agent: 'busy' }));
 
@@ -156,7 +156,7 @@ describe('a draft that is limited', () => {
     expect(await desk.follow(to('/ok', { agent: 'calm' }))).toMatchObject({ status: 'completed' });
   });
 
-  it('waits for a provider that asks to be left alone, and no other of its kind does', async () => {
+  it('waits if its provider asks for a delay, while actions for other providers continue', async () => {
     const other = await startReceiver();
     cleanups.push(() => other.close());
     const desk = await openDesk({ ...receiver.env, MANDATE_WEBHOOK_URLS: `${receiver.url},${other.url}` });

@@ -54,8 +54,8 @@ async function nothingConsumed({ draftId }: DispatchRequest, id: string): Promis
   expect(await desk.store.standingApprovals.get(id)).toMatchObject({ uses: 0 });
 }
 
-describe('a draft that a mandate covers', () => {
-  it('goes through without a request, and its use is recorded', async () => {
+describe('an action that a standing approval covers', () => {
+  it('runs without a request, and the use is recorded', async () => {
     const { agent, id } = await anAgentWith();
     const request = to('/ok', { agent });
 
@@ -77,7 +77,7 @@ describe('a draft that a mandate covers', () => {
     expect(buildReport(entries).effects).toMatchObject([{ status: 'completed', mandate: id }]);
   });
 
-  it('is put before people where any program could have named the agent', async () => {
+  it("needs approval if any program could have used the agent's name", async () => {
     const { agent, id } = await anAgentWith();
     const request = to('/ok', { agent });
     await tokenFor(desk.store, 'ana');
@@ -91,7 +91,7 @@ describe('a draft that a mandate covers', () => {
     await nothingConsumed(request, id);
   });
 
-  it('does not need it if its policy requires no approval', async () => {
+  it("doesn't use the standing approval if it needs no approval", async () => {
     const { agent, id } = await anAgentWith();
 
     const outcome = await desk.follow(to('/ok', { agent, approval: 'none' }));
@@ -101,7 +101,7 @@ describe('a draft that a mandate covers', () => {
     expect(await desk.store.standingApprovals.get(id)).toMatchObject({ uses: 0 });
   });
 
-  it('has used it when its outcome is unknown, and once', async () => {
+  it('counts as one use if its outcome is unknown', async () => {
     const { agent, id } = await anAgentWith();
 
     expect(await desk.follow(to('/answer/500', { agent }))).toMatchObject({ status: 'needs_reconciliation' });
@@ -109,7 +109,7 @@ describe('a draft that a mandate covers', () => {
     expect(await desk.store.standingApprovals.get(id)).toMatchObject({ uses: 1 });
   });
 
-  it('uses another one if the first was withdrawn while the draft had to wait', async () => {
+  it('uses another standing approval if the first is withdrawn while it waits', async () => {
     const { agent, id } = await anAgentWith({ expiresAt: new Date(Date.now() + 1_800_000).toISOString() });
     const scope = { agents: [agent], targets: [{ url: `${receiver.url}/**` }] };
     const renewed = await grantIn(desk.store, aMandate({}, scope));
@@ -124,7 +124,7 @@ describe('a draft that a mandate covers', () => {
     expect(await desk.store.standingApprovals.get(id)).toMatchObject({ uses: 0 });
   });
 
-  it('keeps its true outcome if the standing approval is withdrawn during the effect', async () => {
+  it('keeps its outcome if the standing approval is withdrawn during the effect', async () => {
     const { agent, id } = await anAgentWith();
     const request = to('/slow/300', { agent });
     const following = desk.follow(request);
@@ -136,13 +136,13 @@ describe('a draft that a mandate covers', () => {
   });
 });
 
-describe('people are asked', () => {
+describe('an action needs approval despite a standing approval', () => {
   it.each<[string, Partial<StandingApproval>, Partial<StandingApprovalScope>, Partial<DispatchRequest>]>([
-    ['when it is over', { expiresAt: new Date(Date.now() - 1).toISOString() }, {}, {}],
-    ['where a kind that cannot be undone is not named', {}, { kinds: ['*'] }, {}],
-    ['for another target', {}, { targets: [{ url: 'https://example.com/**' }] }, {}],
+    ['if the standing approval has expired', { expiresAt: new Date(Date.now() - 1).toISOString() }, {}, {}],
+    ['if its kind is irreversible and only matches a wildcard', {}, { kinds: ['*'] }, {}],
+    ['if it has another target', {}, { targets: [{ url: 'https://example.com/**' }] }, {}],
     ['if its proposer declares a restricted effect', {}, {}, { declared: ['venture_kill'] }],
-    ['for an amount above the most', {}, { maxAmounts: { '/body/amount': '10.00' } }, amountOf(10.01)],
+    ['if its amount is above the maximum', {}, { maxAmounts: { '/body/amount': '10.00' } }, amountOf(10.01)],
   ])('%s', async (_what, overrides, scope, asked) => {
     const { agent, id } = await anAgentWith(overrides, scope);
     const target = { url: `${receiver.url}/ok` };
@@ -153,7 +153,7 @@ describe('people are asked', () => {
     await nothingConsumed(request, id);
   });
 
-  it('for a restricted effect, declared or not, which is refused even after an approval', async () => {
+  it("if it's restricted, and it's still refused after the approval", async () => {
     const { agent, id } = await anAgentWith();
     const request = to('/ok', { agent, declared: ['venture_kill'] });
     await desk.propose(request);
@@ -163,7 +163,7 @@ describe('people are asked', () => {
     await nothingConsumed(request, id);
   });
 
-  it('once it is used up', async () => {
+  it('once the standing approval is used up', async () => {
     const { agent, id } = await anAgentWith({ maxUses: 1 });
     await desk.follow(to('/ok', { agent }));
 
@@ -172,7 +172,7 @@ describe('people are asked', () => {
   });
 
   it.each(['withdrawn', 'expired'] as const)(
-    'when it was %s while its draft had to wait, with nothing consumed, and the draft goes the way that they say',
+    "if that was %s while the action waited, and then runs on the approver's decision",
     async (how) => {
       const expiresAt = new Date(Date.now() + (how === 'expired' ? 30_000 : 3_600_000)).toISOString();
       const { agent, id } = await anAgentWith({ maxUses: 1, expiresAt });
@@ -198,7 +198,7 @@ describe('people are asked', () => {
     },
   );
 
-  it('already during a pause, if it was withdrawn', async () => {
+  it('if that is withdrawn during a pause, without waiting for the resume', async () => {
     const { agent, id } = await anAgentWith();
     const request = to('/ok', { agent });
     await desk.store.pauses.pause({ scope: 'agent', agent }, { ...now(), reason: 'looking' });
@@ -210,7 +210,7 @@ describe('people are asked', () => {
     expect(await desk.outcome(request.draftId)).toMatchObject({ status: 'pending' });
   });
 
-  it('and when they refuse it then, it is rejected', async () => {
+  it('if that no longer covers it, and ends if an approver rejects it', async () => {
     const { agent, id } = await anAgentWith();
     const request = to('/ok', { agent });
     await desk.store.pauses.pause({ scope: 'executors' }, { ...now(), reason: 'looking' });

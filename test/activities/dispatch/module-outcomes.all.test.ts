@@ -47,7 +47,7 @@ describe('an execute that outlasts its timeout', () => {
     expect(await desk.outcome(draftId)).toMatchObject({ status: 'completed' });
   });
 
-  it('can be once it has thrown', async () => {
+  it('can be recorded as did-not-happen once it has thrown', async () => {
     const { draftId, end, attempt } = await startOverdue();
     end(Promise.reject(new Error('socket hang up')));
     await attempt;
@@ -58,7 +58,7 @@ describe('an execute that outlasts its timeout', () => {
   it.each([
     ['the operator confirms that its executor has died', undefined, { workerDied: true }],
     ['another executor has replaced its own', '2999-01-01T00:00:00.000Z', {}],
-  ])('can be if %s', async (_, executorStartedAt, more) => {
+  ])('can be recorded as did-not-happen if %s', async (_, executorStartedAt, more) => {
     const { draftId, end, attempt } = await startOverdue(executorStartedAt);
 
     expect(await desk.reconcile(draftId, { ...DID_NOT, ...more })).toMatchObject({ outcome: 'accepted' });

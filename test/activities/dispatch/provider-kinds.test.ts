@@ -59,7 +59,7 @@ describe('a comment on GitHub', () => {
     expect(await settledBy(request)).toBe('witness');
   });
 
-  it('is not sent to a repository that is not listed, and nothing is consumed', async () => {
+  it("isn't sent to an unlisted repository, and uses nothing up", async () => {
     const request = aComment('Hello.', 'octo/secret');
 
     const outcome = await desk.follow(request);
@@ -94,7 +94,7 @@ describe('a post on Mastodon', () => {
     expect(await settledBy(request)).toBe('witness');
   });
 
-  it('is not sent from an account that the executor does not hold, and nothing is consumed', async () => {
+  it("isn't sent from an account that the executor doesn't have, and uses nothing up", async () => {
     const request = aPost('Hello.', 'somebody');
 
     const outcome = await desk.follow(request);

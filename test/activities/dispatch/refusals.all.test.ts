@@ -71,16 +71,16 @@ async function expectCode({ draftId, run }: DispatchRequest, code: string): Prom
   expect(ended?.body['errorCause']).toEqual({ code });
 }
 
-describe('a draft is refused before people are asked', () => {
+describe('an action is refused before approvers are asked', () => {
   it.each<[string, object, RegExp]>([
     ['when its kind is unknown', { action: { kind: 'rm', target: {}, payload: {} } }, /Unknown kind "rm"/],
     [
-      'when its target does not fit',
+      "when its target doesn't match its kind",
       { action: { kind: 'webhook', target: { url: 'ftp://x' }, payload: { body: 1 } } },
       /target of webhook/,
     ],
     [
-      'if the default would approve an irreversible action',
+      'when onTimeout would approve an irreversible action',
       { approval: { approvers: [{ id: 'ana' }], onTimeout: 'approve' } },
       /irreversible/,
     ],
@@ -98,23 +98,26 @@ describe('a draft is refused before people are asked', () => {
   });
 });
 
-describe('a draft without a decision', () => {
+describe('an action without a decision', () => {
   const asked = (settings: object, overrides: Partial<DispatchRequest> = {}): DispatchRequest =>
     toReceiver({ approval: { approvers: [{ id: 'ana' }], ...settings }, ...overrides });
 
-  it.each(['reject', 'cancelRun'] as const)('does nothing at its deadline: expired(%s)', async (onTimeout) => {
-    const request = asked({ timeoutSeconds: 60, onTimeout });
-    await desk.propose(request);
-    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 60_000 });
+  it.each(['reject', 'cancelRun'] as const)(
+    'expires at its deadline without running if onTimeout is %s',
+    async (onTimeout) => {
+      const request = asked({ timeoutSeconds: 60, onTimeout });
+      await desk.propose(request);
+      vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 60_000 });
 
-    expect(await desk.goOn(request.draftId)).toMatchObject({ status: 'expired', default: onTimeout });
-    await expectNothingConsumed(request);
-  });
+      expect(await desk.goOn(request.draftId)).toMatchObject({ status: 'expired', default: onTimeout });
+      await expectNothingConsumed(request);
+    },
+  );
 
   it.each([
     ['suspended', { timeoutSeconds: 30, onTimeout: 'suspend' }],
     ['open for a day', {}],
-  ])('is withdrawn when its life is over, its request being %s', async (_how, settings) => {
+  ])('expires after its ttlSeconds, which cancels a request that is %s', async (_how, settings) => {
     const request = asked(settings, { ttlSeconds: 60 });
     await desk.propose(request);
     for (const seconds of [31, 30]) {
@@ -128,7 +131,7 @@ describe('a draft without a decision', () => {
   });
 });
 
-it('an executor without credentials refuses before anything is consumed', async () => {
+it('an executor without credentials refuses an action before anything is used up', async () => {
   const request = toReceiver();
   await desk.propose(request);
 
@@ -139,8 +142,8 @@ it('an executor without credentials refuses before anything is consumed', async 
   await expectNothingConsumed(request);
 });
 
-describe('an approved draft is refused, with nothing consumed,', () => {
-  it('when its target is closed to the tier of its agent by now', async () => {
+describe('an approved action is refused, and uses nothing up,', () => {
+  it("when its agent's tier no longer permits its target", async () => {
     const request = toReceiver();
     await desk.propose(request);
     const tierRules = TierRules.parse({ environments: { production: [{ url: `${receiver.url}/**` }] } });
@@ -154,7 +157,7 @@ describe('an approved draft is refused, with nothing consumed,', () => {
     await expectRecorded(request, outcome);
   });
 
-  it('when its time is over, though it was approved in time', async () => {
+  it('when it has expired since the approval', async () => {
     const request = toReceiver({ ttlSeconds: 60 });
     await desk.propose(request);
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 60_000 });
@@ -202,7 +205,7 @@ describe('an approved draft is refused, with nothing consumed,', () => {
     await expectNothingConsumed(request);
   });
 
-  it('when people have rejected the same action in its run since', async () => {
+  it('when an approver has since rejected the same action in its run', async () => {
     const request = toReceiver();
     const twin = aDispatch('', { action: request.action, run: request.run });
     for (const each of [request, twin]) await desk.propose(each);
@@ -227,7 +230,7 @@ describe('an approved draft is refused, with nothing consumed,', () => {
     await expectNothingConsumed(request);
   });
 
-  it('when its agent was revoked, also where its mandate would not cover it any more', async () => {
+  it('when its agent was revoked, even if its standing approval no longer covers it either', async () => {
     const { id } = await grantIn(desk.store, aMandate({}, { targets: [{ url: `${receiver.url}/**` }] }));
     const covered = toReceiver({ approval: { approvers: [{ id: 'ana' }] } });
     const plain = toReceiver();
@@ -246,8 +249,8 @@ describe('an approved draft is refused, with nothing consumed,', () => {
   });
 });
 
-describe('an approved draft waits', () => {
-  it('while the executor is paused, recorded once, and continues after the resume', async () => {
+describe('an approved action waits', () => {
+  it('while the executors are paused, records that once, and continues after the resume', async () => {
     const request = toReceiver();
     await pause();
     const outcome = await desk.follow(request);
@@ -265,7 +268,7 @@ describe('an approved draft waits', () => {
     expect((await desk.recorded(request.run)).filter((type) => type === 'draft.deferred')).toHaveLength(1);
   });
 
-  it('when the pause comes between its judgement and its claim', async () => {
+  it('if a pause begins between its checks and its claim', async () => {
     const request = toReceiver();
     await desk.propose(request);
     const { store } = desk;
@@ -282,7 +285,7 @@ describe('an approved draft waits', () => {
     await expectNothingConsumed(request);
   });
 
-  it('while what its run has proposed is overdue, and for nothing else that names the run', async () => {
+  it('while a request that its run proposed is overdue, but not for other requests that name the run', async () => {
     const suspends: Partial<DispatchRequest> = {
       approval: { approvers: [{ id: 'ana' }], timeoutSeconds: 60, onTimeout: 'suspend' },
       ttlSeconds: 3_600,
@@ -306,7 +309,7 @@ describe('an approved draft waits', () => {
     expect(await desk.outcome(held.draftId)).toMatchObject({ status: 'completed' });
   });
 
-  it('no longer than it lives, and says why it waited', async () => {
+  it('until it expires, and its error says why it waited', async () => {
     const request = toReceiver({ ttlSeconds: 60 });
     await pause();
     await desk.follow(request);
@@ -320,7 +323,7 @@ describe('an approved draft waits', () => {
     await expectRecorded(request, outcome);
   });
 
-  it('and can be cancelled meanwhile', async () => {
+  it('and can be cancelled while it does', async () => {
     const request = toReceiver();
     await pause();
     await desk.follow(request);

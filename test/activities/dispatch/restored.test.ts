@@ -18,7 +18,7 @@ afterEach(async () => {
   await receiver.close();
 });
 
-it('stores claim and outcome again if the database is restored during the effect', async () => {
+it('stores the claim and the outcome again if the database is restored during the effect', async () => {
   const request = aDispatch(`${receiver.url}/hold`, { approval: 'none', timeoutSeconds: 600 });
   await desk.propose(request);
   const backup = backUp(desk.file);

@@ -111,7 +111,7 @@ describe('a retry is prevented by', () => {
     expect(await failWithoutRetry({ shuttingDown: shutdown.signal })).toContain('the executor was shutting down');
   });
 
-  it('a suspension of the executor just before it', async () => {
+  it('a suspension of the executor just before the retry', async () => {
     expect(await failWithoutRetry(whenLoggingRetry(() => skipSeconds(11)))).toContain('the executor was suspended');
   });
 
@@ -152,12 +152,12 @@ describe('a retry is prevented by', () => {
     expect(await failWithoutRetry()).toContain('the database was restored');
   });
 
-  it('an outcome that was marked as unknown, which the failure then resolves', async () => {
+  it("an outcome that was marked as unknown, which the attempt's failure then resolves", async () => {
     afterFirstAttempt = () => desk.lookUp(request.draftId);
     expect(await failWithoutRetry()).toContain('the action was no longer recorded as running');
   });
 
-  it("an operator's reconciliation, which stands", async () => {
+  it("an operator's reconciliation, which isn't overwritten", async () => {
     afterFirstAttempt = async () => {
       await desk.lookUp(request.draftId);
       await desk.reconcile(request.draftId, { by: 'olga', outcome: 'did_not_happen' });

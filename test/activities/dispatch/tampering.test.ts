@@ -30,8 +30,8 @@ function change(statement: string, ...values: string[]): void {
   }
 }
 
-describe('a row that was changed in the database', () => {
-  it('executes no unapproved action if it is the action of a request', async () => {
+describe('tampering with the database', () => {
+  it("can't make the executor run an action that differs from the approved one", async () => {
     const request = aDispatch(`${receiver.url}/ok`);
     await desk.propose(request);
     await desk.tell(request.draftId, 'approve', 'ana');
@@ -43,7 +43,7 @@ describe('a row that was changed in the database', () => {
     expect(receiver.count(request.draftId)).toBe(0);
   });
 
-  it('does not mislead the look-up if it is the claim of an unknown outcome', async () => {
+  it("can't redirect the lookup of an unknown outcome by changing its claim", async () => {
     const request = aDispatch(`${receiver.url}/answer/500`, { approval: 'none' });
     await desk.follow(request);
 
@@ -54,7 +54,7 @@ describe('a row that was changed in the database', () => {
     expect(await desk.outcome(request.draftId)).toMatchObject({ status: 'needs_reconciliation' });
   });
 
-  it('is found when it is an entry of the ledger', async () => {
+  it('is detected in a ledger entry', async () => {
     const request = aDispatch(`${receiver.url}/ok`, { approval: 'none' });
     await desk.follow(request);
     const [settled] = await desk.store.ledger.listEntries({ run: request.run, type: 'effect.settled' });
@@ -71,7 +71,7 @@ describe('a row that was changed in the database', () => {
     expect(broken).toMatchObject({ ok: false, broken: { entryId } });
   });
 
-  it('publishes nothing if it is an output with a changed digest', async () => {
+  it("can't publish an output whose digest was changed", async () => {
     const run = `run-${randomBytes(6).toString('hex')}`;
     const [good = '', evil = ''] = await Promise.all(['good', 'evil'].map(keep));
     const time = new Date().toISOString();

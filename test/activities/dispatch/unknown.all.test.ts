@@ -33,7 +33,7 @@ const effectsOf = async ({ run }: DispatchRequest): Promise<string[]> =>
   (await desk.recorded(run)).filter((type) => type.startsWith('effect.'));
 
 describe('an unknown outcome', () => {
-  it('cannot be settled while the outcome is known, or by an invalid settlement', async () => {
+  it("can't be reconciled once the outcome is known, or by an invalid message", async () => {
     const waiting = aDispatch(`${receiver.url}/answer/500`);
     await desk.propose(waiting);
     const unknown = await anUnknown();
@@ -45,7 +45,7 @@ describe('an unknown outcome', () => {
     expect(maybe).toMatchObject({ outcome: 'Invalid', message: expect.stringMatching(/^outcome: /) });
   });
 
-  it('is told once, however often it is looked for, and stays open', async () => {
+  it("causes one alert however often it's looked up, and stays open", async () => {
     const request = await anUnknown();
 
     const waits: (number | undefined)[] = [];
@@ -73,7 +73,7 @@ describe('an unknown outcome', () => {
     expect(await desk.outcome(draftId)).toMatchObject({ error });
   });
 
-  it('has its cause even if no executor is left to look it up', async () => {
+  it('records its cause even if no executor is left to look it up', async () => {
     const request = aDispatch(`${receiver.url}/answer/500`, { approval: 'none' });
     await desk.propose(request);
     await expect(desk.carryOut(request.draftId)).rejects.toMatchObject({ type: 'OutcomeUnknown' });
@@ -97,7 +97,7 @@ describe('an unknown outcome', () => {
     expect(next).toEqual(first.next);
   });
 
-  it('is only settled with a proof if the namespace is not trusted', async () => {
+  it("can only be reconciled with a proof if the namespace isn't trusted", async () => {
     const request = await anUnknown();
     const { draftId } = request;
     const token = await tokenFor(desk.store, 'ada');
@@ -116,7 +116,7 @@ describe('an unknown outcome', () => {
     });
   });
 
-  it('is not settled by a proven message from before it was unknown', async () => {
+  it("isn't reconciled by a proven message that was sent before it became unknown", async () => {
     const request = aDispatch(`${receiver.url}/answer/500`, { approval: 'none' });
     const { draftId } = request;
     await desk.propose(request);
@@ -129,7 +129,7 @@ describe('an unknown outcome', () => {
     expect(await desk.outcome(draftId)).toMatchObject({ status: 'needs_reconciliation' });
   });
 
-  it('gives a repeated call its first answer', async () => {
+  it('gives the same answer when a reconciliation is repeated', async () => {
     const request = await anUnknown();
 
     const answers = [
@@ -152,7 +152,7 @@ describe('an unknown outcome', () => {
         ),
       },
     ],
-  ])('is settled by a person: $outcome', async (word, status, more) => {
+  ])('can be reconciled by a person: $outcome', async (word, status, more) => {
     const request = await anUnknown();
     // A cancellation changes nothing, since the effect has started.
     await desk.tell(request.draftId, 'cancel');
@@ -163,7 +163,7 @@ describe('an unknown outcome', () => {
     expect(receiver.count(request.draftId)).toBe(1);
   });
 
-  it('is settled once, of two people at the same time', async () => {
+  it('is reconciled only once if two people try at the same time', async () => {
     const request = await anUnknown();
 
     const answers = await Promise.all([HAPPENED, DID_NOT].map((word) => desk.reconcile(request.draftId, word)));
@@ -174,7 +174,7 @@ describe('an unknown outcome', () => {
     expect((await effectsOf(request)).filter((type) => type === 'effect.reconciled')).toHaveLength(1);
   });
 
-  it('is settled by a person although a look for it is under way, whose end changes nothing', async () => {
+  it('can be reconciled during a lookup, whose result then changes nothing', async () => {
     const request = await anUnknown();
     const { claims } = desk.store;
     const get: typeof claims.get = async (id) => {
@@ -191,7 +191,7 @@ describe('an unknown outcome', () => {
     expect((await desk.outcome(request.draftId)).error).toBeUndefined();
   });
 
-  it('that the attempt itself tells late is settled by that', async () => {
+  it('is resolved when the attempt reports its outcome late', async () => {
     const request = aDispatch(`${receiver.url}/slow/600`, { approval: 'none' });
     await desk.propose(request);
     const attempt = desk.carryOut(request.draftId);
@@ -205,7 +205,7 @@ describe('an unknown outcome', () => {
     expect(await effectsOf(request)).toEqual(['effect.claimed', 'effect.unknown', 'effect.settled']);
   });
 
-  it('keeps the settlement of a person, and records what really happened beside it', async () => {
+  it("keeps a person's reconciliation, and records the attempt's late outcome beside it", async () => {
     const request = aDispatch(`${receiver.url}/slow/600`, { approval: 'none' });
     await desk.propose(request);
     const attempt = desk.carryOut(request.draftId);
@@ -231,7 +231,7 @@ describe('an unknown outcome', () => {
     ['digest', 'tampered'],
     ['kind', ''],
   ])(
-    'can be settled by a person though the %s of its claim was made %j, and no witness is led astray',
+    "can be reconciled by a person if the %s of its claim was changed to %j, which doesn't mislead the lookup",
     async (column, value) => {
       const request = await anUnknown();
       const database = new Sqlite(desk.file, { timeout: 5_000 });
