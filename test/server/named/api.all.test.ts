@@ -133,6 +133,14 @@ describe('a start by name', () => {
     expect((await post({ runId }, path)).status).toBe(200);
   });
 
+  it('gets an ID from a client that is connected to Temporal', async () => {
+    const client = createMandate(desk.mandate.client, { token: desk.tokens.sam });
+
+    const { runId } = await client.start({ pipeline: 'erasure', inputs, requester: 'sam' });
+
+    expect(runId).toMatch(/^erasure-/);
+  });
+
   it('gets an ID from the client, which also lists the pipelines without their stages', async () => {
     const { runId } = await desk.as('sam').start({ pipeline: 'erasure', inputs, requester: 'sam' });
     const { body } = await desk.send(desk.proof('sam'), '/pipelines');
