@@ -13,7 +13,7 @@ import { LAX_RULES, openMandate, type Mandate } from './support/open-mandate.ts'
 import { startReceiver } from './support/receiver.ts';
 import { PATHS } from './support/recorded/index.ts';
 import type { Recorded } from './support/recorded/path.ts';
-import { AGENT_FILES, AGENT_SERVERS, AGENT_WORKFLOWS } from './support/recorded/workflow-agents.ts';
+import { AGENT_FILES, AGENT_PIPELINES, AGENT_SERVERS, AGENT_WORKFLOWS } from './support/recorded/workflow-agents.ts';
 
 const HISTORIES = path.join(import.meta.dirname, 'histories');
 // Low enough that one path continues in a new history, and high enough that no other does.
@@ -35,7 +35,12 @@ const receiver = await startReceiver();
 const config = path.join(folder, 'config.json');
 await writeFile(
   config,
-  JSON.stringify({ approvals: { rules: LAX_RULES }, workflows: AGENT_WORKFLOWS, mcp: AGENT_SERVERS }),
+  JSON.stringify({
+    approvals: { rules: LAX_RULES },
+    workflows: AGENT_WORKFLOWS,
+    mcp: AGENT_SERVERS,
+    pipelines: AGENT_PIPELINES,
+  }),
 );
 for (const [name, text] of Object.entries(AGENT_FILES)) await writeFile(path.join(folder, name), text);
 const env = {

@@ -1,13 +1,20 @@
 import { fileURLToPath } from 'node:url';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { createMandate } from '../../../src/client.ts';
-import { actionWorkflowId, agentWorkflowId, executorTaskQueue, turnWorkflowId } from '../../../src/contract/ids.ts';
+import {
+  actionWorkflowId,
+  agentWorkflowId,
+  executorTaskQueue,
+  runWorkflowId,
+  turnWorkflowId,
+} from '../../../src/contract/ids.ts';
 import { createWorkers } from '../../../src/worker/create-workers.ts';
 import { describeHost } from '../../../src/worker/host.ts';
 import { CRM_COMMAND, CRM_SETTINGS, pinCrm } from '../../integrations/mcp/runs/crm.ts';
 import { castVote } from '../cast-vote.ts';
 import type { Mandate } from '../open-mandate.ts';
 import { anAgentStage, aRunRequest } from '../pipelines.ts';
+import { tokenFor } from '../tokens.ts';
 import { until } from '../until.ts';
 import type { Path, Recorded } from './path.ts';
 
@@ -16,12 +23,21 @@ const items = ['first', 'second', 'third', 'fourth', 'planned', 'listed', 'withd
 const ANA = { approvers: [{ id: 'ana' }] };
 
 export const AGENTS_PATH = fileURLToPath(new URL('fixtures/agents.ts', import.meta.url));
-export const AGENT_WORKFLOWS = ['callEverything', 'closeItem', 'planItems', 'withdraw', 'readTwice', 'callOften'].map(
-  (name) => ({
-    name,
-    taskQueue,
-  }),
-);
+export const AGENT_WORKFLOWS = [
+  'callEverything',
+  'closeItem',
+  'planItems',
+  'withdraw',
+  'readTwice',
+  'callOften',
+  'askFirst',
+  'keepChanged',
+].map((name) => ({
+  name,
+  taskQueue,
+}));
+
+export const AGENT_PIPELINES = [{ name: 'closing', file: 'closing.json', starters: [{ id: 'sam' }] }];
 
 export const AGENT_SERVERS = {
   bank: {
@@ -30,13 +46,24 @@ export const AGENT_SERVERS = {
   },
   crm: { command: CRM_COMMAND, ...CRM_SETTINGS },
 };
-/** The files beside the configuration that {@link AGENT_SERVERS} need. */
+/** The files beside the configuration that {@link AGENT_SERVERS} and {@link AGENT_PIPELINES} need. */
 export const AGENT_FILES = {
   'mandate.mcp.json': JSON.stringify({
     'bank/balance': { inputSchema: { type: 'object' } },
     ...JSON.parse(pinCrm('crm')),
   }),
   'mandate.rules.yaml': 'version: 2\nextends: built-in\nallow: [{ tool: crm/* }]\n',
+  'closing.json': JSON.stringify({
+    name: 'closing',
+    stages: [
+      anAgentStage([], {
+        agent: { id: 'closer', workflow: 'planItems', objective: 'Close the items.' },
+        plan: { agent: true, exact: true, approval: ANA },
+        actions: [{ kind: 'ledger_done', approval: ANA }],
+      }),
+    ],
+    items: ['listed'],
+  }),
 };
 
 export const WORKFLOW_AGENTS: Record<string, Path> = {
@@ -117,6 +144,34 @@ export const WORKFLOW_AGENTS: Record<string, Path> = {
     const executions = proposals.map(({ draftId }) => ({ workflowId: actionWorkflowId(draftId) }));
     const reads = await Promise.all(proposals.map((_, index) => run.findEvent(1, 2 * index)));
     return [await findHandover(mandate, executions), await findHandover(mandate, reads)];
+  }),
+  'workflow-agent-question': withWorker(async ({ mandate }) => {
+    const run = await start(
+      mandate,
+      'askFirst',
+      { plan: { agent: true, exact: true, replan: true, approval: ANA } },
+      120,
+    );
+    const requestId = await run.waitForRequest();
+    await castVote(createMandate(mandate.client), requestId, { by: 'ana', verdict: 'approve', reason: 'None of them' });
+    await run.agent.result();
+    return [{ workflowId: run.agent.workflowId }, await run.findEvent(1, 0)];
+  }),
+  'workflow-agent-recheck': withWorker(async ({ mandate }) => {
+    const plan = { agent: true, exact: true, replan: true, recheck: true, approval: ANA } as const;
+    const run = await start(mandate, 'keepChanged', { plan, reads: ['bank'] }, 120);
+    await run.approve();
+    await run.agent.result();
+    return [{ workflowId: run.agent.workflowId }, await run.findEvent(2, 0)];
+  }),
+  'workflow-agent-started-by-name': withWorker(async ({ mandate }) => {
+    const library = createMandate(mandate.client);
+    await tokenFor(mandate.store, 'sam');
+    const { runId } = await library.start({ pipeline: 'closing', requester: 'sam' });
+    const requestId = await until('a request', async () => (await library.inbox({ run: runId }))[0]?.requestId);
+    await castVote(library, requestId, { by: 'ana', verdict: 'approve' });
+    await library.result(runId);
+    return [{ workflowId: runWorkflowId(runId) }];
   }),
 };
 
