@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { built } from '../cli/support/built.ts';
 import { installRealServers } from '../integrations/mcp/support/real-servers.ts';
 import { listProcessesIn } from '../support/processes.ts';
+import { selectRepetitions } from '../support/repetitions.ts';
 import { until } from '../support/until.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -52,24 +53,27 @@ it('passes its type check and its tests', async () => {
   expect(await npm('test')).toMatchObject({ all: expect.stringContaining('5 passed (5)'), exitCode: 0 });
 });
 
-it("compiles the template of 0.8.0, and replays its runs on that template's code and the current library", async () => {
-  const released = join(project, 'released');
-  mkdirSync(released);
-  onTestFinished(() => rmSync(released, { recursive: true }));
-  await extract({ file: join(ROOT, 'test', 'releases', 'template-mcp-0.8.0.tar.gz'), cwd: released });
-  const program = `import { replayHistories } from 'mandate/testing';
+it.each(selectRepetitions(['0.8.0', '0.9.0']))(
+  "compiles the template of %s, and replays its runs on that template's code and the current library",
+  async (version) => {
+    const released = join(project, 'released');
+    mkdirSync(released);
+    onTestFinished(() => rmSync(released, { recursive: true }));
+    await extract({ file: join(ROOT, 'test', 'releases', `template-mcp-${version}.tar.gz`), cwd: released });
+    const program = `import { replayHistories } from 'mandate/testing';
     const workflowsPath = 'released/src/workflows.ts';
     console.log((await replayHistories('released/test/histories', { workflowsPath })).length);`;
 
-  const compiled = await npm('exec', '--call', 'tsc -p released');
-  const replayed = await execa(process.execPath, ['--input-type=module', '--eval', program], {
-    cwd: project,
-    env: { NO_COLOR: '1' },
-  });
+    const compiled = await npm('exec', '--call', 'tsc -p released');
+    const replayed = await execa(process.execPath, ['--input-type=module', '--eval', program], {
+      cwd: project,
+      env: { NO_COLOR: '1' },
+    });
 
-  expect(compiled).toMatchObject({ all: '', exitCode: 0 });
-  expect(replayed.stdout).toBe('3');
-});
+    expect(compiled).toMatchObject({ all: '', exitCode: 0 });
+    expect(replayed.stdout).toBe('3');
+  },
+);
 
 it('files the invoices in two plans, and leaves no process behind', async () => {
   const child = npm('start');

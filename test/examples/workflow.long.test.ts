@@ -125,7 +125,7 @@ it('passes its type check and its tests', async () => {
   expect(await npm('test')).toMatchObject({ all: expect.stringContaining('4 passed (4)'), exitCode: 0 });
 });
 
-it.each(selectRepetitions(['0.6.0', '0.7.0', '0.8.0']))(
+it.each(selectRepetitions(['0.6.0', '0.7.0', '0.8.0', '0.9.0']))(
   "compiles the template of %s, and a program that reads a loaded pipeline's approvers",
   async (version) => {
     const released = await extractReleased(version);
@@ -143,6 +143,7 @@ it.each(
   selectRepetitions([
     { version: '0.7.0', turns: 2 },
     { version: '0.8.0', turns: 3 },
+    { version: '0.9.0', turns: 3 },
   ]),
 )(
   "replays the runs of the template of $version, on that template's code and the current library",

@@ -85,7 +85,7 @@ it('gives the hooks of version 0.3.0 the new judge with the first command, and l
   expect([home.read('home/.claude/settings.json'), home.read('data/judge/start.json')]).toEqual([undefined, undefined]);
 });
 
-it.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'])(
+it.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'])(
   'is found by a hook of %s right after an upgrade',
   async (version) => {
     const home = new HookHome('.claude');

@@ -21,9 +21,9 @@ describeOnSqlite('the runs of version 0.9.0', (fresh) => {
     const { resume, desk, deps, client, asActivity, readDeps, listCalls } = await openRecordedBank(fresh, '11-runs');
     const { store } = desk;
     const run = await resume(runId);
-    const { repeatReads } = createRecheckActivities(readDeps);
+    const executor = createRecheckActivities(readDeps);
     const repeat = (_name: string, { args }: { args: Parameters<RecheckActivities['repeatReads']> }) =>
-      asActivity(() => repeatReads(...args));
+      asActivity(() => executor.repeatReads(...args));
     vi.spyOn(client.activity, 'start').mockImplementation(repeat as never);
 
     /** Runs what has been approved, and begins the agent's next turn. */
