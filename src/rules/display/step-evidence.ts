@@ -28,10 +28,10 @@ interface Rewrite {
 }
 
 /** What the agent read about a step's subject. A server wrote all of it. */
-export type Evidence = Pick<RelatedRead, 'index' | 'source'> & (Quotation | Rewrite);
+export type StepEvidence = Pick<RelatedRead, 'index' | 'source'> & (Quotation | Rewrite);
 
 /** `reads` must be those that the viewer may see. `index` is a read's position among them. */
-export function listEvidence(actions: readonly Action[], reads: readonly ShownRead[]): Evidence[][] {
+export function listEvidence(actions: readonly Action[], reads: readonly ShownRead[]): StepEvidence[][] {
   const related = relateReads(actions, reads);
   return actions.map(({ payload }, at) =>
     (related[at] ?? []).map(({ subject, ...read }, position) => ({
