@@ -75,6 +75,8 @@ it("does not run an allowed call outside the agent's trust tier", async () => {
 
   expect(answer).toMatchObject({ message: expect.stringContaining('trust tier T1') });
   expect(await isClaimed(answer.id)).toBe(false);
+  const stored = await world.mandate.store.requests.get(answer.id ?? '');
+  expect(stored?.state.draft?.errorCause).toEqual({ code: 'out_of_scope' });
   expect(await world.call(aCall('ping'))).toMatchObject({ status: 'run' });
 });
 

@@ -19,6 +19,15 @@ it.each([UNSTARTED, 'connect ETIMEDOUT 192.0.2.1:443'])('summarizes and folds "%
   expect(explainStoredError(error)).toEqual({ reason: expect.stringMatching(/^[\w' ]+$/), detail: error });
 });
 
+it("names the reason for an action outside its agent's scope, and folds the stored error", () => {
+  const error = "The target is outside the stage's scope.";
+
+  expect(explainStoredError(error, { code: 'out_of_scope' })).toEqual({
+    reason: "it's outside what the agent is permitted to do",
+    detail: error,
+  });
+});
+
 it('leaves the ID out of an earlier rejection', () => {
   const { reason } = explainStoredError(`Rejected by ana: ${citeRejection('too much', 'Sa2zp')}`);
 
