@@ -130,6 +130,16 @@ describe('a rules file', () => {
     expect(all).toMatch(warning);
   });
 
+  it.each([
+    ['get_account', false],
+    ['balance', true],
+  ])('with a fact from %s, is told by rules to list that tool under read: %s', async (fetched, isWarned) => {
+    write('mandate.rules.yaml', withFact(fetched));
+    const { all } = await run('rules').finally(() => write('mandate.rules.yaml', RULES));
+
+    expect(all.includes(`add ${fetched} to that list`)).toBe(isWarned);
+  });
+
   it('gets a warning from check about a misspelled tool', async () => {
     write('pipeline.yaml', '{ name: pay, workflow: oncall, objective: Pay., actions: [bank/pay], approvers: [ana] }');
     write('mandate.rules.yaml', `${RULES}deny: [{ tool: bank/pai }, { tool: send_email }]`);
