@@ -77,10 +77,11 @@ async function expectNothingLeft(): Promise<void> {
   expect(listFiles()).toEqual([]);
 }
 
-/** Returns the README's transcript as a pattern, in which `…` stands for the rest of a value. */
+/** Returns the README's transcript as a pattern, in which `…` stands for a value or, alone on a line, for lines. */
 function readTranscript(): RegExp {
   const [, transcript = 'missing'] = /^```text\n(.*?)^```/ms.exec(readFileSync(join(ROOT, 'README.md'), 'utf8')) ?? [];
-  return new RegExp(transcript.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&').replaceAll('…', '\\S+'));
+  const escaped = transcript.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+  return new RegExp(escaped.replaceAll(/^…\n/gm, '(?:.*\n)+').replaceAll('…', '\\S+'));
 }
 
 async function openBrowser(): Promise<Page> {

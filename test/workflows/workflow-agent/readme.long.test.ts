@@ -14,7 +14,7 @@ import { until } from '../../support/until.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const [CLIENT = '', AGENT = '', REVOKE = ''] = listCodeBlocks('README.md', 'ts');
-const [RULES = ''] = listCodeBlocks('README.md', 'yaml');
+const [, RULES = ''] = listCodeBlocks('README.md', 'yaml');
 const KINDS = ['transfer_files', 'revoke_access', 'delete_mailbox'];
 
 /** What the README leaves to its reader. */
