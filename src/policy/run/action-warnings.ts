@@ -26,6 +26,7 @@ const ENDINGS: Partial<Record<ProposedAction['status'] | NonNullable<ProposedAct
 // tell a correction with another target from an unrelated step.
 const REPLANNED: Ending = ['action_not_run', 'failed without an effect, and the job continued with another plan'];
 const ALLOWED_DROPPED: Ending = ['action_not_run', `was allowed by the rules, but ${LEFT_OVER}`];
+const DENIED: Ending = ['action_not_run', "was denied by the rules, so it didn't run"];
 const UNFINISHED: Ending = ['action_unfinished', 'had no known outcome when the stage ended'];
 
 /** Warns of a finished stage's actions that didn't run, or ran again. `all` has the actions of the whole run. */
@@ -62,7 +63,8 @@ export function listActionWarnings(
     // A retry doesn't make this harmless, because both may have run.
     if (status !== 'refused' && status !== 'dropped' && !isFinalStatus(status)) return UNFINISHED;
     if (action.isUnticked === true && ['refused', 'dropped', 'rejected'].includes(status)) return undefined;
-    const usual = status === 'dropped' && action.allowedBy ? ALLOWED_DROPPED : ENDINGS[flaw ?? status];
+    const byStatus = action.isDenied === true && flaw === undefined ? DENIED : ENDINGS[flaw ?? status];
+    const usual = status === 'dropped' && action.allowedBy ? ALLOWED_DROPPED : byStatus;
     const ending = own.some((other) => mayReplace(other, action)) ? REPLANNED : usual;
     if (plannedRuns !== undefined && plannedRuns.length < timesPlanned) {
       const others = completed.filter((other) => !plannedRuns.includes(other));

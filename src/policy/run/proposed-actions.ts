@@ -28,6 +28,8 @@ export interface ProposedAction extends Attempt {
   readonly isUnticked?: boolean;
   /** Set if its plan passed over it, because an identical action had run. */
   readonly isAlreadyDone?: boolean;
+  /** Set if the rules ended it. Its status is then the same as after a rejection. */
+  readonly isDenied?: true;
   /** The identical action that ran or may have run before its stage was restarted. */
   readonly repeats?: string | undefined;
 }
@@ -83,6 +85,7 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
       repeats: digests?.at(-1) === digests?.[0] ? asText(body['repeats']) : undefined,
       ...(action && describeParts(action)),
       ...(effects.get(actionId)?.errorCause?.code === 'already_done' && { isAlreadyDone: true }),
+      ...(effects.get(actionId)?.errorCause?.code === 'denied' && { isDenied: true }),
     };
   };
 

@@ -66,6 +66,19 @@ async function startStage(kind: object = {}, failures: readonly number[] = []) {
 }
 
 describe('a denied payment', () => {
+  it("isn't called rejected if a fact denies it after the approval", async () => {
+    const { plan, bank, desk } = await openPaymentRuns();
+    const run = await plan([invoice(50)]);
+    await run.vote('lea');
+    bank.vendor.isBlocked = true;
+    await run.apply();
+
+    const { current } = await readRunActions(run.runId, desk.store);
+    expect(listActionWarnings((await run.readAgent()).spec.stage, current, current)).toMatchObject([
+      { code: 'action_not_run', text: expect.stringContaining('was denied by the rules') },
+    ]);
+  });
+
   it.each([
     ['another invoice of that vendor', pay('B', 90), ['Pay invoice A']],
     ['the same invoice', pay('A', 90), []],
