@@ -1,5 +1,6 @@
 import { diffArrays } from 'diff';
 import { countText } from '../../policy/review/phrases.ts';
+import { isRedacted } from '../../values/secrets.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { isLongValue, ValueText } from './long-text.tsx';
@@ -42,6 +43,7 @@ function ValueOrEmpty({ text }: { text: string }): Html {
 /** Compares a file by its lines, and a paragraph by its words. Returns undefined if they differ too much. */
 export function markDifferences({ was, willBe }: TextChange): Html[] | undefined {
   const trim = (text: string): string => text.replace(/\n$/, '');
+  if (trim(was) === trim(willBe) && isRedacted(was)) return [<small>None, unless a hidden secret differs.</small>];
   if (trim(was) === trim(willBe)) return [<small>{was === willBe ? 'None.' : 'Only the final line break.'}</small>];
   return was.trim().includes('\n') ? markItems(trim(was), trim(willBe)) : markPassages(was, willBe);
 }
