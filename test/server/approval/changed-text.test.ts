@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { markDifferences } from '../../../src/server/approval/changed-text.tsx';
 
-const compare = (was: string, willBe: string) => markDifferences({ was, willBe })?.join('');
+const compare = (was: string, willBe: string) => (markDifferences({ was, willBe }) as string[]).join('');
 
 it('marks only the lines of a file that differ', () => {
   const marked = compare('port: 80\nverify: true\nretries: 3\n', 'port: 80\nretries: 3\n');
