@@ -183,7 +183,7 @@ export const PastToolCall = z.object({
   isWatched: z.boolean(),
   /** Set for an action of a run. Its `tool` is the kind, and its `agent` selects neither rules nor budgets. */
   isAction: z.boolean().optional(),
-  /** Set for a watched call that would not have run, because a duplicate one had. */
+  /** Set for a watched call that would not have run, because it duplicates one that had. */
   isRepeat: z.boolean().optional(),
   /** Missing if people were not asked or have not answered yet, and from a server of 0.3.0. */
   answer: PastAnswer.optional(),

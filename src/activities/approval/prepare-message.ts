@@ -22,9 +22,9 @@ import { findAskingAgent } from './sent-back-actions.ts';
 import { verifyOneDecision } from './verify-decision.ts';
 import { omitNullFields } from '../../values/omit-null-fields.ts';
 
-/** A message with everything that judging it needs, so that the transaction makes no further calls. */
 const LostAttempt = z.object({ error: z.string(), errorCause: ErrorCause });
 
+/** A message with everything that judging it needs, so that the transaction makes no further calls. */
 export type PreparedMessage =
   | {
       readonly kind: 'decision';

@@ -4,9 +4,9 @@ import { summarizeResult } from '../review/result-line.ts';
 
 /** Returns an action's result for a terminal or a message: its line, and then its link. It's empty if there is neither. */
 export function describeReceipt(receipt: JsonObject = {}): string {
-  const address = findReceiptAddress(receipt);
   const { line, link } = summarizeResult(receipt);
-  if (link === undefined && address !== undefined) return `at ${address}`;
+  const url = asText(receipt['url']);
+  if (link === undefined && url !== undefined) return `at ${url}`;
   return [line, link && `at ${link}`].filter(Boolean).join('; ');
 }
 

@@ -174,9 +174,7 @@ function markRepeated<Shown extends Step>(step: Shown, repeated: ReadonlySet<Det
   const reasons = notes
     .filter((note) => note.about === 'why' && !repeated.has(note) && !isPointedOut)
     .map(({ text }) => (text.length > MAX_FLAG ? 'Flagged by the rules' : text.replace(/\.$/, '')));
-  const names = new Intl.ListFormat('en-GB').format(differing.map((label) => `“${label}”`));
-  const outlierFlag = names.length > MAX_FLAG ? 'Different values' : `Different ${names}`;
-  const flags = [...traits.flags, ...reasons, ...(differing.length === 0 ? [] : [outlierFlag])];
+  const flags = [...traits.flags, ...reasons, ...(differing.length === 0 ? [] : [flagOutlier(differing)])];
   return {
     ...step,
     values: mark(values),
@@ -185,4 +183,9 @@ function markRepeated<Shown extends Step>(step: Shown, repeated: ReadonlySet<Det
     notes: mark(notes),
     traits: { ...traits, flags },
   };
+}
+
+function flagOutlier(labels: readonly string[]): string {
+  const names = new Intl.ListFormat('en-GB').format(labels.map((label) => `“${label}”`));
+  return names.length > MAX_FLAG ? 'Different values' : `Different ${names}`;
 }

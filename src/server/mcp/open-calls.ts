@@ -36,7 +36,7 @@ export interface CallMessage extends Pick<McpCallRow, 'scope' | 'session' | 'def
   readonly signal: AbortSignal;
   /** The call that the client has named. */
   readonly key?: string | undefined;
-  /** The keys of calls that wait for their client's input. A duplicate message is not their retry. */
+  /** The keys of calls that wait for their client's input. A duplicate call is not their retry. */
   readonly rounds?: readonly string[] | undefined;
 }
 
@@ -64,7 +64,7 @@ export class OpenCalls {
   }
 
   /**
-   * Returns the call that a message continues, or a new one. Until its release, duplicate messages do not continue it.
+   * Returns the call that a message continues, or a new one. Until its release, duplicate calls do not continue it.
    */
   async hold(given: CallMessage): Promise<OpenCall> {
     await this.tidy();
@@ -104,7 +104,7 @@ export class OpenCalls {
   release(key: string, attempt: string): void {
     const turn = this.awaited.get(key)?.turn;
     if (turn === undefined) return;
-    // A duplicate message that arrived before the answer must still see that this client waits.
+    // A duplicate call that arrived before the answer must still see that this client waits.
     void this.inTurn(turn, async () => this.awaited.get(key)?.attempt === attempt && this.awaited.delete(key));
   }
 
