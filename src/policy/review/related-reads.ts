@@ -18,6 +18,11 @@ const STATEMENT = /^(?:sql|query|statement)$/;
 // `id <> 103` is about every other row.
 const OTHER_ROWS = /(?:[<>]=?|!=|\bnot\s+in\s*\()\s*\d/i;
 const INTEGER = /(?<![\w.-])\d+(?![\w.-])/g;
+const OTHER_TEXTS = /<>|!=|\bnot\b(?!\s+null)/i;
+// A text in one of these columns names a thing, as `TN-200` does, and isn't a property that many rows share.
+const KEY_COLUMN = /(?:^|_)(?:id|number|key|code|sku|slug|uuid|email|username|iban)$/;
+// Each table has its own.
+const LOCAL_COLUMN = /^(?:id|number|key)$/;
 
 export interface RelatedRead {
   /** The read's position in the list that was given. */
@@ -40,6 +45,14 @@ interface ParsedRead {
   readonly items: ReadonlyMap<string, readonly JsonObject[]>;
   /** The keys of `items` by their value, because searching all of them for each step takes seconds. */
   readonly keys: ReadonlyMap<string, readonly string[]>;
+  /** The rows of a statement's result, by the texts in their key columns. */
+  readonly byText: ReadonlyMap<string, readonly KeyedRow[]>;
+}
+
+interface KeyedRow {
+  readonly column: string;
+  readonly text: string;
+  readonly row: JsonObject;
 }
 
 /** Returns each action's matches, and one more than `MAX_RELATED` at most. Of two reads about the same thing, the later one counts. */
@@ -61,7 +74,8 @@ function parseRead({ tool, input, outcome, text }: ShownRead, index: number): Pa
   const table = /\bfrom\s+(?:\w+\.)?"?(\w+)/i.exec(findStatement(input) ?? '')?.[1];
   const nouns = table === undefined ? listNouns(tool) : [toSingular(table.toLowerCase())];
   const whole = isRecord(result) ? result : text;
-  const items = indexItems((list?.filter(isRecord) ?? []) as JsonObject[], nouns);
+  const records = (list?.filter(isRecord) ?? []) as JsonObject[];
+  const items = indexItems(records, nouns);
   const keys = groupBy([...items.keys()], readKeyValue).map((group) => [readKeyValue(group[0]), group] as const);
   return [
     {
@@ -73,6 +87,7 @@ function parseRead({ tool, input, outcome, text }: ShownRead, index: number): Pa
       whole: list === undefined ? whole : undefined,
       items,
       keys: new Map(keys),
+      byText: indexTexts(table === undefined ? [] : records),
     },
   ];
 }
@@ -102,6 +117,17 @@ function indexItems(items: readonly JsonObject[], nouns: readonly string[]): Map
     }
   }
   return index;
+}
+
+function indexTexts(rows: readonly JsonObject[]): Map<string, readonly KeyedRow[]> {
+  const keyed = rows.flatMap((row) =>
+    Object.entries(row).flatMap(([name, text]) => {
+      const column = splitWords(name).join('_');
+      const isKey = KEY_COLUMN.test(column) && typeof text === 'string' && /\p{L}/u.test(text);
+      return isKey ? { column: name.toLowerCase(), text, row } : [];
+    }),
+  );
+  return new Map(groupBy(keyed, ({ text }) => text).map((group) => [group[0].text, group]));
 }
 
 function matchCall(kind: string, values: JsonObject, all: readonly ParsedRead[]): RelatedRead[] {
@@ -146,12 +172,18 @@ function listKeys(name: string, kind: string): string[] {
   return (noun === undefined ? listNouns(kind) : [noun]).map((each) => `${each} ${field}`);
 }
 
-/** Returns the rows whose ID is in a statement that also names their table. With only one, also those that refer to it. */
 function matchStatement(statement: string, all: readonly ParsedRead[]): RelatedRead[] {
   if (OTHER_ROWS.test(statement)) return [];
   const reads = all.filter(({ input }) => findStatement(input) !== undefined);
-  const names = statement.toLowerCase().match(/[a-z]\w*/g) ?? [];
-  const nouns = new Set(names.map((name) => toSingular(name.replace(/_id$/, ''))));
+  const names = new Set(statement.toLowerCase().match(/[a-z]\w*/g));
+  const nouns = new Set([...names].map((name) => toSingular(name.replace(/_id$/, ''))));
+  const rows = [...matchNumbers(statement, nouns, reads), ...matchTexts(statement, { names, nouns }, reads)];
+  const distinct = new Map(rows.toReversed().map((row) => [JSON.stringify(row.subject), row]));
+  return rows.filter((row) => distinct.get(JSON.stringify(row.subject)) === row);
+}
+
+/** Returns the rows whose ID is in a statement that also names their table. With only one, also those that refer to it. */
+function matchNumbers(statement: string, nouns: ReadonlySet<string>, reads: readonly ParsedRead[]): RelatedRead[] {
   const numbers = new Set(statement.match(INTEGER));
   const findRows = (field: string): RelatedRead[] => {
     const isNamed = ([noun = '', own]: string[]): boolean => own === field && nouns.has(noun);
@@ -164,9 +196,28 @@ function matchStatement(statement: string, all: readonly ParsedRead[]): RelatedR
     );
   };
   const own = findRows('id');
-  const rows = own.length > 1 ? own : [...own, ...findRows('ref')];
-  const distinct = new Map(rows.toReversed().map((row) => [JSON.stringify(row.subject), row]));
-  return rows.filter((row) => distinct.get(JSON.stringify(row.subject)) === row);
+  return own.length > 1 ? own : [...own, ...findRows('ref')];
+}
+
+/** Returns the rows that have one of the statement's texts in a key column that it names, as in `sku = 'TN-200'`. */
+function matchTexts(
+  statement: string,
+  { names, nouns }: Record<'names' | 'nouns', ReadonlySet<string>>,
+  reads: readonly ParsedRead[],
+): RelatedRead[] {
+  const literal = /'((?:[^']|'')*)'/g;
+  if (OTHER_TEXTS.test(statement.replaceAll(literal, "''"))) return [];
+  const texts = new Set([...statement.matchAll(literal)].map(([, text = '']) => text.replaceAll("''", "'")));
+  const groups = reads.flatMap(({ index, source, nouns: [table = ''], byText }) =>
+    [...texts].map((text) =>
+      (byText.get(text) ?? [])
+        .filter(({ column }) => names.has(column) && (nouns.has(table) || !LOCAL_COLUMN.test(column)))
+        .slice(0, MAX_RELATED + 1)
+        .map(({ row }) => ({ index, source, subject: row })),
+    ),
+  );
+  // A supplier's one row says more than the ten earlier payments to its IBAN.
+  return groups.toSorted((a, b) => a.length - b.length).flat();
 }
 
 function findStatement(values: JsonObject): string | undefined {

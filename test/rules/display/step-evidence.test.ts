@@ -100,6 +100,48 @@ describe('what the agent read about a step', () => {
       expect(find('db/execute_sql', { sql: `DELETE FROM customers WHERE id ${condition}` }, reads)).toEqual([]);
     });
 
+    describe('with a text as its key', () => {
+      const table = (name: string, list: object[]) => rows(name, JSON.stringify(list));
+      const shop = [
+        table('products', [
+          { sku: 'TN-200', status: 'active' },
+          { sku: 'TN-300', status: 'active' },
+        ]),
+        table('promotions', [
+          { sku: 'TN-200', until: 'May' },
+          { sku: 'TN-200', until: 'June' },
+        ]),
+        table('invoices', [{ number: 'A-7' }]),
+      ];
+      const findSources = (sql: string) => find('db/execute_sql', { sql }, shop)?.map(({ source }) => source);
+
+      it('is the rows with that text in the column that it names, starting with a unique one', () => {
+        expect(find('db/execute_sql', { sql: "UPDATE products SET price = 9 WHERE sku = 'TN-200'" }, shop)).toEqual([
+          { index: 0, source: 'products', line: expect.stringContaining('TN-200') },
+          { index: 1, source: 'promotions', line: expect.stringContaining('May') },
+          { index: 1, source: 'promotions', line: expect.stringContaining('June') },
+        ]);
+      });
+
+      it('includes the row that a new one refers to', () => {
+        expect(findSources("INSERT INTO orders (sku, note) VALUES ('TN-300', 'It''s not urgent')")).toEqual([
+          'products',
+        ]);
+      });
+
+      it('only has a `number` from a table that it names', () => {
+        expect(findSources("DELETE FROM invoices WHERE number = 'A-7'")).toEqual(['invoices']);
+        expect(findSources("DELETE FROM credit_notes WHERE number = 'A-7'")).toEqual([]);
+      });
+
+      it.each(["sku <> 'TN-200'", "sku NOT IN ('TN-200')", "name = 'TN-200'", "status = 'active'"])(
+        'has no row for `%s`',
+        (condition) => {
+          expect(findSources(`DELETE FROM products WHERE ${condition}`)).toEqual([]);
+        },
+      );
+    });
+
     it('says so if there are more rows than it shows', () => {
       const found = find(
         'db/execute_sql',
