@@ -91,6 +91,22 @@ describe("a plan's form", () => {
     expect(await (await approve([1, 2])).text()).not.toContain('may depend');
   });
 
+  it('shows in the confirmation which of two steps with the same title is left out', async () => {
+    const query = (name: string) =>
+      aPlanStep(
+        'Write query',
+        'db/write',
+        { sql: `DROP TABLE ${name}` },
+        { irreversible: true, reason: `Drops ${name}.` },
+      );
+    const { approve } = await open(await ask({ steps: [query('drafts'), query('orders')] }));
+
+    const [, leftOut] = readUnfoldedText(await (await approve([1])).text()).split(/Left out(?= Later)/);
+
+    expect(leftOut).toMatch(/2\. Write query.*Drops orders.*DROP TABLE orders/s);
+    expect(leftOut).not.toContain('drafts');
+  });
+
   it('warns of a step that resembles an unticked one, on the step and in the summary', async () => {
     const resembles = { was: 'unticked', title: 'Pay 900' } as const;
     const { html } = await open(await ask({ steps: [aPlanStep('Pay 900.01', 'pay', {}, { resembles })] }));
