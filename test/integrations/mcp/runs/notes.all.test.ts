@@ -16,7 +16,7 @@ import { ANA, World, type Run } from '../../../workflows/workflow-agent/world.ts
 import { BANK_COMMAND, listBankCalls } from './bank.ts';
 import { someone } from './crm-world.ts';
 
-const FIELDS = ['to', 'sql', 'fault', 'path'].map((name) => [name, { type: 'string' }]);
+const FIELDS = ['to', 'sql', 'fault', 'path', 'destination'].map((name) => [name, { type: 'string' }]);
 const inputSchema = { type: 'object', properties: Object.fromEntries(FIELDS) };
 const TOOLS = ['balance', 'pay', 'book', 'execute_sql'].map((name) => ({ name, inputSchema }));
 const ACTIONS = ['pay', { tool: 'book', key: ['to'] }, 'execute_sql'];
@@ -58,6 +58,31 @@ async function readRequest(run: Run, except?: string) {
 }
 
 const readSteps = async (run: Run, except?: string) => readExactPlan((await readRequest(run, except)).action)!.steps;
+
+describe('the warning of a made-up ID', () => {
+  it('leaves out the path of a file that was read, but not the other arguments of that read', async () => {
+    const run = await startPlanning();
+    writeFileSync(path.join(world.folder, 'IT-2291.txt'), 'Close the account.');
+    const input = { fault: 'file', path: 'IT-2291.txt', to: 'acct-77120' };
+    let prompt = await (await run.next()).step(tool('bank__balance', input));
+    prompt = await prompt.step(call('pay', { to: someone(), path: input.path }, 'Files the ticket.'));
+    (await prompt.step(call('pay', { to: input.to }, 'Pays it.'))).finish();
+
+    const [filing, paying] = (await readSteps(run)).map(({ warnings }) => JSON.stringify(warnings));
+    expect(filing).not.toContain('IT-2291');
+    expect(paying).toContain('acct-77120');
+  });
+
+  it("leaves out a file's new name, unless that has an ID", async () => {
+    const run = await startPlanning();
+    let prompt = await (await run.next()).step(call('pay', { destination: 'acme/2020-12-17-nda.txt' }, 'Renames it.'));
+    prompt = await prompt.step(call('pay', { destination: 'acme/A-1024.txt' }, 'Files it.'));
+    (await prompt.step(call('pay', { path: 'acme/2020-12-17-nda.txt' }, 'Deletes it.'))).finish();
+
+    const hasWarning = (await readSteps(run)).map(({ warnings }) => warnings.some(({ code }) => code === 'unseen_id'));
+    expect(hasWarning).toEqual([false, true, true]);
+  });
+});
 
 describe("a model's note for the approver", () => {
   it("is its step's reason, and changes neither its digest nor its key", async () => {
