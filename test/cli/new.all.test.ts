@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { check } from 'prettier';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { openCli, type Cli } from './support/mandate-cli.ts';
 
 let cli: Cli;
@@ -58,6 +59,16 @@ it('creates a playground whose agents do nothing until they are under rules', as
     { exitCode: 1, stdout: '', stderr: expect.stringContaining('mandate init') },
     { exitCode: 1, stdout: '', stderr: expect.stringContaining('mandate mcp wrap') },
   ]);
+});
+
+it.each(['workflow', 'mcp'])("lists the %s template's pipeline under its new name", async (template) => {
+  const folder = join(cli.folder, `shop-${template}`);
+  await cli.run(['new', folder, '--template', template]);
+  const read = async (file: string) => parse(await readFile(join(folder, file), 'utf8'));
+
+  const name = `shop-${template}`;
+  expect(await read('pipeline.yaml')).toMatchObject({ name });
+  expect(await read('mandate.yaml')).toMatchObject({ pipelines: [{ name, file: 'pipeline.yaml' }] });
 });
 
 it.each(['pipeline', 'playground', 'workflow', 'mcp'])('refuses a folder with files for a %s', async (template) => {

@@ -99,6 +99,8 @@ async function createWorkflowProject(folderPath: string, template: ProjectTempla
   await fillWorkflowProject(folder, ROOT, template);
   const pipelineFile = path.join(folder, 'pipeline.yaml');
   await writeFile(pipelineFile, setPipelineName(await readFile(pipelineFile, 'utf8'), pipeline));
+  const configFile = path.join(folder, 'mandate.yaml');
+  await writeFile(configFile, setListedName(await readFile(configFile, 'utf8'), pipeline));
   printCreated(folder, PROJECT_TEMPLATES[template].contents, 'npm install && npm start');
 }
 
@@ -205,6 +207,11 @@ async function createFileFromTemplate(
 
 function setPipelineName(text: string, pipeline: string): string {
   return text.replace(/^name: .*$/m, `name: ${stringify(pipeline).trim()}`);
+}
+
+/** A pipeline is disabled if `mandate.yaml` lists it under another name. */
+function setListedName(config: string, pipeline: string): string {
+  return config.replace(/(?<=\{ name: )\S+(?=, file: pipeline\.yaml \})/, () => stringify(pipeline).trim());
 }
 
 function isMandateInstalled(folder: string): boolean {
