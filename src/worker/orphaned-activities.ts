@@ -52,7 +52,7 @@ export function createSilenceWatch(client: Client, { agents }: Pick<Store, 'agen
     for (const { activity, lastBeat, details } of working) {
       if ((silentLooks.get(lastBeat) ?? 0) < LOOKS) continue;
       const last = await readPayload(client, details);
-      const message = 'The machine of the worker stopped responding. Check that the worker is running.';
+      const message = "Mandate's worker stopped responding. Check that Mandate is running.";
       await failActivity(client, activity, ApplicationFailure.retryable(message, 'AgentFailed', last ?? {}));
     }
   };

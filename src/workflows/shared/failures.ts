@@ -20,8 +20,7 @@ export function describeFailure(error: unknown): string {
     return 'No executor started the action in time. Start an executor with: mandate worker --roles executor';
   const cause = error instanceof ActivityFailure ? error.cause : error;
   if (!(cause instanceof TimeoutFailure)) return cause instanceof Error ? cause.message : String(cause);
-  if (cause.timeoutType === 'HEARTBEAT')
-    return 'The machine of the worker stopped responding. Check that the worker is running.';
+  if (cause.timeoutType === 'HEARTBEAT') return "Mandate's worker stopped responding. Check that Mandate is running.";
   // An executor sends heartbeats, so it was still running.
   if (error instanceof ActivityFailure && error.activityType === 'carryOut')
     return "The action didn't report a result within its timeout.";
