@@ -36,7 +36,7 @@ async function tryRecordEnd({ id, runId, type }: LostWorkflow, deps: RecoveryDep
   try {
     return (await tryRecordingWorkflowEnd(id, deps, runId))
       ? undefined
-      : "its Temporal history doesn't contain an outcome";
+      : "its Temporal history doesn't contain enough to rebuild it";
   } catch (error) {
     if (error instanceof WorkflowNotFoundError) return 'Temporal has deleted the history of this workflow';
     throw error;

@@ -8,6 +8,7 @@ import { describeWorkflow, listWorkflows, type WorkflowInfo } from '../lib/read-
 import { isWorkflowOpen } from '../lib/workflow-status.ts';
 import { guardAgainstLoss, findWorkflowsLostFromStore } from '../activities/recovery/compare.ts';
 import { tryRecordingWorkflowEnd } from '../activities/recovery/record-end.ts';
+import type { RecoveryDeps } from '../activities/recovery/recovery-deps.ts';
 import { newId } from '../lib/new-id.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
 import { isCall } from '../policy/call/call-request.ts';
@@ -25,19 +26,8 @@ import { readRunActions } from '../activities/run/read-actions.ts';
 
 export interface SweepOptions {
   readonly workflows: WorkflowClient;
-  readonly store: Pick<
-    Store,
-    | 'agents'
-    | 'gaps'
-    | 'keptReads'
-    | 'ledger'
-    | 'recovery'
-    | 'requests'
-    | 'runs'
-    | 'globalStops'
-    | 'toolCalls'
-    | 'trust'
-  >;
+  readonly store: RecoveryDeps['store'] &
+    Pick<Store, 'gaps' | 'keptReads' | 'recovery' | 'globalStops' | 'toolCalls' | 'trust'>;
   /** The limits for which restored effects count. Default: none. */
   readonly limits?: LimitTerms;
   /** Default: 15 seconds. */

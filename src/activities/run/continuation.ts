@@ -7,6 +7,8 @@ import { listAuthors } from '../approval/requester.ts';
 import { listChainRequesters } from './earlier-requesters.ts';
 import { createInvalidRunError } from './invalid-run.ts';
 
+export type ContinuationStore = Pick<Store, 'githubRuns' | 'identities' | 'ledger' | 'outputs' | 'rejections' | 'runs'>;
+
 export interface Continuation extends RunContinuation {
   readonly earlier: RunRecord;
   /** The earlier request with the new requester. */
@@ -16,7 +18,7 @@ export interface Continuation extends RunContinuation {
 }
 
 /** Returns undefined if the run does not continue another one. */
-export async function checkContinuation(input: unknown, store: Store): Promise<Continuation | undefined> {
+export async function checkContinuation(input: unknown, store: ContinuationStore): Promise<Continuation | undefined> {
   const { data } = RunContinuation.safeParse(input);
   if (data === undefined) return undefined;
   const earlier = await store.runs.get(data.of);
@@ -43,7 +45,7 @@ export async function checkContinuation(input: unknown, store: Store): Promise<C
 export async function inheritEarlierRun(
   continuation: Continuation,
   fresh: RunRecord,
-  { githubRuns, outputs, rejections }: Store,
+  { githubRuns, outputs, rejections }: ContinuationStore,
 ): Promise<RunRecord> {
   const { before, run } = continueFromStage(continuation, fresh);
   const runs = { from: continuation.of, to: fresh.runId };

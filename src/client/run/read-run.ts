@@ -35,7 +35,7 @@ export async function waitForRunView(client: Client, runId: string): Promise<Run
     if (hasEnded) {
       throw new MandateError(
         'RunFailed',
-        `Run ${runId} never started: its workflow is ${status.name.toLowerCase()}. Start a new run with: mandate run PIPELINE`,
+        `Run ${runId} isn't in the database, and its workflow is ${status.name.toLowerCase()}. Either it never started, or a restore has lost it. After a restore, check what it did before you run the job again.`,
       );
     }
     // The run may have been opened and ended since it was read.
