@@ -109,9 +109,8 @@ function parseArgument(value: string, hasItem: boolean, path: LineFault['path'])
   const typed = inferExpressionType(text, { input: ANYTHING, context: ANYTHING, ...(hasItem && { item: ANYTHING }) });
   if (typed.ok) return text;
   if (/^item\b/.test(text) && !hasItem) throw new LineFault('"item" needs a list in "each"', ...path);
-  const hint = /\b(?:input|context|item)\b/.test(text)
-    ? ''
-    : `; write input.${text}, or "'${text}'" for a literal string`;
+  const field = /\s/.test(text) ? '' : `input.${text}, or `;
+  const hint = /\b(?:input|context|item)\b/.test(text) ? '' : `; write ${field}"'${text}'" for a literal string`;
   throw new LineFault(`an argument in "with" is invalid: ${typed.message.replace(/[.]$/, '')}${hint}`, ...path);
 }
 

@@ -7,6 +7,7 @@ import { ActivityKind } from '../../src/contract/dispatch/activity-kind.ts';
 import { KindFields } from '../../src/contract/field-shape.ts';
 import { describeKindFields } from '../../src/kinds/kind-fields.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
+import { checkKindFields } from '../../src/rules/lint/lint-fields.ts';
 import { lintRules } from '../../src/rules/lint/lint.ts';
 
 const TARGET = z.object({ employee: z.string() });
@@ -39,6 +40,16 @@ describe('a name that the kind lacks', () => {
     expect(lint({ when: 'has(input.day) && input.day > 20' }, LEAVE, { leave: ['days'] })).toEqual([
       'leave has no field "input.day"; did you mean input.days?',
     ]);
+  });
+
+  it("gets one in the arguments of a rule's fact", () => {
+    const facts = { left: { fetch: 'hr/get_balance', with: { filter: { id: 'input.employe' } } } };
+    const deny = [{ tool: 'hr/leave', when: 'context.left < input.days' }];
+    const rules = parseCodingAgentRules('rules.yaml', JSON.stringify({ version: 2, facts, deny }));
+
+    expect(checkKindFields(rules.lines[0]!, { 'hr/leave': LEAVE }, new Map(), rules.factSources)).toEqual(
+      suggest('input.employee'),
+    );
   });
 
   it('gets the list of fields if none is near', () => {

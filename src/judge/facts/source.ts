@@ -35,6 +35,16 @@ export function readsFetchedFact({ facts = [] }: RuleLine, sources: FactSources 
   return sources !== undefined && facts.some(([name]) => name === undefined || ownValue(sources, name) !== undefined);
 }
 
+/** Returns the expressions that fetching a line's facts evaluates, without those of the facts that they need in turn. */
+export function listFetchExpressions({ facts = [] }: RuleLine, sources: FactSources = {}): string[] {
+  const listTexts = (value: Arguments): string[] => {
+    if (typeof value === 'string') return [value];
+    return typeof value === 'object' ? Object.values(value).flatMap(listTexts) : [];
+  };
+  const read = facts.flatMap(([name = '']) => ownValue(sources, name) ?? []);
+  return read.flatMap((source) => listTexts([source.with, source.each ?? []]));
+}
+
 /** Returns whether only the relay can judge the calls of a tool. */
 export function needsFetchedFacts(
   tool: string,

@@ -2,6 +2,7 @@ import { distance } from 'fastest-levenshtein';
 import type { KindFields } from '../../contract/field-shape.ts';
 import { listToolGlobs, matchesTool } from '../../contract/tool-name.ts';
 import { listBudgetExpressions } from '../../judge/budget.ts';
+import { listFetchExpressions, type FactSources } from '../../judge/facts/source.ts';
 import { namesTool, type RuleLine } from '../../judge/rule-line.ts';
 import { listShownPaths } from '../../judge/show.ts';
 import { listReadPaths, type ReadPath } from '../../policy/run/read-paths.ts';
@@ -16,6 +17,7 @@ export function checkKindFields(
   line: RuleLine,
   kinds: Readonly<Record<string, KindFields>>,
   tools: ReadonlyMap<string, ReadonlySet<string>>,
+  sources: FactSources | undefined,
 ): string[] {
   const named = Object.entries(kinds).filter(([kind]) => appliesTo(line, kind));
   if (named.length === 0) return [];
@@ -31,7 +33,7 @@ export function checkKindFields(
   const owner = names.join(' or ');
 
   const inputs = named.flatMap(([, fields]) => fields.input);
-  const messages = listInputPaths(line).flatMap((path) => {
+  const messages = listInputPaths(line, sources).flatMap((path) => {
     const unknown = findUnknownField(inputs, path, 'input.');
     return unknown && isMistake(path, unknown) ? describeUnknownKindField(owner, unknown) : [];
   });
@@ -47,8 +49,8 @@ export function appliesTo(line: RuleLine, tool: string): boolean {
   return namesTool(line, tool) && !line.except?.some(({ text }) => matchesTool(text, tool));
 }
 
-function listInputPaths(line: RuleLine): ReadPath[] {
-  const expressions = [line.when ?? [], listBudgetExpressions(line)].flat();
+function listInputPaths(line: RuleLine, sources: FactSources | undefined): ReadPath[] {
+  const expressions = [line.when ?? [], listBudgetExpressions(line), listFetchExpressions(line, sources)].flat();
   const shown = [...listPlaceholders(line.title ?? ''), ...(line.show ?? []).flatMap(listShownPaths)];
   return [
     ...expressions.flatMap((expression) => listReadPaths(expression, 'input')),

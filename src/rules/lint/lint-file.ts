@@ -22,7 +22,7 @@ export function lintActionRules(loaded: LoadedRules, kinds: ConfiguredKinds): Fi
     [
       ...checkActivityNames(rule, kinds),
       ...checkKindSpelling(rule, kinds),
-      ...checkKindFields(rule, fields, new Map()),
+      ...checkKindFields(rule, fields, new Map(), loaded.rules.factSources),
       ...checkRunFacts(rule, loaded.rules, kinds),
     ].map((message) => ({
       line: rule.line,
