@@ -7,7 +7,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 
 type Ending = readonly [code: RunWarning['code'], words: string];
 
-const LEFT_OVER = "its plan stopped first and no later plan included it, so it didn't run";
+const LEFT_OVER = "its plan ended first and no later plan included it, so it didn't run";
 const ENDINGS: Partial<Record<ProposedAction['status'] | NonNullable<ProposedAction['flaw']>, Ending>> = {
   completed_with_error: ['action_failed', 'failed'],
   terminal_unrecoverable: ['action_failed', 'failed'],

@@ -163,7 +163,7 @@ it('names a dropped step by its plan, unless an approver has unticked it', async
   await stage.carryOut([pay('A', FAILS), pay('B', 20), pay('C', 30)]);
   await stage.carryOut([pay('A', 14), pay('B', 20)], [2]);
 
-  const text = `The pay_invoice action in stage pay (step 3 of request ${stage.run.planId}) was approved, but its plan stopped first and no later plan included it, so it didn't run.`;
+  const text = `The pay_invoice action in stage pay (step 3 of request ${stage.run.planId}) was approved, but its plan ended first and no later plan included it, so it didn't run.`;
   const step = { planId: stage.run.planId, number: 3 };
   expect(await stage.readWarnings()).toEqual([
     { code: 'action_not_run', stage: 'pay', kind: 'pay_invoice', step, text },
