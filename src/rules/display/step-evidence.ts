@@ -9,6 +9,8 @@ import { asText, isRecord } from '../../values/own-value.ts';
 import { truncateWithEllipsis } from '../../values/truncate.ts';
 
 const MAX_TEXT = 240;
+// Cutting a note of this length would save a few lines, and hide its end, such as who signed it and when.
+const MAX_WHOLE_TEXT = 480;
 const MAX_COMMENTS = 4;
 // A row of a table is shown whole.
 const MAX_ROW_FIELDS = 8;
@@ -47,7 +49,8 @@ function showSubject(subject: RelatedRead['subject'], payload: JsonObject): Quot
     return { line: describeRecord(subject), ...(comments.length > 0 && { comments }) };
   }
   const [name, willBe] = Object.entries(payload).find(([, value]) => isRewrite(subject, value)) ?? [];
-  if (name === undefined || typeof willBe !== 'string') return { line: shorten(subject) };
+  if (name === undefined || typeof willBe !== 'string')
+    return { line: shorten(subject, subject.length <= MAX_WHOLE_TEXT ? MAX_WHOLE_TEXT : MAX_TEXT) };
   return { label: toLabel(name), change: { was: subject, willBe } };
 }
 
@@ -84,6 +87,6 @@ function quoteComment(entry: Json): string[] {
   return [`${name ? shorten(name) : 'Someone'} wrote: “${shorten(text)}”`];
 }
 
-function shorten(text: string): string {
-  return truncateWithEllipsis(text.replaceAll(/\s+/g, ' ').trim(), MAX_TEXT);
+function shorten(text: string, maxLength = MAX_TEXT): string {
+  return truncateWithEllipsis(text.replaceAll(/\s+/g, ' ').trim(), maxLength);
 }

@@ -81,6 +81,16 @@ describe('what the agent read about a step', () => {
     ]);
   });
 
+  it('is the whole of a short file, and the start of a long one', () => {
+    const quote = (clauses: number) => {
+      const file = read('files/read_text_file', { path: 'a.txt' }, `${'A clause.\n'.repeat(clauses)}Signed by Ana`);
+      return find('files/move_file', { source: 'a.txt' }, [file]);
+    };
+
+    expect(quote(40)).toMatchObject([{ line: expect.stringMatching(/Signed by Ana$/) }]);
+    expect(quote(60)).toMatchObject([{ line: expect.stringMatching(/^A clause.{200,240}…$/) }]);
+  });
+
   describe('for an SQL statement', () => {
     const rows = (table: string, text: string) => read('db/execute_sql', { sql: `SELECT * FROM ${table}` }, text);
     const reads = [

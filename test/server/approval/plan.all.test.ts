@@ -101,7 +101,7 @@ describe("a plan's form", () => {
       );
     const { approve } = await open(await ask({ steps: [query('drafts'), query('orders')] }));
 
-    const [, leftOut] = readUnfoldedText(await (await approve([1])).text()).split(/Left out(?= Later)/);
+    const [, leftOut] = readUnfoldedText(await (await approve([1])).text()).split(/Left out(?= 2)/);
 
     expect(leftOut).toMatch(/2\. Write query.*Drops orders.*DROP TABLE orders/s);
     expect(leftOut).not.toContain('drafts');
