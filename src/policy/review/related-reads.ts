@@ -8,6 +8,7 @@ import { isRecord, ownValue } from '../../values/own-value.ts';
 import { groupBy } from '../plan/summary.ts';
 import { parseReadResult } from '../read-diff/parse-result.ts';
 import { toPlainJson } from '../read-diff/value.ts';
+import { listKeyTexts, omitComments } from './statement-texts.ts';
 
 export const MAX_RELATED = 6;
 
@@ -18,7 +19,6 @@ const STATEMENT = /^(?:sql|query|statement)$/;
 // `id <> 103` is about every other row.
 const OTHER_ROWS = /(?:[<>]=?|!=|\bnot\s+in\s*\()\s*\d/i;
 const INTEGER = /(?<![\w.-])\d+(?![\w.-])/g;
-const OTHER_TEXTS = /<>|!=|\bnot\b(?!\s+null)/i;
 // A text in one of these columns names a thing, as `TN-200` does, and isn't a property that many rows share.
 const KEY_COLUMN = /(?:^|_)(?:id|number|key|code|sku|slug|uuid|email|username|iban)$/;
 // Each table has its own.
@@ -61,7 +61,7 @@ export function relateReads(actions: readonly Action[], reads: readonly ShownRea
   return actions.map(({ kind, target, payload }) => {
     const values = { ...payload, ...target };
     const statement = findStatement(values);
-    const found = statement === undefined ? matchCall(kind, values, parsed) : matchStatement(statement, parsed);
+    const found = statement === undefined ? matchCall(kind, values, parsed) : matchStatement(kind, statement, parsed);
     return found.slice(0, MAX_RELATED + 1);
   });
 }
@@ -123,7 +123,7 @@ function indexTexts(rows: readonly JsonObject[]): Map<string, readonly KeyedRow[
   const keyed = rows.flatMap((row) =>
     Object.entries(row).flatMap(([name, text]) => {
       const column = splitWords(name).join('_');
-      const isKey = KEY_COLUMN.test(column) && typeof text === 'string' && /\p{L}/u.test(text);
+      const isKey = KEY_COLUMN.test(column) && typeof text === 'string';
       return isKey ? { column: name.toLowerCase(), text, row } : [];
     }),
   );
@@ -172,12 +172,17 @@ function listKeys(name: string, kind: string): string[] {
   return (noun === undefined ? listNouns(kind) : [noun]).map((each) => `${each} ${field}`);
 }
 
-function matchStatement(statement: string, all: readonly ParsedRead[]): RelatedRead[] {
+function matchStatement(kind: string, sql: string, all: readonly ParsedRead[]): RelatedRead[] {
+  const statement = omitComments(sql);
   if (OTHER_ROWS.test(statement)) return [];
-  const reads = all.filter(({ input }) => findStatement(input) !== undefined);
-  const names = new Set(statement.toLowerCase().match(/[a-z]\w*/g));
-  const nouns = new Set([...names].map((name) => toSingular(name.replace(/_id$/, ''))));
-  const rows = [...matchNumbers(statement, nouns, reads), ...matchTexts(statement, { names, nouns }, reads)];
+  const { server } = labelTool(kind);
+  // Another server may be the same database in read-only mode, or a copy for staging.
+  const reads = all
+    .filter(({ input }) => findStatement(input) !== undefined)
+    .map((read) => (read.server === server ? read : { ...read, source: `${read.source} in ${read.server}` }));
+  const names = statement.toLowerCase().match(/[a-z]\w*/g) ?? [];
+  const nouns = new Set(names.map((name) => toSingular(name.replace(/_id$/, ''))));
+  const rows = [...matchNumbers(statement, nouns, reads), ...matchTexts(statement, nouns, reads)];
   const distinct = new Map(rows.toReversed().map((row) => [JSON.stringify(row.subject), row]));
   return rows.filter((row) => distinct.get(JSON.stringify(row.subject)) === row);
 }
@@ -199,19 +204,13 @@ function matchNumbers(statement: string, nouns: ReadonlySet<string>, reads: read
   return own.length > 1 ? own : [...own, ...findRows('ref')];
 }
 
-/** Returns the rows that have one of the statement's texts in a key column that it names, as in `sku = 'TN-200'`. */
-function matchTexts(
-  statement: string,
-  { names, nouns }: Record<'names' | 'nouns', ReadonlySet<string>>,
-  reads: readonly ParsedRead[],
-): RelatedRead[] {
-  const literal = /'((?:[^']|'')*)'/g;
-  if (OTHER_TEXTS.test(statement.replaceAll(literal, "''"))) return [];
-  const texts = new Set([...statement.matchAll(literal)].map(([, text = '']) => text.replaceAll("''", "'")));
+/** Returns the rows that have one of the statement's texts in the same key column, as for `sku = 'TN-200'`. */
+function matchTexts(statement: string, nouns: ReadonlySet<string>, reads: readonly ParsedRead[]): RelatedRead[] {
+  const texts = listKeyTexts(statement);
   const groups = reads.flatMap(({ index, source, nouns: [table = ''], byText }) =>
-    [...texts].map((text) =>
+    texts.map(({ text, columns }) =>
       (byText.get(text) ?? [])
-        .filter(({ column }) => names.has(column) && (nouns.has(table) || !LOCAL_COLUMN.test(column)))
+        .filter(({ column }) => columns.includes(column) && (nouns.has(table) || !LOCAL_COLUMN.test(column)))
         .slice(0, MAX_RELATED + 1)
         .map(({ row }) => ({ index, source, subject: row })),
     ),

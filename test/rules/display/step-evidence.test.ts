@@ -102,7 +102,7 @@ describe('what the agent read about a step', () => {
       const sql = 'INSERT INTO refunds (return_id, amount) VALUES (46, 12.46)';
 
       expect(find('postgres/execute_sql', { sql }, reads)).toEqual([
-        { index: 0, source: 'returns', line: 'ID: 46; Order ID: 7318; Amount: 42.95; On: 2020-01-05' },
+        { index: 0, source: 'returns in db', line: 'ID: 46; Order ID: 7318; Amount: 42.95; On: 2020-01-05' },
       ]);
     });
 
@@ -121,7 +121,7 @@ describe('what the agent read about a step', () => {
           { sku: 'TN-200', until: 'May' },
           { sku: 'TN-200', until: 'June' },
         ]),
-        table('invoices', [{ number: 'A-7' }]),
+        table('invoices', [{ number: 'A-107' }]),
       ];
       const findSources = (sql: string) => find('db/execute_sql', { sql }, shop)?.map(({ source }) => source);
 
@@ -139,17 +139,33 @@ describe('what the agent read about a step', () => {
         ]);
       });
 
-      it('only has a `number` from a table that it names', () => {
-        expect(findSources("DELETE FROM invoices WHERE number = 'A-7'")).toEqual(['invoices']);
-        expect(findSources("DELETE FROM credit_notes WHERE number = 'A-7'")).toEqual([]);
+      it("isn't the row of a value that it sets, or of a short code", () => {
+        const countries = table('countries', [{ code: 'DE' }]);
+        const sql = "INSERT INTO coupons (code) VALUES ('DE')";
+
+        expect(findSources("UPDATE products SET sku = 'TN-200' WHERE sku IN ('XX-900', 'TN-300')")).toEqual([
+          'products',
+        ]);
+        expect(find('db/execute_sql', { sql }, [countries])).toEqual([]);
       });
 
-      it.each(["sku <> 'TN-200'", "sku NOT IN ('TN-200')", "name = 'TN-200'", "status = 'active'"])(
-        'has no row for `%s`',
-        (condition) => {
-          expect(findSources(`DELETE FROM products WHERE ${condition}`)).toEqual([]);
-        },
-      );
+      it('only has a `number` from a table that it names', () => {
+        expect(findSources("DELETE FROM invoices WHERE number = 'A-107'")).toEqual(['invoices']);
+        expect(findSources("DELETE FROM credit_notes WHERE number = 'A-107'")).toEqual([]);
+      });
+
+      it.each([
+        "sku <> 'TN-200'",
+        "sku > 'TN-200'",
+        "sku IS DISTINCT FROM 'TN-200'",
+        "NOT sku = 'TN-200'",
+        "sku NOT IN ('TN-200')",
+        "true -- AND sku = 'TN-200'",
+        "name = 'TN-200' AND sku = 'XX-900'",
+        "status = 'active'",
+      ])('has no row for `%s`', (condition) => {
+        expect(findSources(`DELETE FROM products WHERE ${condition}`)).toEqual([]);
+      });
     });
 
     it('says so if there are more rows than it shows', () => {

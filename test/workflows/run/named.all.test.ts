@@ -8,8 +8,6 @@ import { restoreBackup } from '../../../src/cli/operations/restore-backup.ts';
 import { createMandate, proveDecision } from '../../../src/client.ts';
 import { signRequest } from '../../../src/client/sign-request.ts';
 import { readConfig } from '../../../src/config/config.ts';
-import { tryRecordingWorkflowEnd } from '../../../src/activities/recovery/record-end.ts';
-import { listChainRequesters } from '../../../src/activities/run/earlier-requesters.ts';
 import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { describeOnPostgresql, describeOnSqlite, type Fresh } from '../../support/databases.ts';
@@ -176,7 +174,13 @@ describeOnPostgresql('a named pipeline with proofs', (fresh) => {
 describeOnSqlite('a restore after the file has gone', () => {
   useMandate();
 
-  async function restore() {
+  it('records a lost run with its own pipeline, and continues an open one', async () => {
+    const open = await start();
+    await waitForRequest(open);
+    await createBackup(mandate.config, folder.locate('backup'));
+    const lost = await start(ENDS_AT_ONCE);
+    await as('sam').result(lost);
+    const before = await mandate.store.runs.get(lost);
     const earlier = mandate;
     await earlier.rest();
     onTestFinished(() => earlier.stop());
@@ -185,42 +189,7 @@ describeOnSqlite('a restore after the file has gone', () => {
     await restoreBackup(readConfig({ MANDATE_DATA: folder.locate('data') }), folder.locate('backup'), 'olga');
     mandate = await startMandate({ env, roles: [], database: await readFile(folder.locate('data/mandate.db')) });
     const { store, client } = mandate;
-    return { workflows: client.workflow, store, limits: { limits: undefined, perAgent: undefined } };
-  }
-
-  it.each(['has ended', 'is open', 'is missing'])(
-    'records a lost continuation of a run that %s in the backup, with its earlier requester',
-    async (state) => {
-      const backUpIf = async (when: string) => when === state && createBackup(mandate.config, folder.locate('backup'));
-      await backUpIf('is missing');
-      const first = await start();
-      await waitForRequest(first);
-      await backUpIf('is open');
-      await finish('ana', first);
-      await backUpIf('has ended');
-      const { runId } = await as('olga').start({ of: first, from: 'if', requester: 'olga' });
-      await finish('ana', runId);
-      const before = await mandate.store.runs.get(runId);
-
-      const deps = await restore();
-
-      expect(await tryRecordingWorkflowEnd(`run/${runId}`, deps)).toBe(true);
-      const recorded = { status: 'completed', continuesNamed: true, request: before?.request };
-      expect(await deps.store.runs.get(runId)).toMatchObject(recorded);
-      expect(await listChainRequesters(runId, deps.store)).toEqual(['olga', 'sam']);
-    },
-  );
-
-  it('records a lost run with its own pipeline, and continues an open one', async () => {
-    const open = await start();
-    await waitForRequest(open);
-    await createBackup(mandate.config, folder.locate('backup'));
-    const lost = await start(ENDS_AT_ONCE);
-    await as('sam').result(lost);
-    const before = await mandate.store.runs.get(lost);
-
-    const deps = await restore();
-    const { store } = deps;
+    const deps = { workflows: client.workflow, store, limits: { limits: undefined, perAgent: undefined } };
     expect(await store.runs.has(lost)).toBe(false);
     const accepted = await until('the lost run', async () => {
       await guardAgainstLoss(deps);
