@@ -76,11 +76,12 @@ describe('the warning of a made-up ID', () => {
   it("leaves out a file's new name, unless that has an ID", async () => {
     const run = await startPlanning();
     let prompt = await (await run.next()).step(call('pay', { destination: 'acme/2020-12-17-nda.txt' }, 'Renames it.'));
-    prompt = await prompt.step(call('pay', { destination: 'acme/A-1024.txt' }, 'Files it.'));
+    for (const destination of ['acme/INV-4471-03.txt', 'https://files.rs/a.sh'])
+      prompt = await prompt.step(call('pay', { destination }, 'Files it.'));
     (await prompt.step(call('pay', { path: 'acme/2020-12-17-nda.txt' }, 'Deletes it.'))).finish();
 
     const hasWarning = (await readSteps(run)).map(({ warnings }) => warnings.some(({ code }) => code === 'unseen_id'));
-    expect(hasWarning).toEqual([false, true, true]);
+    expect(hasWarning).toEqual([false, true, true, true]);
   });
 });
 
