@@ -7,7 +7,6 @@ import { ActivityKind } from '../../src/contract/dispatch/activity-kind.ts';
 import { KindFields } from '../../src/contract/field-shape.ts';
 import { describeKindFields } from '../../src/kinds/kind-fields.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
-import { checkKindFields } from '../../src/rules/lint/lint-fields.ts';
 import { lintRules } from '../../src/rules/lint/lint.ts';
 
 const TARGET = z.object({ employee: z.string() });
@@ -42,14 +41,21 @@ describe('a name that the kind lacks', () => {
     ]);
   });
 
-  it("gets one in the arguments of a rule's fact", () => {
-    const facts = { left: { fetch: 'hr/get_balance', with: { filter: { id: 'input.employe' } } } };
+  it.each([
+    [{ with: { filter: { id: 'input.employe' } } }, suggest('input.employee')],
+    [{ each: 'input.trip', with: { id: 'item' } }, suggest('input.trips')],
+    [{ with: { id: 'has(input.person) ? input.person : input.employee' } }, []],
+  ])("is checked in the rule's fact %j", (source, expected) => {
+    const facts = { left: { fetch: 'hr/get_balance', ...source } };
     const deny = [{ tool: 'hr/leave', when: 'context.left < input.days' }];
     const rules = parseCodingAgentRules('rules.yaml', JSON.stringify({ version: 2, facts, deny }));
+    const kinds = { ruled: ['hr/leave'], unlisted: [], fields: { 'hr/leave': LEAVE } };
 
-    expect(checkKindFields(rules.lines[0]!, { 'hr/leave': LEAVE }, new Map(), rules.factSources)).toEqual(
-      suggest('input.employee'),
+    const messages = lintRules(rules, { tools: new Map(), people: [], groups: [], kinds }).map(
+      ({ message }) => message,
     );
+
+    expect(messages.filter((message) => message.includes('no field'))).toEqual(expected);
   });
 
   it('gets the list of fields if none is near', () => {

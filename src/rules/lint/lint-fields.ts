@@ -50,7 +50,9 @@ export function appliesTo(line: RuleLine, tool: string): boolean {
 }
 
 function listInputPaths(line: RuleLine, sources: FactSources | undefined): ReadPath[] {
-  const expressions = [line.when ?? [], listBudgetExpressions(line), listFetchExpressions(line, sources)].flat();
+  // A fact that serves several kinds may use `has` to choose between their fields.
+  const fetched = listFetchExpressions(line, sources).filter((expression) => !/\bhas\(/.test(expression));
+  const expressions = [line.when ?? [], listBudgetExpressions(line), fetched].flat();
   const shown = [...listPlaceholders(line.title ?? ''), ...(line.show ?? []).flatMap(listShownPaths)];
   return [
     ...expressions.flatMap((expression) => listReadPaths(expression, 'input')),
