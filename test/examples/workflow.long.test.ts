@@ -260,7 +260,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     type('y');
     await waitFor(REQUEST);
     type('reject because it may take longer');
-    await waitFor(/\(pager\) failed.*until you press Ctrl-C/s);
+    await waitFor(/\(pager\) [^\n]*rejected.*until you press Ctrl-C/s);
     expect(await fetch((await waitFor(/Temporal UI +(\S+)/)) ?? '')).toMatchObject({ status: 200 });
 
     child.stdin.write('\u0003');
