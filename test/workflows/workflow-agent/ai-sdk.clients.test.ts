@@ -211,7 +211,8 @@ it('gives the model valid schemas, in which free-form fields stay open', async (
   const schemas = new Map(tools.map(({ function: { name, parameters } }) => [name, parameters]));
   const ajv = new Ajv({ strictTypes: false });
   for (const { kind, schema } of builtIn) {
-    expect(schemas.get(kind)).toEqual(schema);
+    const properties = { ...(schema['properties'] as object), note_for_approver: expect.anything() };
+    expect(schemas.get(kind)).toEqual({ ...schema, properties });
     expect(ajv.validate(schema, {})).toBe(false);
   }
   const action = { target: { url: 'https://shop.example' }, payload: { body: { lines: [{ price: 1 }, null] } } };
