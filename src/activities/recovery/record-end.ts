@@ -1,19 +1,16 @@
-import { ApplicationFailure } from '@temporalio/common';
 import { ApprovalRequest, ApprovalResult } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
-import { requestIdOf, runIdOf, runWorkflowId } from '../../contract/ids.ts';
-import { RunContinuation, RunReport } from '../../contract/run/run.ts';
+import { requestIdOf, runIdOf } from '../../contract/ids.ts';
+import { RunReport } from '../../contract/run/run.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { createEmptyChanges, type RequestState } from '../../policy/approval/request-state.ts';
-import { validateRunRequest } from '../../policy/run/admission.ts';
-import { createRunRecord, type RunRecord } from '../../policy/run/record.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import { NO_ANSWER } from '../../store/approval/requests.ts';
 import { isRequestClosed } from '../approval/request-change.ts';
-import { checkContinuation, inheritEarlierRun, type Continuation } from '../run/continuation.ts';
 import { describeWorkflow } from '../../lib/read-workflows.ts';
 import { newId } from '../../lib/new-id.ts';
 import { rebuildQuestion } from './lost-question.ts';
+import { rebuildRun } from './lost-run.ts';
 import { tryRecordingActionEnd } from './record-action.ts';
 import type { CompletedWorkflow, RecoveryDeps } from './recovery-deps.ts';
 import { readWorkflowStart } from './workflow-history.ts';
@@ -82,65 +79,20 @@ function listNamed({ approvers }: ApprovalRequest): string[] {
 }
 
 async function tryRecordingRunEnd(workflow: CompletedWorkflow, deps: RecoveryDeps): Promise<boolean> {
-  const { store } = deps;
+  const { agents, runs } = deps.store;
   const { workflowId, execution, endedMs } = workflow;
   const runId = runIdOf(workflowId);
   const report = RunReport.parse(workflow.result);
-  const existing = await store.runs.get(runId);
-  const known: KnownRun | undefined =
-    existing === undefined ? await rebuildRun(workflow, report.requester, deps) : { run: existing };
+  const known = (await runs.get(runId)) ?? (await rebuildRun(workflow, report.requester, deps));
   if (known === undefined) return false;
+  // This comes before the end, from which on the run can be restarted.
+  await agents.restoreLostProposals(runId);
   // The workflow's result is final, so it applies to any version. Retention recognizes the run by this call.
   const caller = { id: runId, seen: Infinity, call: `restore/${execution}`, nowMs: endedMs };
-  await store.runs.upsert(caller, (current) => {
-    const changing = new RunLifecycle(current ?? known.run, endedMs, newId);
-    if (current === undefined) changing.recordStart(known.continuation);
+  await runs.upsert(caller, (current = known) => {
+    const changing = new RunLifecycle(current, endedMs, newId);
     changing.restoreEnd(report);
     return { run: changing.run, facts: changing.facts, answer: null };
   });
   return true;
-}
-
-interface KnownRun {
-  readonly run: RunRecord;
-  readonly continuation?: Continuation;
-}
-
-/** Returns a lost run as it was when it opened. */
-async function rebuildRun(
-  workflow: CompletedWorkflow,
-  requester: string,
-  deps: RecoveryDeps,
-): Promise<KnownRun | undefined> {
-  const { workflowId, execution, startedMs } = workflow;
-  const runId = runIdOf(workflowId);
-  // The run checked its proof when it opened, and the proof is no part of its input.
-  const { requesterProof: _proof, ...given } = (workflow.input ?? {}) as { readonly requesterProof?: unknown };
-  const input = { ...given, requester };
-  const continuation = await findLostContinuation(input, deps);
-  const admitted = validateRunRequest(continuation?.request ?? input, runId);
-  if (!admitted.ok) return undefined;
-
-  const fresh = createRunRecord({ runId, workflowId, execution }, admitted, new Date(startedMs).toISOString());
-  if (continuation !== undefined)
-    return { run: await inheritEarlierRun(continuation, fresh, deps.store), continuation };
-  return { run: workflow.isNamed ? { ...fresh, isNamed: true } : fresh };
-}
-
-/** Only the earlier run has the pipeline, and the restore may have lost that run or its end too. */
-async function findLostContinuation(input: unknown, deps: RecoveryDeps): Promise<Continuation | undefined> {
-  const { data } = RunContinuation.safeParse(input);
-  if (data === undefined) return undefined;
-  const earlier = await deps.store.runs.get(data.of);
-  const workflowId = earlier?.workflowId ?? runWorkflowId(data.of);
-  if (
-    earlier?.endedAt === undefined &&
-    (await describeWorkflow(deps.workflows, workflowId))?.status.name === 'COMPLETED'
-  )
-    await tryRecordingWorkflowEnd(workflowId, deps);
-
-  return checkContinuation(input, deps.store).catch((error: unknown) => {
-    if (error instanceof ApplicationFailure && error.type === 'InvalidInput') return undefined;
-    throw error;
-  });
 }

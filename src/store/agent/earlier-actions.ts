@@ -2,6 +2,7 @@ import type { Kysely } from 'kysely';
 import type { Action } from '../../contract/action.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
+import { lostAgentId } from '../../contract/ids.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import {
   isSurelySameAttempt,
@@ -33,6 +34,26 @@ export async function restoreProposal(db: Kysely<Tables>, lost: LostProposal, dr
     .values({ ...lost, draftId, answer: JSON.stringify(answer), request: null })
     .onConflict((conflict) => conflict.doNothing())
     .execute();
+}
+
+/**
+ * Lets a restart of an ended run know the actions that were recovered without their proposals. While a run is open, its
+ * agents may propose them again under the same IDs.
+ */
+export async function restoreLostProposals(db: Kysely<Tables>, run: string): Promise<void> {
+  const rows = await db
+    .selectFrom('requests')
+    .leftJoin('proposals', 'proposals.draftId', 'requests.id')
+    .select('requests.state')
+    .where('requests.run', '=', run)
+    .where('proposals.draftId', 'is', null)
+    .execute();
+  for (const { requestId, draft } of rows.map(({ state }) => JSON.parse(state) as RequestState)) {
+    // A tool call never has a proposal.
+    if (draft === undefined || draft.call !== undefined) continue;
+    const [digest = ''] = draft.digests;
+    await restoreProposal(db, { agentId: lostAgentId(run), name: requestId, digest }, requestId);
+  }
 }
 
 /** A restore can recover an action without its proposal. Another action must not get its ID, and so its outcome. */

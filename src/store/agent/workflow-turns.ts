@@ -7,7 +7,7 @@ import type { WorkflowTurn } from '../../policy/agent/record.ts';
 import type { Database } from '../database/database.ts';
 import { readStateField } from '../database/state-field.ts';
 import type { Tables } from '../database/tables.ts';
-import { readEarlierActions, readPastActions } from './earlier-actions.ts';
+import { readEarlierActions, readPastActions, restoreLostProposals } from './earlier-actions.ts';
 
 export interface AcceptedProposal extends AcceptedAnswer {
   readonly name: string;
@@ -52,6 +52,8 @@ export function createWorkflowTurnQueries(database: Database) {
     /** Like `listEarlierActions`, with what the actions are compared by. */
     listPastActions: (ids: readonly string[]): Promise<PastAction[]> =>
       database.read(async (db) => (await readPastActions(db, await readDraftIds(db, ids))).reverse()),
+
+    restoreLostProposals: (run: string): Promise<void> => database.write((tx) => restoreLostProposals(tx, run)),
 
     /** Replaces the actions that an accepted proposal may duplicate. */
     async saveDuplicates(accepted: AcceptedAnswer, duplicateOf: readonly string[]): Promise<void> {

@@ -1,6 +1,6 @@
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import type { EarlierAction } from '../../../contract/agent/protocol.ts';
-import { agentWorkflowId } from '../../../contract/ids.ts';
+import { agentWorkflowId, lostAgentId } from '../../../contract/ids.ts';
 import type { LedgerEntry } from '../../../contract/ledger.ts';
 import { findContinuation } from '../../../policy/run/continuation.ts';
 import { isInsideStage, isTopLevelStage } from '../../../policy/run/stage-paths.ts';
@@ -31,7 +31,7 @@ export async function listStagePredecessors(
     first = run;
   }
   const runs = first === undefined ? [] : await listWithRestarts(first, store);
-  return runs.filter((run) => run !== runId).map((run) => agentWorkflowId(run, stage.name));
+  return runs.filter((run) => run !== runId).flatMap((run) => [agentWorkflowId(run, stage.name), lostAgentId(run)]);
 }
 
 /** Someone who repeats `mandate run --of A` restarts A again, although the first restart may have had effects too. */

@@ -1,0 +1,171 @@
+import { randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import Sqlite from 'libsql';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
+import { listChainRequesters } from '../../../src/activities/run/earlier-requesters.ts';
+import { readRunReport } from '../../../src/activities/run/read-report.ts';
+import { createBackup } from '../../../src/cli/operations/create-backup.ts';
+import { restoreBackup } from '../../../src/cli/operations/restore-backup.ts';
+import { createMandate } from '../../../src/client.ts';
+import { readConfig } from '../../../src/config/config.ts';
+import { runWorkflowId } from '../../../src/contract/ids.ts';
+import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
+import { castVote } from '../../support/cast-vote.ts';
+import { closeGap } from '../../support/gap.ts';
+import { startImpatientServer, type OwnServer } from '../../support/impatient-server.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { createPipelineFolder, type PipelineFolder } from '../../support/named-pipelines.ts';
+import { aCondition, aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
+import { until } from '../../support/until.ts';
+
+// In production, a run continues as new after 4,096 events.
+const SUGGESTED_AT = 60;
+const FINDS = anAgentStage([{ type: 'output', name: 'found', content: ['x'] }, DONE], {
+  name: 'find',
+  artifacts: ['found'],
+});
+const ACTS_AND_FAILS = anAgentStage([aProposal(), 'answer', 'exit:1'], {
+  actions: [{ kind: 'ledger_done', approval: 'none' }],
+});
+
+let server: OwnServer;
+let mandate: Mandate;
+let folder: PipelineFolder;
+beforeAll(async () => {
+  server = await startImpatientServer(inject('temporalBinary'), SUGGESTED_AT);
+});
+afterAll(() => server.stop());
+beforeEach(async () => {
+  folder = await createPipelineFolder({});
+  mandate = await startMandate({ address: server.address, namespace: 'default' });
+  // A database without a ledger counts as new.
+  await finish(await start(aRunRequest([aCondition('false', [aGate()])])));
+});
+afterEach(async () => {
+  await mandate.stop();
+  await folder.remove();
+});
+
+const client = () => createMandate(mandate.client);
+const start = async (request: Parameters<ReturnType<typeof client>['start']>[0]) =>
+  (await client().start(request)).runId;
+const finish = (runId: string) => client().result(runId);
+const backUp = () => createBackup(mandate.config, folder.locate('backup'));
+const waitForRequest = (run: string) => until('a request', async () => (await client().inbox({ run }))[0]);
+
+async function decide(run: string, verdict: 'approve' | 'reject') {
+  await castVote(client(), (await waitForRequest(run)).requestId, { by: 'ana', verdict, reason: 'checked' });
+  return finish(run);
+}
+
+async function restore(): Promise<void> {
+  const earlier = mandate;
+  await earlier.rest();
+  onTestFinished(() => earlier.stop());
+  await restoreBackup(readConfig({ MANDATE_DATA: folder.locate('data') }), folder.locate('backup'), 'olga');
+  const database = await readFile(folder.locate('data/mandate.db'));
+  mandate = await startMandate({ address: server.address, namespace: 'default', roles: [], database });
+}
+
+/** Accepts all lost work once Temporal lists these runs, and resumes. Returns the workflows that weren't recovered. */
+async function accept(...runs: string[]): Promise<string[]> {
+  const { store } = mandate;
+  const deps = { workflows: mandate.client.workflow, store, limits: { limits: undefined, perAgent: undefined } };
+  await until('the lost runs', async () => {
+    await guardAgainstLoss(deps);
+    const lost = (await store.recovery.listUnacceptedLostWorkflows()).map(({ id }) => id);
+    return runs.every((run) => lost.includes(runWorkflowId(run)));
+  });
+  const accepted = await acceptLostWorkflows(deps);
+  await closeGap(store);
+  while ((await store.globalStops.getGlobalStop()) !== undefined) {
+    const order = { orderId: randomUUID(), by: 'olga', reason: 'accepted', time: new Date().toISOString() };
+    await store.globalStops.resumeNextStep(order);
+  }
+  return accepted.flatMap(({ id, error }) => (error === undefined ? [] : id));
+}
+
+describe('a run that a restore has lost', () => {
+  it.each(['has ended', 'is open', 'is missing'])(
+    'is rebuilt if it continued one that %s in the backup',
+    async (state) => {
+      if (state === 'is missing') await backUp();
+      const first = await start(aRunRequest([FINDS, aGate()]));
+      await waitForRequest(first);
+      if (state === 'is open') await backUp();
+      const { requester } = await decide(first, 'reject');
+      if (state === 'has ended') await backUp();
+      const second = await start({ of: first, from: 'ask', requester: 'olga' });
+      const before = await decide(second, 'approve');
+
+      await restore();
+
+      expect(await accept(second, ...(state === 'has ended' ? [] : [first]))).toEqual([]);
+      const report = await readRunReport(second, mandate.store);
+      expect(report).toMatchObject({ status: 'completed', stages: [{ status: 'completed' }, { status: 'completed' }] });
+      // Temporal's history gives the start in whole seconds.
+      expect(Date.parse(before.startedAt) - Date.parse(report.startedAt)).toBeGreaterThanOrEqual(0);
+      expect(await listChainRequesters(second, mandate.store)).toEqual(['olga', requester]);
+      const outputs = await mandate.store.outputs.list({ run: second });
+      expect(outputs.some(({ name }) => name === 'found')).toBe(state !== 'is missing');
+      expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+    },
+  );
+
+  it('is rebuilt if its workflow has continued as new', async () => {
+    await backUp();
+    const runId = await start(aRunRequest([aGate()]));
+    await waitForRequest(runId);
+    const handle = mandate.client.workflow.getHandle(runWorkflowId(runId));
+    const first = await handle.describe();
+    await Promise.all(Array.from({ length: SUGGESTED_AT }, () => handle.signal('goOn')));
+    await until('a new execution', async () => (await handle.describe()).runId !== first.runId);
+    await decide(runId, 'approve');
+
+    await restore();
+
+    expect(await accept(runId)).toEqual([]);
+    expect(await mandate.store.runs.get(runId)).toMatchObject({ status: 'completed' });
+  });
+
+  it('is reported if an output of the run that it continued is damaged', async () => {
+    const first = await start(aRunRequest([FINDS, aGate()]));
+    await decide(first, 'reject');
+    await backUp();
+    const second = await start({ of: first, from: 'ask', requester: 'olga' });
+    await decide(second, 'approve');
+    await restore();
+    const database = new Sqlite(path.join(mandate.folder, 'mandate.db'));
+    database.exec(`update outputs set content = '[]'`);
+    database.close();
+
+    expect(await accept(second)).toEqual([runWorkflowId(second)]);
+  });
+
+  it.each(['it', 'the run that it continued'])(
+    "doesn't repeat its action unasked in a restart of %s",
+    async (which) => {
+      const first = await start(aRunRequest([aGate(), ACTS_AND_FAILS], { items: ['one'] }));
+      await decide(first, 'reject');
+      await backUp();
+      const second = await start({ of: first, from: 'ask', requester: 'gus' });
+      expect(await decide(second, 'approve')).toMatchObject({ effects: [{ status: 'completed' }] });
+      await restore();
+      await accept(second);
+      await mandate.work();
+
+      const third = await start({ of: which === 'it' ? second : first, from: 'ask', requester: 'gus' });
+      await castVote(client(), (await waitForRequest(third)).requestId, { by: 'ana', verdict: 'approve' });
+      const effect = await until('the action to run or wait', async () => {
+        const [{ status = undefined } = {}] = (await readRunReport(third, mandate.store)).effects;
+        const isAsked = (await client().inbox({ run: third })).some(({ kind }) => kind === 'ledger_done');
+        return isAsked ? 'waits' : status === 'completed' && 'ran';
+      });
+
+      expect(effect).toBe('waits');
+      expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+    },
+  );
+});
