@@ -79,14 +79,12 @@ function listNamed({ approvers }: ApprovalRequest): string[] {
 }
 
 async function tryRecordingRunEnd(workflow: CompletedWorkflow, deps: RecoveryDeps): Promise<boolean> {
-  const { agents, runs } = deps.store;
+  const { runs } = deps.store;
   const { workflowId, execution, endedMs } = workflow;
   const runId = runIdOf(workflowId);
   const report = RunReport.parse(workflow.result);
   const known = (await runs.get(runId)) ?? (await rebuildRun(workflow, report.requester, deps));
   if (known === undefined) return false;
-  // This comes before the end, from which on the run can be restarted.
-  await agents.restoreLostProposals(runId);
   // The workflow's result is final, so it applies to any version. Retention recognizes the run by this call.
   const caller = { id: runId, seen: Infinity, call: `restore/${execution}`, nowMs: endedMs };
   await runs.upsert(caller, (current = known) => {

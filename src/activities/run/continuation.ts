@@ -3,11 +3,15 @@ import { createRunContinuedFromStage, type RunRecord, type StageRecord } from '.
 import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { quoteIdForShell } from '../../values/plain-text.ts';
+import { linkRecoveredActions } from '../agent/turn/predecessors.ts';
 import { listAuthors } from '../approval/requester.ts';
 import { listChainRequesters } from './earlier-requesters.ts';
 import { createInvalidRunError } from './invalid-run.ts';
 
-export type ContinuationStore = Pick<Store, 'githubRuns' | 'identities' | 'ledger' | 'outputs' | 'rejections' | 'runs'>;
+export type ContinuationStore = Pick<
+  Store,
+  'agents' | 'githubRuns' | 'identities' | 'ledger' | 'outputs' | 'rejections' | 'runs'
+>;
 
 export interface Continuation extends RunContinuation {
   readonly earlier: RunRecord;
@@ -45,13 +49,15 @@ export async function checkContinuation(input: unknown, store: ContinuationStore
 export async function inheritEarlierRun(
   continuation: Continuation,
   fresh: RunRecord,
-  { githubRuns, outputs, rejections }: ContinuationStore,
+  store: ContinuationStore,
 ): Promise<RunRecord> {
+  const { githubRuns, outputs, rejections } = store;
   const { before, run } = continueFromStage(continuation, fresh);
   const runs = { from: continuation.of, to: fresh.runId };
   await outputs.copyToRun({ ...runs, stages: before.map(({ name }) => name) });
   await rejections.copyToRun(runs);
   await githubRuns.copyToRun(runs, fresh.startedAt);
+  await linkRecoveredActions(continuation.of, store);
   // The earlier run may have executed these stages' actions after a restored backup.
   const { restoredFrom, isNamed, continuesNamed = isNamed } = continuation.earlier;
   return { ...run, ...omitUndefined({ restoredFrom, continuesNamed }) };

@@ -52,7 +52,7 @@ export async function restoreLostProposals(db: Kysely<Tables>, run: string): Pro
     // A tool call never has a proposal.
     if (draft === undefined || draft.call !== undefined) continue;
     const [digest = ''] = draft.digests;
-    await restoreProposal(db, { agentId: lostAgentId(run), name: requestId, digest }, requestId);
+    await restoreProposal(db, { agentId: lostAgentId(run, draft.request.agent), name: requestId, digest }, requestId);
   }
 }
 
@@ -197,7 +197,9 @@ export async function readPastActions(db: Kysely<Tables>, draftIds: readonly str
     // A step that a restore has held may have run, even if it then expired.
     const isLost = isStep && draft !== undefined && mayHaveRunBeforeRestore(draft, gapEnd);
     const status = isLost ? 'needs_reconciliation' : earlier.status;
-    return [{ ...earlier, status, agentId: row.agentId, isStep, key, gists, proposed: edited && request?.action }];
+    const recoveredDigest = row.request === null ? draft?.digests.at(-1) : undefined;
+    const compared = { key, gists, recoveredDigest, proposed: edited && request?.action };
+    return [{ ...earlier, status, agentId: row.agentId, isStep, ...compared }];
   });
 }
 

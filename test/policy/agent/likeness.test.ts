@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { digestOf } from '../../../src/contract/canonical.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import {
   findLikeness,
@@ -19,6 +20,8 @@ const refund = { action: { ...pay('acme', ONE).action, kind: 'refund' } };
 it.each<[string, Comparable, Comparable, Likeness | undefined, Rewording?]>([
   ['the same values', pay('acme', ONE), pay('acme', ONE), 'identical'],
   ['the same values and generated keys', pay('', ONE, { key: 'a' }), pay('', ONE, { key: 'b' }), 'identical'],
+  ['a lost payload', pay('', ONE), pay('', {}, { recoveredDigest: digestOf(pay('', ONE).action) }), 'identical'],
+  ['another lost payload', pay('', TWO), pay('', {}, { recoveredDigest: digestOf(pay('', ONE).action) }), undefined],
   ['another kind', pay('acme', ONE), refund, undefined, 'target'],
   ['another remark', pay('acme', ONE), pay('acme', REWORDED), 'reworded'],
   ['another payload', pay('acme', ONE), pay('acme', TWO), 'similar'],

@@ -10,7 +10,7 @@ import { createBackup } from '../../../src/cli/operations/create-backup.ts';
 import { restoreBackup } from '../../../src/cli/operations/restore-backup.ts';
 import { createMandate } from '../../../src/client.ts';
 import { readConfig } from '../../../src/config/config.ts';
-import { runWorkflowId } from '../../../src/contract/ids.ts';
+import { actionWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { closeGap } from '../../support/gap.ts';
@@ -26,9 +26,8 @@ const FINDS = anAgentStage([{ type: 'output', name: 'found', content: ['x'] }, D
   name: 'find',
   artifacts: ['found'],
 });
-const ACTS_AND_FAILS = anAgentStage([aProposal(), 'answer', 'exit:1'], {
-  actions: [{ kind: 'ledger_done', approval: 'none' }],
-});
+const ACTIONS = [{ kind: 'ledger_done', approval: 'none' as const }];
+const ACTS_AND_FAILS = anAgentStage([aProposal(), 'answer', 'exit:1'], { actions: ACTIONS });
 
 let server: OwnServer;
 let mandate: Mandate;
@@ -69,14 +68,16 @@ async function restore(): Promise<void> {
   mandate = await startMandate({ address: server.address, namespace: 'default', roles: [], database });
 }
 
-/** Accepts all lost work once Temporal lists these runs, and resumes. Returns the workflows that weren't recovered. */
-async function accept(...runs: string[]): Promise<string[]> {
+const accept = (...runs: string[]) => acceptWorkflows(runs.map(runWorkflowId));
+
+/** Accepts all lost work once Temporal lists these workflows, and resumes. Returns those that weren't recovered. */
+async function acceptWorkflows(ids: string[]): Promise<string[]> {
   const { store } = mandate;
   const deps = { workflows: mandate.client.workflow, store, limits: { limits: undefined, perAgent: undefined } };
-  await until('the lost runs', async () => {
+  await until('the lost workflows', async () => {
     await guardAgainstLoss(deps);
     const lost = (await store.recovery.listUnacceptedLostWorkflows()).map(({ id }) => id);
-    return runs.every((run) => lost.includes(runWorkflowId(run)));
+    return ids.every((id) => lost.includes(id));
   });
   const accepted = await acceptLostWorkflows(deps);
   await closeGap(store);
@@ -143,29 +144,52 @@ describe('a run that a restore has lost', () => {
 
     expect(await accept(second)).toEqual([runWorkflowId(second)]);
   });
+});
 
-  it.each(['it', 'the run that it continued'])(
-    "doesn't repeat its action unasked in a restart of %s",
-    async (which) => {
-      const first = await start(aRunRequest([aGate(), ACTS_AND_FAILS], { items: ['one'] }));
-      await decide(first, 'reject');
-      await backUp();
-      const second = await start({ of: first, from: 'ask', requester: 'gus' });
-      expect(await decide(second, 'approve')).toMatchObject({ effects: [{ status: 'completed' }] });
-      await restore();
-      await accept(second);
-      await mandate.work();
+describe('an action that a restore has recovered', () => {
+  const startRejected = async (stage: typeof ACTS_AND_FAILS) => {
+    const runId = await start(aRunRequest([aGate(), stage], { items: ['one'] }));
+    await decide(runId, 'reject');
+    return runId;
+  };
 
-      const third = await start({ of: which === 'it' ? second : first, from: 'ask', requester: 'gus' });
-      await castVote(client(), (await waitForRequest(third)).requestId, { by: 'ana', verdict: 'approve' });
-      const effect = await until('the action to run or wait', async () => {
-        const [{ status = undefined } = {}] = (await readRunReport(third, mandate.store)).effects;
-        const isAsked = (await client().inbox({ run: third })).some(({ kind }) => kind === 'ledger_done');
-        return isAsked ? 'waits' : status === 'completed' && 'ran';
-      });
+  async function restart(of: string): Promise<'waits' | 'ran'> {
+    const run = await start({ of, from: 'ask', requester: 'gus' });
+    await castVote(client(), (await waitForRequest(run)).requestId, { by: 'ana', verdict: 'approve' });
+    return until('the action to run or wait', async () => {
+      if ((await client().inbox({ run })).some(({ kind }) => kind === 'ledger_done')) return 'waits';
+      return (await readRunReport(run, mandate.store)).effects[0]?.status === 'completed' && 'ran';
+    });
+  }
 
-      expect(effect).toBe('waits');
-      expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
-    },
-  );
+  it.each(['its lost run', 'the run before that'])("isn't repeated unasked in a restart of %s", async (which) => {
+    const first = await startRejected(ACTS_AND_FAILS);
+    await backUp();
+    const second = await start({ of: first, from: 'ask', requester: 'gus' });
+    expect(await decide(second, 'approve')).toMatchObject({ effects: [{ status: 'completed' }] });
+    await restore();
+    await accept(second);
+    await mandate.work();
+
+    expect(await restart(which === 'its lost run' ? second : first)).toBe('waits');
+    expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+  });
+
+  it("isn't repeated unasked if its run only ended after the restore", async () => {
+    const first = await startRejected(anAgentStage([aProposal(), 'answer', 'wait'], { actions: ACTIONS }));
+    const second = await start({ of: first, from: 'ask', requester: 'gus' });
+    const { requestId } = await waitForRequest(second);
+    await backUp();
+    await castVote(client(), requestId, { by: 'ana', verdict: 'approve' });
+    const effect = await until('the action', async () => (await readRunReport(second, mandate.store)).effects[0]);
+    const actionId = actionWorkflowId(effect.draftId);
+    await mandate.client.workflow.getHandle(actionId).result();
+    await restore();
+    await acceptWorkflows([actionId]);
+    await mandate.work();
+    await mandate.client.workflow.getHandle(runWorkflowId(second)).cancel();
+    await until('the end of the run', async () => (await mandate.store.runs.get(second))?.endedAt);
+
+    expect(await restart(first)).toBe('waits');
+  });
 });

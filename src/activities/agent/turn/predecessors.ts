@@ -13,12 +13,37 @@ export async function listStageActions(
   spec: AgentRunInput,
   store: Pick<Store, 'agents' | 'ledger' | 'runs'>,
 ): Promise<EarlierAction[]> {
-  return store.agents.listEarlierActions([id, ...(await listStagePredecessors(spec, store))]);
+  // An action that was recovered without its proposal has no arguments, which would mislead a model.
+  const predecessors = (await listRestartedRuns(spec, store)).map((run) => agentWorkflowId(run, spec.stage.name));
+  return store.agents.listEarlierActions([id, ...predecessors]);
 }
 
 /** Returns the workflow IDs of a stage in the runs that its run restarts with `--of`, and in their other restarts. */
 export async function listStagePredecessors(
-  { runId, path, stage }: AgentRunInput,
+  spec: AgentRunInput,
+  store: Pick<Store, 'ledger' | 'runs'>,
+): Promise<string[]> {
+  const { name, agent } = spec.stage;
+  const runs = await listRestartedRuns(spec, store);
+  return runs.flatMap((run) => [agentWorkflowId(run, name), lostAgentId(run, agent.id)]);
+}
+
+/** Lets a restart of this run find the actions that a restore has recovered in any of its possible predecessors. */
+export async function linkRecoveredActions(
+  of: string,
+  store: Pick<Store, 'agents' | 'ledger' | 'runs'>,
+): Promise<void> {
+  const earlier = await findContinuedRun(of, store);
+  if (earlier !== undefined) return linkRecoveredActions(earlier, store);
+
+  for (const runId of await listWithRestarts(of, store)) {
+    const { endedAt, prunedAt } = (await store.runs.get(runId)) ?? {};
+    if (endedAt !== undefined && prunedAt === undefined) await store.agents.restoreLostProposals(runId);
+  }
+}
+
+async function listRestartedRuns(
+  { runId, path }: AgentRunInput,
   store: Pick<Store, 'ledger' | 'runs'>,
 ): Promise<string[]> {
   let first: string | undefined;
@@ -31,7 +56,7 @@ export async function listStagePredecessors(
     first = run;
   }
   const runs = first === undefined ? [] : await listWithRestarts(first, store);
-  return runs.filter((run) => run !== runId).flatMap((run) => [agentWorkflowId(run, stage.name), lostAgentId(run)]);
+  return runs.filter((run) => run !== runId);
 }
 
 /** Someone who repeats `mandate run --of A` restarts A again, although the first restart may have had effects too. */
