@@ -49,8 +49,8 @@ export async function restoreLostProposals(db: Kysely<Tables>, run: string): Pro
     .where('proposals.draftId', 'is', null)
     .execute();
   for (const { requestId, draft } of rows.map(({ state }) => JSON.parse(state) as RequestState)) {
-    // A tool call never has a proposal.
-    if (draft === undefined || draft.call !== undefined) continue;
+    // A tool call never has a proposal, and neither has a client's own action. A recovered action has no `origin`.
+    if (draft === undefined || draft.call !== undefined || draft.origin !== undefined) continue;
     const [digest = ''] = draft.digests;
     await restoreProposal(db, { agentId: lostAgentId(run, draft.request.agent), name: requestId, digest }, requestId);
   }

@@ -10,9 +10,11 @@ import { createBackup } from '../../../src/cli/operations/create-backup.ts';
 import { restoreBackup } from '../../../src/cli/operations/restore-backup.ts';
 import { createMandate } from '../../../src/client.ts';
 import { readConfig } from '../../../src/config/config.ts';
-import { actionWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
+import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
+import { actionWorkflowId, lostAgentId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { castVote } from '../../support/cast-vote.ts';
+import { aDispatch, startDispatch } from '../../support/dispatches.ts';
 import { closeGap } from '../../support/gap.ts';
 import { startImpatientServer, type OwnServer } from '../../support/impatient-server.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
@@ -173,6 +175,19 @@ describe('an action that a restore has recovered', () => {
 
     expect(await restart(which === 'its lost run' ? second : first)).toBe('waits');
     expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+  });
+
+  it("isn't mistaken for one that a client has dispatched for the run", async () => {
+    const first = await startRejected(ACTS_AND_FAILS);
+    const agent = ACTS_AND_FAILS.agent.id;
+    const { action } = aProposal() as Pick<DispatchRequest, 'action'>;
+    const request = aDispatch('', { run: first, agent, action });
+    await startDispatch(mandate.client, request);
+    await until('the action', () => mandate.store.requests.get(request.draftId));
+
+    await start({ of: first, from: 'ask', requester: 'gus' }).then(waitForRequest);
+
+    expect(await mandate.store.agents.listEarlierActions([lostAgentId(first, agent)])).toEqual([]);
   });
 
   it("isn't repeated unasked if its run only ended after the restore", async () => {
