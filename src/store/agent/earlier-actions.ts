@@ -17,7 +17,7 @@ import { planSearch, recordRepeat, selectDuplicates } from '../../policy/agent/p
 import type { AcceptedAnswer, ProposalAnswer } from '../../policy/agent/proposal.ts';
 import { listSharedComments } from '../../policy/approval/comments.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
-import { currentAction } from '../../policy/dispatch/draft-state.ts';
+import { currentAction, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import { mayHaveRunBeforeRestore } from '../../policy/dispatch/gap.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecrets } from '../../values/secrets.ts';
@@ -51,9 +51,13 @@ export async function restoreLostProposals(db: Kysely<Tables>, run: string): Pro
   for (const { requestId, draft } of rows.map(({ state }) => JSON.parse(state) as RequestState)) {
     // A tool call never has a proposal, and neither has a client's own action. A recovered action has no `origin`.
     if (draft === undefined || draft.call !== undefined || draft.origin !== undefined) continue;
-    const [digest = ''] = draft.digests;
-    await restoreProposal(db, { agentId: lostAgentId(run, draft.request.agent), name: requestId, digest }, requestId);
+    await restoreProposal(db, toLostProposal(draft, run), requestId);
   }
+}
+
+/** Files a recovered action where a restart of `run` looks for it, whatever its stage was. */
+export function toLostProposal({ request, digests: [digest = ''] }: DraftState, run: string): LostProposal {
+  return { agentId: lostAgentId(run, request.agent), name: request.draftId, digest };
 }
 
 /** A restore can recover an action without its proposal. Another action must not get its ID, and so its outcome. */

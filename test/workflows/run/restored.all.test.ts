@@ -13,6 +13,7 @@ import { readConfig } from '../../../src/config/config.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { actionWorkflowId, lostAgentId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
+import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { aDispatch, startDispatch } from '../../support/dispatches.ts';
 import { closeGap } from '../../support/gap.ts';
@@ -30,6 +31,7 @@ const FINDS = anAgentStage([{ type: 'output', name: 'found', content: ['x'] }, D
 });
 const ACTIONS = [{ kind: 'ledger_done', approval: 'none' as const }];
 const ACTS_AND_FAILS = anAgentStage([aProposal(), 'answer', 'exit:1'], { actions: ACTIONS });
+const ACTS_AND_WAITS = anAgentStage([aProposal(), 'answer', 'wait'], { actions: ACTIONS });
 
 let server: OwnServer;
 let mandate: Mandate;
@@ -53,6 +55,8 @@ const client = () => createMandate(mandate.client);
 const start = async (request: Parameters<ReturnType<typeof client>['start']>[0]) =>
   (await client().start(request)).runId;
 const finish = (runId: string) => client().result(runId);
+const waitForEnd = (run: string) =>
+  until('the end of the run', async () => (await mandate.store.runs.get(run))?.endedAt);
 const backUp = () => createBackup(mandate.config, folder.locate('backup'));
 const waitForRequest = (run: string) => until('a request', async () => (await client().inbox({ run }))[0]);
 
@@ -164,6 +168,28 @@ describe('an action that a restore has recovered', () => {
     });
   }
 
+  /** Returns the ID of the action's workflow, once that has completed. */
+  async function approveUntilAction(run: string): Promise<string> {
+    await castVote(client(), (await waitForRequest(run)).requestId, { by: 'ana', verdict: 'approve' });
+    const effect = await until('the action', async () => (await readRunReport(run, mandate.store)).effects[0]);
+    const actionId = actionWorkflowId(effect.draftId);
+    await mandate.client.workflow.getHandle(actionId).result();
+    return actionId;
+  }
+
+  async function terminate(run: string): Promise<void> {
+    const workflows = mandate.client.workflow;
+    await workflows.getHandle(runWorkflowId(run)).terminate();
+    const sweep = startEndingOrphanedWork({
+      workflows,
+      store: mandate.store,
+      everyMs: 200,
+      onTrouble: () => undefined,
+    });
+    await waitForEnd(run);
+    await sweep.stop();
+  }
+
   it.each(['its lost run', 'the run before that'])("isn't repeated unasked in a restart of %s", async (which) => {
     const first = await startRejected(ACTS_AND_FAILS);
     await backUp();
@@ -174,8 +200,54 @@ describe('an action that a restore has recovered', () => {
     await mandate.work();
 
     expect(await restart(which === 'its lost run' ? second : first)).toBe('waits');
+    // A restart of the second run wouldn't look in the first, if the stage had completed there.
+    expect(await mandate.store.agents.listEarlierActions([lostAgentId(second, ACTS_AND_FAILS.agent.id)])).toHaveLength(
+      1,
+    );
     expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
   });
+
+  it.each(['is still running', 'was terminated', 'was started by a Temporal client'])(
+    "isn't repeated unasked if its lost run %s",
+    async (state) => {
+      const first = await startRejected(ACTS_AND_WAITS);
+      await backUp();
+      const input = { of: first, from: 'ask', requester: 'gus' };
+      const options = { taskQueue: 'mandate', workflowId: randomUUID(), args: [input] };
+      const lost = state.endsWith('client')
+        ? (await mandate.client.workflow.start('governedRun', options)).workflowId
+        : await start(input);
+      const actionId = await approveUntilAction(lost);
+      if (state === 'was terminated') await terminate(lost);
+      await restore();
+      await acceptWorkflows([actionId]);
+      await mandate.work();
+
+      expect(await mandate.store.runs.get(lost)).toBeUndefined();
+      expect(await restart(first)).toBe('waits');
+    },
+  );
+
+  it.each(['is missing', 'is open'])(
+    "isn't repeated unasked if its lost run continued a terminated one that %s in the backup",
+    async (state) => {
+      const first = await startRejected(ACTS_AND_FAILS);
+      if (state === 'is missing') await backUp();
+      const second = await start({ of: first, from: 'ask', requester: 'gus' });
+      await waitForRequest(second);
+      if (state === 'is open') await backUp();
+      await terminate(second);
+      const lost = await start({ of: second, from: 'ask', requester: 'gus' });
+      const actionId = await approveUntilAction(lost);
+      await finish(lost);
+      await restore();
+      await acceptWorkflows([actionId, runWorkflowId(lost)]);
+      await mandate.work();
+
+      expect(await mandate.store.runs.get(lost)).toBeUndefined();
+      expect(await restart(first)).toBe('waits');
+    },
+  );
 
   it("isn't mistaken for one that a client has dispatched for the run", async () => {
     const first = await startRejected(ACTS_AND_FAILS);
@@ -191,19 +263,16 @@ describe('an action that a restore has recovered', () => {
   });
 
   it("isn't repeated unasked if its run only ended after the restore", async () => {
-    const first = await startRejected(anAgentStage([aProposal(), 'answer', 'wait'], { actions: ACTIONS }));
+    const first = await startRejected(ACTS_AND_WAITS);
     const second = await start({ of: first, from: 'ask', requester: 'gus' });
-    const { requestId } = await waitForRequest(second);
+    await waitForRequest(second);
     await backUp();
-    await castVote(client(), requestId, { by: 'ana', verdict: 'approve' });
-    const effect = await until('the action', async () => (await readRunReport(second, mandate.store)).effects[0]);
-    const actionId = actionWorkflowId(effect.draftId);
-    await mandate.client.workflow.getHandle(actionId).result();
+    const actionId = await approveUntilAction(second);
     await restore();
     await acceptWorkflows([actionId]);
     await mandate.work();
     await mandate.client.workflow.getHandle(runWorkflowId(second)).cancel();
-    await until('the end of the run', async () => (await mandate.store.runs.get(second))?.endedAt);
+    await waitForEnd(second);
 
     expect(await restart(first)).toBe('waits');
   });
