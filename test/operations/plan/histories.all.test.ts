@@ -1,6 +1,6 @@
-import { expect, it } from 'vitest';
+import { Connection, WorkflowClient } from '@temporalio/client';
+import { expect, inject, it, onTestFinished } from 'vitest';
 import { recordActionStart } from '../../../src/activities/recovery/record-action.ts';
-import type { RecoveryDeps } from '../../../src/activities/recovery/recovery-deps.ts';
 import { toRecoverableOutcome } from '../../../src/policy/dispatch/draft-state.ts';
 import { auditDatabase } from '../../../src/server/record/audit.ts';
 import { tallyActions } from '../../../src/server/rules/line-tallies.ts';
@@ -92,10 +92,11 @@ describeOnEachDatabase("the record of a plan's step", (fresh) => {
     const { state, version } = (await desk.store.requests.get(draftId))!;
     const action = toRecoverableOutcome({ ...state.draft!, status: 'executing' }, false);
     const store = await openFresh(fresh);
-    await recordActionStart({ action, summary: 'Pay', version }, undefined, {
-      store,
-      limits: {},
-    } as unknown as RecoveryDeps);
+    const connection = await Connection.connect({ address: inject('temporalAddress') });
+    onTestFinished(() => connection.close());
+    const limits = { limits: undefined, perAgent: undefined };
+    const deps = { workflows: new WorkflowClient({ connection }), store, limits };
+    await recordActionStart({ action, summary: 'Pay', version }, undefined, deps);
 
     await expectVerified(store, ['earlier_approval']);
     expect(await store.requestTable.list({ person: 'lea', limit: 9 })).toMatchObject([
