@@ -1,62 +1,48 @@
 import type { WorkflowClient } from '@temporalio/client';
 import { listRunWorkflowIds } from '../../contract/ids.ts';
 import { RunContinuation } from '../../contract/run/run.ts';
-import { describeWorkflow, isWorkflowMissing, type DescribedWorkflow } from '../../lib/read-workflows.ts';
-import { canContinue } from '../run/continuation.ts';
+import { describeWorkflow, isWorkflowMissing, listWorkflows } from '../../lib/read-workflows.ts';
 import type { RecoveryDeps } from './recovery-deps.ts';
-import { readRecordedBy, readWorkflowStart } from './workflow-history.ts';
+import { readStartRecordedBy } from './workflow-history.ts';
 
-const Continues = RunContinuation.pick({ from: true, of: true }).loose();
-
-interface LostContinuation extends Pick<RunContinuation, 'from' | 'of'> {
-  readonly isCompleted: boolean;
-}
+const Continues = RunContinuation.pick({ of: true }).loose();
 
 /**
- * A lost run isn't always rebuilt, and a restart then has to name an earlier run of its chain. Returns the latest such
- * run, which has to remember the lost one's actions. Returns undefined if the run can remember them itself.
+ * A lost run isn't always rebuilt, and a restart then has to name an earlier run of its chain. So the latest stored run
+ * of the chain remembers the lost one's actions, or else the first. Returns undefined if that is the run itself.
  */
 export async function findStandInRun(runId: string, deps: RecoveryDeps): Promise<string | undefined> {
   if ((await deps.store.runs.get(runId)) !== undefined) return undefined;
-  const lost = await findLostContinuation(runId, deps);
-  if (lost === undefined) return undefined;
-  const willBeRebuilt = lost.isCompleted && (await canContinue(lost, deps.store));
-  return willBeRebuilt ? undefined : findStoredRun(lost.of, deps);
+  const of = Continues.safeParse(await findRunInput(runId, deps)).data?.of;
+  return of && ((await findStandInRun(of, deps)) ?? of);
 }
 
-async function findStoredRun(runId: string, deps: RecoveryDeps): Promise<string | undefined> {
-  if ((await deps.store.runs.get(runId)) !== undefined) return runId;
-  const lost = await findLostContinuation(runId, deps);
-  return lost && findStoredRun(lost.of, deps);
-}
-
-/** Returns undefined if the run doesn't continue another one, or if Temporal has deleted its start. */
-async function findLostContinuation(
-  runId: string,
-  { workflows, store }: RecoveryDeps,
-): Promise<LostContinuation | undefined> {
+/** Returns undefined if this database didn't open the run, or if Temporal has deleted its start. */
+async function findRunInput(runId: string, { workflows, store }: RecoveryDeps): Promise<unknown> {
   const origin = await store.ledger.getFirstEntry();
+  if (origin === undefined) return undefined;
   for (const workflowId of listRunWorkflowIds(runId)) {
-    const workflow = await describeWorkflow(workflows, workflowId);
-    // A client's action may name the client's own workflow as its run.
-    if (origin === undefined || workflow?.type !== 'governedRun') continue;
-    const { data } = Continues.safeParse(await readOpenedInput(workflow, origin.hash, workflows));
-    if (data !== undefined) return { from: data.from, of: data.of, isCompleted: workflow.status.name === 'COMPLETED' };
+    for await (const execution of listRunExecutions(workflowId, workflows)) {
+      const start = await readStartRecordedBy(origin.hash, workflows, workflowId, execution).catch(ignoreMissing);
+      // An execution that has continued as new has no input.
+      if (start?.input) return start.input;
+    }
   }
   return undefined;
 }
 
-/** Skips a run that this database didn't open, because its input may be invalid or in any encoding. */
-async function readOpenedInput(
-  { workflowId, runId, firstRunId = runId }: DescribedWorkflow,
-  origin: string,
-  workflows: WorkflowClient,
-): Promise<unknown> {
-  try {
-    const { ledger } = await readRecordedBy(workflows, workflowId, firstRunId);
-    return ledger === origin ? (await readWorkflowStart(workflows, workflowId, firstRunId)).input : undefined;
-  } catch (error) {
-    if (isWorkflowMissing(error)) return undefined;
-    throw error;
-  }
+/** Yields the latest start first. A client may have used the ID again since the restore, without opening a run. */
+async function* listRunExecutions(workflowId: string, workflows: WorkflowClient): AsyncGenerator<string, void> {
+  const latest = await describeWorkflow(workflows, workflowId);
+  // A client's action may name the client's own workflow as its run.
+  if (latest?.type !== 'governedRun') return;
+  yield latest.firstRunId ?? latest.runId;
+  // A query for the ID finds nothing if that has a double quote or a backslash.
+  for await (const earlier of listWorkflows(workflows, 'WorkflowType = "governedRun"'))
+    if (earlier.workflowId === workflowId) yield earlier.runId;
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (isWorkflowMissing(error)) return undefined;
+  throw error;
 }

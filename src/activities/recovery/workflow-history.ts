@@ -32,7 +32,25 @@ export async function readWorkflowStart(
   workflowId: string,
   runId: string,
 ): Promise<WorkflowBeginning> {
-  const { input, result, ...start } = await readOpeningPayloads(workflows, workflowId, runId);
+  return decodeStart(workflows, await readOpeningPayloads(workflows, workflowId, runId));
+}
+
+/** Returns undefined unless this ledger's database opened the workflow, because any other input may be unreadable. */
+export async function readStartRecordedBy(
+  ledger: string,
+  workflows: WorkflowClient,
+  workflowId: string,
+  runId: string,
+): Promise<WorkflowBeginning | undefined> {
+  const payloads = await readOpeningPayloads(workflows, workflowId, runId);
+  const opening = await decodeOpening(workflows, payloads.result);
+  return opening.ledger === ledger ? decodeStart(workflows, payloads) : undefined;
+}
+
+async function decodeStart(
+  workflows: WorkflowClient,
+  { input, result, ...start }: OpeningPayloads,
+): Promise<WorkflowBeginning> {
   const { ledger, expandedInput } = await decodeOpening(workflows, result);
   return {
     ...start,

@@ -46,16 +46,6 @@ export async function checkContinuation(input: unknown, store: ContinuationStore
   return { ...data, earlier, authors, request: { ...request, ...own } };
 }
 
-/** Whether `checkContinuation` would find the earlier run, and accept the stage. */
-export async function canContinue(
-  { from, of }: Pick<RunContinuation, 'from' | 'of'>,
-  { runs }: Pick<Store, 'runs'>,
-): Promise<boolean> {
-  const earlier = await runs.get(of);
-  if (earlier?.endedAt === undefined || earlier.prunedAt !== undefined) return false;
-  return createRunContinuedFromStage(from, earlier, earlier).ok;
-}
-
 export async function inheritEarlierRun(
   continuation: Continuation,
   fresh: RunRecord,

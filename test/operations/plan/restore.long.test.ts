@@ -119,6 +119,32 @@ describe('a plan that failed after the backup', () => {
   });
 });
 
+it.each(['the lost run', 'the run before it'])("a lost continuation's steps bind a restart of %s", async (which) => {
+  const restart = async ({ id }: Run) =>
+    new Run(world, (await world.client.start({ of: id, from: 'work', requester: 'gus' })).runId);
+  const { run: first } = await world.plan([revoke('Slack')]);
+  await first.decide('reject');
+  await first.result();
+  const backup = backUp(getFile());
+  const lost = await restart(first);
+  (await (await lost.next()).step(revoke('Jira'), revoke('Broken'))).finish();
+  const planId = await lost.request();
+  await lost.decide('approve');
+  await finish(lost);
+  const steps = Object.keys(await listSteps(lost));
+  await restore(backup, false, [approvalWorkflowId(planId), ...steps.map(actionWorkflowId), runWorkflowId(lost.id)]);
+
+  const again = await restart(which === 'the lost run' ? lost : first);
+  const planning = await again.next();
+  expect(planning.turn.earlier).toContainEqual(expect.objectContaining({ actionId: steps.at(-1) }));
+  (await planning.step(revoke('Jira'))).finish();
+  const plan = readExactPlan((await world.client.request(await again.request())).action);
+  expect(plan?.steps).toMatchObject([{ asks: { code: 'ran_before' } }]);
+  await again.decide('reject');
+  await again.result();
+  expect(await again.effects()).toEqual([]);
+});
+
 describe('a run that is ahead of the backup', () => {
   it.each([
     { moment: 'during PLAN', hasGap: true },

@@ -74,6 +74,12 @@ async function restore(): Promise<void> {
   mandate = await startMandate({ address: server.address, namespace: 'default', roles: [], database });
 }
 
+function damageOutputs(): void {
+  const database = new Sqlite(path.join(mandate.folder, 'mandate.db'));
+  database.exec(`update outputs set content = '[]'`);
+  database.close();
+}
+
 const accept = (...runs: string[]) => acceptWorkflows(runs.map(runWorkflowId));
 
 /** Accepts all lost work once Temporal lists these workflows, and resumes. Returns those that weren't recovered. */
@@ -144,9 +150,7 @@ describe('a run that a restore has lost', () => {
     const second = await start({ of: first, from: 'ask', requester: 'olga' });
     await decide(second, 'approve');
     await restore();
-    const database = new Sqlite(path.join(mandate.folder, 'mandate.db'));
-    database.exec(`update outputs set content = '[]'`);
-    database.close();
+    damageOutputs();
 
     expect(await accept(second)).toEqual([runWorkflowId(second)]);
   });
@@ -159,8 +163,8 @@ describe('an action that a restore has recovered', () => {
     return runId;
   };
 
-  async function restart(of: string): Promise<'waits' | 'ran'> {
-    const run = await start({ of, from: 'ask', requester: 'gus' });
+  async function restart(of: string, from = 'ask'): Promise<'waits' | 'ran'> {
+    const run = await start({ of, from, requester: 'gus' });
     await castVote(client(), (await waitForRequest(run)).requestId, { by: 'ana', verdict: 'approve' });
     return until('the action to run or wait', async () => {
       if ((await client().inbox({ run })).some(({ kind }) => kind === 'ledger_done')) return 'waits';
@@ -248,6 +252,39 @@ describe('an action that a restore has recovered', () => {
       expect(await restart(first)).toBe('waits');
     },
   );
+
+  it("isn't repeated unasked if a damaged output keeps its run from being rebuilt", async () => {
+    const first = await start(aRunRequest([FINDS, aGate(), ACTS_AND_FAILS], { items: ['one'] }));
+    await decide(first, 'reject');
+    await backUp();
+    const lost = await start({ of: first, from: 'ask', requester: 'gus' });
+    const actionId = await approveUntilAction(lost);
+    await finish(lost);
+    await restore();
+    damageOutputs();
+    expect(await acceptWorkflows([actionId, runWorkflowId(lost)])).toEqual([runWorkflowId(lost)]);
+    await mandate.work();
+
+    expect(await restart(first, 'find')).toBe('waits');
+  });
+
+  it("isn't repeated unasked if a client has used its run's workflow ID again", async () => {
+    const first = await startRejected(ACTS_AND_WAITS);
+    await backUp();
+    const args = [{ of: first, from: 'ask', requester: 'gus' }];
+    const lost = `"${randomUUID()}" \\ é`;
+    const startLost = () =>
+      mandate.client.workflow.start('governedRun', { taskQueue: 'mandate', workflowId: lost, args });
+    const handle = await startLost();
+    const actionId = await approveUntilAction(lost);
+    await restore();
+    await mandate.client.workflow.getHandle(lost, handle.firstExecutionRunId).terminate();
+    await (await startLost()).terminate();
+    await acceptWorkflows([actionId]);
+    await mandate.work();
+
+    expect(await restart(first)).toBe('waits');
+  });
 
   it("isn't mistaken for one that a client has dispatched for the run", async () => {
     const first = await startRejected(ACTS_AND_FAILS);
