@@ -22,11 +22,17 @@ async function findRunInput(runId: string, { workflows, store }: RecoveryDeps): 
   const origin = await store.ledger.getFirstEntry();
   if (origin === undefined) return undefined;
   for (const workflowId of listRunWorkflowIds(runId)) {
-    for await (const execution of listRunExecutions(workflowId, workflows)) {
-      const start = await readStartRecordedBy(origin.hash, workflows, workflowId, execution).catch(ignoreMissing);
-      // An execution that has continued as new has no input.
-      if (start?.input) return start.input;
-    }
+    const input = await findOpenedInput(workflowId, origin.hash, workflows).catch(ignoreMissing);
+    if (input !== undefined) return input;
+  }
+  return undefined;
+}
+
+async function findOpenedInput(workflowId: string, ledger: string, workflows: WorkflowClient): Promise<unknown> {
+  for await (const execution of listRunExecutions(workflowId, workflows)) {
+    const start = await readStartRecordedBy(ledger, workflows, workflowId, execution);
+    // If a run has continued as new, only its first execution has the input.
+    if (start?.input) return start.input;
   }
   return undefined;
 }

@@ -2,7 +2,7 @@ import type { Kysely } from 'kysely';
 import type { Action } from '../../contract/action.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
-import { agentWorkflowId, isLostAgentId, lostAgentId } from '../../contract/ids.ts';
+import { agentWorkflowId, lostAgentId } from '../../contract/ids.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import {
   isSurelySameAttempt,
@@ -37,10 +37,10 @@ export async function restoreProposal(db: Kysely<Tables>, lost: LostProposal, dr
 }
 
 /**
- * Lets a restart of an ended run know the actions that were recovered without their proposals, or before the run was
- * rebuilt. While a run is open, its agents may propose them again under the same IDs.
+ * Lets a restart of an ended run know the actions that were recovered without their proposals, or that another run of
+ * its chain has remembered for it. While a run is open, its agents may propose them again under the same IDs.
  */
-export async function restoreLostProposals(db: Kysely<Tables>, run: string): Promise<void> {
+export async function restoreLostProposals(db: Kysely<Tables>, run: string, chain: readonly string[]): Promise<void> {
   const rows = await db
     .selectFrom('requests')
     .leftJoin('proposals', 'proposals.draftId', 'requests.id')
@@ -49,10 +49,13 @@ export async function restoreLostProposals(db: Kysely<Tables>, run: string): Pro
     .where('proposals.request', 'is', null)
     .execute();
   for (const { state, agentId } of rows) {
-    if (agentId !== null && !isLostAgentId(agentId)) continue;
     const { requestId, draft } = JSON.parse(state) as RequestState;
     // A tool call never has a proposal, and neither has a client's own action. A recovered action has no `origin`.
     if (draft === undefined || draft.call !== undefined || draft.origin !== undefined) continue;
+    // An unrelated run may have taken the ID of a lost one, whose actions must stay in their own chain.
+    const isWithStandIn = chain.some((other) => other !== run && agentId === lostAgentId(other, draft.request.agent));
+    if (agentId !== null && !isWithStandIn) continue;
+
     const lost = toLostProposal(draft, run);
     const stage = draft.step && draft.request.stage;
     const own = stage === undefined ? lost : { ...lost, agentId: agentWorkflowId(run, stage) };

@@ -271,10 +271,9 @@ describe('an action that a restore has recovered', () => {
   it("isn't repeated unasked if a client has used its run's workflow ID again", async () => {
     const first = await startRejected(ACTS_AND_WAITS);
     await backUp();
-    const args = [{ of: first, from: 'ask', requester: 'gus' }];
     const lost = `"${randomUUID()}" \\ é`;
-    const startLost = () =>
-      mandate.client.workflow.start('governedRun', { taskQueue: 'mandate', workflowId: lost, args });
+    const options = { taskQueue: 'mandate', workflowId: lost, args: [{ of: first, from: 'ask', requester: 'gus' }] };
+    const startLost = () => mandate.client.workflow.start('governedRun', options);
     const handle = await startLost();
     const actionId = await approveUntilAction(lost);
     await restore();
@@ -282,6 +281,10 @@ describe('an action that a restore has recovered', () => {
     await (await startLost()).terminate();
     await acceptWorkflows([actionId]);
     await mandate.work();
+    // An unrelated run then gets the ID, and is restarted.
+    const unrelated = aRunRequest([aCondition('false', [aGate()])]);
+    await mandate.client.workflow.execute('governedRun', { ...options, args: [unrelated] });
+    await finish(await start({ of: lost, from: unrelated.pipeline.stages[0]!.name, requester: 'gus' }));
 
     expect(await restart(first)).toBe('waits');
   });
