@@ -139,7 +139,12 @@ export async function readStartedEvent(
   }
 }
 
-export function isWorkflowMissing(error: unknown): boolean {
+export function ignoreMissingWorkflow(error: unknown): undefined {
+  if (!isWorkflowMissing(error)) throw error;
+  return undefined;
+}
+
+function isWorkflowMissing(error: unknown): boolean {
   const code: number | undefined = isGrpcServiceError(error) ? error.code : undefined;
   // A missing namespace has the same code, and says nothing about the workflow.
   return code === NOT_FOUND && !/^\d+ NOT_FOUND: namespace /i.test((error as Error).message);

@@ -1,7 +1,7 @@
 import type { WorkflowClient } from '@temporalio/client';
 import { listRunWorkflowIds } from '../../contract/ids.ts';
 import { RunContinuation } from '../../contract/run/run.ts';
-import { describeWorkflow, isWorkflowMissing, listWorkflows } from '../../lib/read-workflows.ts';
+import { describeWorkflow, ignoreMissingWorkflow, listWorkflows } from '../../lib/read-workflows.ts';
 import type { RecoveryDeps } from './recovery-deps.ts';
 import { readStartRecordedBy } from './workflow-history.ts';
 
@@ -22,7 +22,7 @@ async function findRunInput(runId: string, { workflows, store }: RecoveryDeps): 
   const origin = await store.ledger.getFirstEntry();
   if (origin === undefined) return undefined;
   for (const workflowId of listRunWorkflowIds(runId)) {
-    const input = await findOpenedInput(workflowId, origin.hash, workflows).catch(ignoreMissing);
+    const input = await findOpenedInput(workflowId, origin.hash, workflows).catch(ignoreMissingWorkflow);
     if (input !== undefined) return input;
   }
   return undefined;
@@ -46,9 +46,4 @@ async function* listRunExecutions(workflowId: string, workflows: WorkflowClient)
   // A query for the ID finds nothing if that has a double quote or a backslash.
   for await (const earlier of listWorkflows(workflows, 'WorkflowType = "governedRun"'))
     if (earlier.workflowId === workflowId) yield earlier.runId;
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (isWorkflowMissing(error)) return undefined;
-  throw error;
 }

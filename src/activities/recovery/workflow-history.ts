@@ -32,7 +32,8 @@ export async function readWorkflowStart(
   workflowId: string,
   runId: string,
 ): Promise<WorkflowBeginning> {
-  return decodeStart(workflows, await readOpeningPayloads(workflows, workflowId, runId));
+  const payloads = await readOpeningPayloads(workflows, workflowId, runId);
+  return decodeStart(workflows, payloads, await decodeOpening(workflows, payloads.result));
 }
 
 /** Returns undefined unless this ledger's database opened the workflow, because any other input may be unreadable. */
@@ -44,16 +45,17 @@ export async function readStartRecordedBy(
 ): Promise<WorkflowBeginning | undefined> {
   const payloads = await readOpeningPayloads(workflows, workflowId, runId);
   const opening = await decodeOpening(workflows, payloads.result);
-  return opening.ledger === ledger ? decodeStart(workflows, payloads) : undefined;
+  return opening.ledger === ledger ? decodeStart(workflows, payloads, opening) : undefined;
 }
 
 async function decodeStart(
   workflows: WorkflowClient,
-  { input, result, ...start }: OpeningPayloads,
+  { input, startedMs, execution }: OpeningPayloads,
+  { ledger, expandedInput }: Opening,
 ): Promise<WorkflowBeginning> {
-  const { ledger, expandedInput } = await decodeOpening(workflows, result);
   return {
-    ...start,
+    startedMs,
+    execution,
     input: expandedInput ?? omitNullFields(await readPayload(workflows, input)),
     ...omitUndefined({ ledger }),
     ...(expandedInput !== undefined && { isNamed: true }),

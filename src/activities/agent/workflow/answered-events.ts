@@ -2,7 +2,7 @@ import type { WorkflowClient } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import { EVENT_WORKFLOW, parseTurnWorkflowId } from '../../../contract/ids.ts';
 import type { Execution } from '../../../policy/agent/earlier-actions.ts';
-import { describeWorkflow, isWorkflowMissing } from '../../../lib/read-workflows.ts';
+import { describeWorkflow, ignoreMissingWorkflow } from '../../../lib/read-workflows.ts';
 import { toEventKey, toNumbering } from './sender.ts';
 
 type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
@@ -16,7 +16,7 @@ export async function listAnsweredEvents(workflows: WorkflowClient, turnId: stri
   const executions = new Map<string, Execution>(turn && [[turn.runId, turn]]);
   const keys: string[] = [];
   for (const { workflowId, runId } of executions.values()) {
-    const history = await workflows.getHandle(workflowId, runId).fetchHistory().catch(ignoreMissing);
+    const history = await workflows.getHandle(workflowId, runId).fetchHistory().catch(ignoreMissingWorkflow);
     const events = history?.events ?? [];
     keys.push(...listAnsweredKeys(events));
     for (const each of events.flatMap((event) => listLinkedExecutions(event, workflowId)))
@@ -50,9 +50,4 @@ function listLinkedExecutions(event: HistoryEvent, workflowId: string): Executio
   if (!childId || !runId || child?.workflowType?.name === EVENT_WORKFLOW) return [];
   // A workflow may start a governed run of its own, whose turns belong to other agents.
   return parseTurnWorkflowId(childId) === undefined ? [{ workflowId: childId, runId }] : [];
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (!isWorkflowMissing(error)) throw error;
-  return undefined;
 }
