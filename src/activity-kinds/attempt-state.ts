@@ -4,7 +4,7 @@ import type { Draft } from '../contract/dispatch/draft.ts';
 import { effectActivityId } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { errorMessage } from '../contract/text.ts';
-import { looksLikeError } from '../values/guessed-error.ts';
+import { looksLikeFailedAction, type AskedAction } from '../values/guessed-error.ts';
 import { isRecord } from '../values/own-value.ts';
 import { describeReturnedError } from '../values/returned-error.ts';
 import { toStoredValue } from '../kinds/adjustments/stored-value.ts';
@@ -45,14 +45,14 @@ const DESCRIBE_MS = 5_000;
  */
 export const LATE_RESULT_MS = 65 * 60_000;
 
-/** Returns undefined if Temporal has no such activity. */
-export async function readAttempt(client: Client, id: string): Promise<AttemptState | undefined> {
+/** Returns undefined if Temporal has no such activity. An activity for facts has no `action`. */
+export async function readAttempt(client: Client, id: string, action?: AskedAction): Promise<AttemptState | undefined> {
   try {
     const handle = createOutcomeReader(client).getHandle(id);
     const described = await client.withDeadline(Date.now() + DESCRIBE_MS, () =>
       handle.describe({ includeOutcome: true }),
     );
-    return await toAttemptState(described);
+    return await toAttemptState(described, action);
   } catch (error) {
     if (error instanceof ActivityNotFoundError) return undefined;
     throw error;
@@ -62,12 +62,12 @@ export async function readAttempt(client: Client, id: string): Promise<AttemptSt
 /** Returns the attempt that determines an action's outcome: one that has completed or is open, or else the last. */
 export async function findDecisiveAttempt(
   client: Client,
-  draft: Pick<Draft, 'id' | 'digest'>,
+  draft: Pick<Draft, 'id' | 'digest'> & AskedAction,
 ): Promise<AttemptState | undefined> {
   let last: AttemptState | undefined;
   // The numbers have no gaps, because an attempt only follows one that Temporal has closed.
   for (let number = 1; ; number += 1) {
-    const attempt = await readAttempt(client, effectActivityId(draft, number));
+    const attempt = await readAttempt(client, effectActivityId(draft, number), draft);
     if (attempt === undefined) return last;
     if (attempt.is === 'open' || hasCompleted(attempt)) return attempt;
     last = attempt;
@@ -78,9 +78,9 @@ function hasCompleted({ is }: AttemptState): boolean {
   return is === 'completed' || is === 'unreadable';
 }
 
-async function toAttemptState(described: ActivityExecutionDescription): Promise<AttemptState> {
+async function toAttemptState(described: ActivityExecutionDescription, action?: AskedAction): Promise<AttemptState> {
   const { activityId: id, activityType, status, lastStartedTime, lastWorkerIdentity } = described;
-  if (status === 'COMPLETED') return readResult(described);
+  if (status === 'COMPLETED') return readResult(described, action);
   if (status !== 'FAILED' && !CLOSED_BY_TEMPORAL.has(status)) return toOpenState(described);
 
   const failure = await described.getOutcomeFailure().catch(() => new Error(UNDECODABLE_ERROR));
@@ -129,7 +129,7 @@ function readTimeoutMs({ startToCloseTimeoutMs = 0 }: ActivityExecutionDescripti
 
 const UNDECODABLE_ERROR = "Mandate can't decode its error. Give your worker the same codec and keys as Mandate";
 
-async function readResult(described: ActivityExecutionDescription): Promise<AttemptState> {
+async function readResult(described: ActivityExecutionDescription, action?: AskedAction): Promise<AttemptState> {
   const id = described.activityId;
   try {
     const value = toStoredValue((await described.getResult()) ?? {});
@@ -137,7 +137,8 @@ async function readResult(described: ActivityExecutionDescription): Promise<Atte
     // In 0.7.0, any result was a success, and a lookup after a restore has to find the same outcome.
     const returnedError = readTimeoutMs(described) === undefined ? undefined : readActivityError(result);
     // Likewise, 0.8.0 didn't guess. Its activities have no summary.
-    if (returnedError === undefined && described.rawInfo.userMetadata?.summary && looksLikeError(result)) {
+    const mayGuess = action !== undefined && Boolean(described.rawInfo.userMetadata?.summary);
+    if (returnedError === undefined && mayGuess && looksLikeFailedAction(result, action)) {
       const text = typeof value === 'string' ? value : describeReturnedError(result);
       return { id, is: 'completed', result, returnedError: text, isGuessed: true };
     }

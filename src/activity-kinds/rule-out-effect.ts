@@ -1,10 +1,11 @@
 import type { Client } from '@temporalio/client';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { getKindScope } from '../contract/dispatch/kinds.ts';
+import type { AskedAction } from '../values/guessed-error.ts';
 import { findDecisiveAttempt, type AttemptState } from './attempt-state.ts';
 
 /** An operator's statement that an action didn't happen. */
-export interface NoEffectReport extends Pick<Draft, 'id' | 'digest' | 'kind'> {
+export interface NoEffectReport extends Pick<Draft, 'id' | 'digest'>, AskedAction {
   readonly by: string;
   readonly workerDied: boolean;
 }

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActivityOptions, Client } from '@temporalio/client';
 import { CALLS_QUEUE } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
+import type { AskedAction } from '../values/guessed-error.ts';
 import { readAttempt, type AttemptState } from './attempt-state.ts';
 
 interface SingleAttempt extends Pick<
@@ -9,6 +10,8 @@ interface SingleAttempt extends Pick<
   'id' | 'taskQueue' | 'args' | 'summary' | 'scheduleToStartTimeout' | 'startToCloseTimeout'
 > {
   readonly activity: string;
+  /** Missing if the activity only looks up facts. */
+  readonly action?: AskedAction;
   /** When Temporal must have received the activity. */
   readonly scheduleByMs: number;
   /** How long to wait for it once a worker has taken it. Default: until it ends. */
@@ -31,7 +34,7 @@ const ONCE = {
  */
 export async function runActivityOnce(
   client: Client,
-  { activity, scheduleByMs, waitMs = Infinity, ...options }: SingleAttempt,
+  { activity, action, scheduleByMs, waitMs = Infinity, ...options }: SingleAttempt,
   signal: AbortSignal,
 ): Promise<AttemptState> {
   const { id } = options;
@@ -47,7 +50,7 @@ export async function runActivityOnce(
     const pollMs = Math.min(Math.max(scheduledMs + waitMs - Date.now(), RECONNECT_MS), POLL_MS);
     const result = client.withDeadline(Date.now() + pollMs, () => client.activity.getHandle(id).result());
     await Promise.race([result.catch(() => undefined), aborted]);
-    const attempt = await readAttempt(client, id).catch(() => undefined);
+    const attempt = await readAttempt(client, id, action).catch(() => undefined);
     if (attempt !== undefined && attempt.is !== 'open') return attempt;
     if (attempt?.queuedMs !== undefined && Date.now() >= scheduledMs + attempt.queuedMs + waitMs) return attempt;
     await Promise.race([sleep(RECONNECT_MS), aborted]);

@@ -1,6 +1,6 @@
 import type { JsonObject } from '../contract/json.ts';
 import { errorMessage } from '../contract/text.ts';
-import { hasErrorShape } from '../values/guessed-error.ts';
+import type { AskedAction } from '../values/guessed-error.ts';
 import { describeReturnedError, readReturnedError } from '../values/returned-error.ts';
 import { createCredentialRedactor } from './credential-redactor.ts';
 import type { ExecutionContext, KindCalls } from './kind.ts';
@@ -10,7 +10,15 @@ import { UnknownResult } from './unknown-result.ts';
  * Checks what a user's module reports. `{ happened: await bank.pay() }` may pass on an error, and an error may quote one of
  * the kind's `credentials`, as `fetch` does for an invalid header.
  */
-export function checkModuleOutcomes(ready: Readonly<KindCalls>, credentials: readonly string[]): KindCalls {
+export function checkModuleOutcomes(
+  ready: Readonly<KindCalls>,
+  credentials: readonly string[],
+  isSuspect: (receipt: JsonObject, action: AskedAction) => boolean,
+): KindCalls {
+  function findReceiptError(receipt: JsonObject, { draft }: ExecutionContext): string | undefined {
+    return isSuspect(receipt, draft) ? describeReturnedError(receipt) : readReturnedError(receipt);
+  }
+
   function redact(text: string, context: ExecutionContext): string {
     return createCredentialRedactor(credentials, context).inText(text);
   }
@@ -34,23 +42,19 @@ export function checkModuleOutcomes(ready: Readonly<KindCalls>, credentials: rea
     async execute(context) {
       const result = await call(ready.execute, context);
       if ('failed' in result) return { ...result, failed: redact(result.failed, context) };
-      const error = findReceiptError(result.happened);
+      const error = findReceiptError(result.happened, context);
       if (error !== undefined)
-        throw new UnknownResult('guessed_error', 'The receipt only has an error: ', redact(error, context));
+        throw new UnknownResult('guessed_error', 'The receipt looks like an error: ', redact(error, context));
       return result;
     },
     async lookUp(context) {
       const found = await call(ready.lookUp, context);
       if ('unknown' in found)
         return { unknown: redact(found.unknown, context), ...(found.hasNoLookUp && { hasNoLookUp: true }) };
-      const error = findReceiptError(found.happened);
+      const error = findReceiptError(found.happened, context);
       return error === undefined ? found : { unknown: `The lookup returned an error: ${redact(error, context)}` };
     },
   };
-}
-
-function findReceiptError(receipt: JsonObject): string | undefined {
-  return hasErrorShape(receipt) ? describeReturnedError(receipt) : readReturnedError(receipt);
 }
 
 function listMessages(error: unknown): string[] {

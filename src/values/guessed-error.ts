@@ -1,3 +1,4 @@
+import { mentionsFailure } from './failure-words.ts';
 import { isRecord } from './own-value.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -21,6 +22,7 @@ const ANNOUNCED_ERROR = new RegExp(String.raw`^[^\p{L}\d_"'{]*(?!${NONE})(?:${AN
 const ANNOUNCEMENT_LENGTH = 200;
 
 const EXPLANATIONS = ['message', 'error', 'errors', 'detail', 'code'];
+const REPORT = /^(?:message|status|result|outcome|output|detail|text)$/i;
 const OWN_ID = /^id$|(?<!request|trace|correlation|error)(?:_id|Id)$/;
 
 /** Returns whether a result looks like an error, although nothing marks it. A guess never shows that nothing happened. */
@@ -30,10 +32,49 @@ export function looksLikeError(result: unknown): boolean {
   return hasErrorShape(result) || looksLikeError(unwrapText(result));
 }
 
+/** What an action was asked to do. Its result may repeat these words. */
+export interface AskedAction {
+  readonly kind: string;
+  readonly target?: unknown;
+  readonly payload?: unknown;
+  readonly adjustments?: { readonly inputs?: unknown } | undefined;
+}
+
+/**
+ * Returns whether the new result of an action may report a failure. This suspects more than `looksLikeError`, which is
+ * for facts, reads and stored receipts: those often describe something else that has failed.
+ */
+export function looksLikeFailedAction(result: unknown, { kind, target, payload, adjustments }: AskedAction): boolean {
+  if (looksLikeError(result)) return true;
+  const listValues = (): string[] => listStrings([target, payload, adjustments?.inputs]);
+  return listReports(result).some((text) => mentionsFailure(text.trim(), kind, listValues));
+}
+
+/** Returns the texts in which a result says how the call went. */
+function listReports(result: unknown): string[] {
+  if (typeof result === 'string') return [result];
+  if (!isRecord(result)) return [];
+  const text = unwrapText(result);
+  if (text !== undefined) return [text];
+  if (result['success'] === true || result['ok'] === true || hasOwnId(result)) return [];
+  return Object.entries(result).flatMap(([name, value]) =>
+    REPORT.test(name) && typeof value === 'string' ? value : [],
+  );
+}
+
+function listStrings(value: unknown): string[] {
+  if (typeof value === 'string') return [value];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(listStrings) : [];
+}
+
+function hasOwnId(result: Fields): boolean {
+  return Object.keys(result).some((name) => OWN_ID.test(name));
+}
+
 /** Recognizes the body of an API's error. With an ID, a status may describe a record that was written. */
 export function hasErrorShape(result: Fields): boolean {
   if (result['object'] === 'error' || result['success'] === false || result['ok'] === false) return true;
-  if (Object.keys(result).some((name) => OWN_ID.test(name))) return false;
+  if (hasOwnId(result)) return false;
   const status = result['status'] ?? result['statusCode'] ?? result['status_code'];
   const hasErrorStatus = /^"?(?:[45]\d\d|error)"?$/i.test(JSON.stringify(status ?? null));
   return hasErrorStatus && EXPLANATIONS.some((name) => Boolean(result[name]));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { looksLikeError } from '../../src/values/guessed-error.ts';
+import { looksLikeError, looksLikeFailedAction } from '../../src/values/guessed-error.ts';
 
 it.each([
   'Error: update or delete on table "customers" violates foreign key constraint',
@@ -58,4 +58,51 @@ it.each([
   { result: [{ text: 'Error: the disk is full', level: 3 }] },
 ])("%j doesn't", (result) => {
   expect(looksLikeError(result)).toBe(false);
+});
+
+it.each<[unknown, object?]>([
+  ['Email delivery [failed: ana@example.com (smtp-recipient-rejected); sent-copy: skipped]'],
+  ['Email delivery [failed: ana@example.com]', { subject: 'Payment failed', body: 'Your payment failed today.' }],
+  ['Access denied - path outside allowed directories'],
+  ['Sent 3, 10 failed'],
+  ['0 sent, 3 failed'],
+  ['0 sent 3 failed'],
+  ['No route so delivery failed'],
+  ['No errors, but the bank declined the card'],
+  ['The row for order 7 failed: 0 rows matched'],
+  ['The message was not sent'],
+  ['Customer 7 not found'],
+  ['The request was denied', { deny: false }],
+  [{ result: 'The card was declined' }],
+  [{ Status: 'FAILED', Attempts: 1 }],
+])('the new result %j of an action may report a failure', (result, payload) => {
+  expect(looksLikeError(result)).toBe(false);
+  expect(looksLikeFailedAction(result, { kind: 'send', payload })).toBe(true);
+});
+
+it.each<[unknown, object?, string?]>([
+  ['Sent 3, 0 failed'],
+  ['12 tests passed, 0 tests failed'],
+  ['Imported with no errors'],
+  ['Finished without any warnings or errors'],
+  ['No rows were rejected'],
+  ["The payment wasn't declined"],
+  ['Failed: 0, sent: 3'],
+  ['ok=3 failed=0 skipped=1'],
+  ['Done. Error count: 0.'],
+  ['The import was error-free'],
+  ['Wrote error.log and /var/failed, and emptied failed_jobs'],
+  ['Created the issue "Login failed"', { title: 'Login failed' }],
+  ['Created the branch fix-error-page', { branch: { name: 'Fix error page' } }],
+  ['Job 7 marked as failed', { status: 'FAILED' }],
+  ['Invoice 7 was rejected', { decision: 'reject' }],
+  ['Request 7 denied', {}, 'deny_request'],
+  ['Retried 3 failed jobs', {}, 'retryFailedJobs'],
+  ['```diff\n--- a.js\n+++ a.js\n@@ -1 +1 @@\n throw error\n```'],
+  [`${'A long page. '.repeat(50)} It failed to load once.`],
+  [{ id: 7, status: 'failed' }],
+  [{ success: true, message: 'Removed 3 rejected rows' }],
+  [{ sent: 3, failed: 0, error: null }],
+])("the new result %j of an action doesn't", (result, payload, kind = 'send') => {
+  expect(looksLikeFailedAction(result, { kind, payload })).toBe(false);
 });

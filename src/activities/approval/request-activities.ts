@@ -5,7 +5,7 @@ import { requestIdOf } from '../../contract/ids.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createFailure } from '../../failures.ts';
-import { currentDigest, draftIdentity, isFinalStatus } from '../../policy/dispatch/draft-state.ts';
+import { currentAction, currentDigest, draftIdentity, isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import { createRefusedOrderFact } from '../run/refused-order.ts';
 import { verifyOperator } from '../run/verify-order.ts';
 import { findRunningAttempt } from '../dispatch/overdue-attempt.ts';
@@ -114,6 +114,7 @@ async function reconcileAction(
   const verified = await verifyOperator(parsed.data, proven, times, deps);
   const name = draftIdentity(existing.state.draft);
   const digest = currentDigest(existing.state.draft);
+  const action = currentAction(existing.state.draft);
   const answer = await deps.store.proofs.answerOnce<ReconcileAnswer>(verified.genuine, id, async () => {
     // If this call is repeated after it settled the outcome, it continues and gets its first answer.
     const isHeld = restoredFrom !== undefined && status === 'approved';
@@ -128,7 +129,7 @@ async function reconcileAction(
       return { outcome: refused, status, message: verified.message };
     }
     const { by } = verified;
-    const report = { id, digest, kind: name.kind, by, workerDied: workerDied === true };
+    const report = { ...action, id, digest, by, workerDied: workerDied === true };
     const objection = outcome === 'did_not_happen' ? await findPossibleEffect(report, deps) : undefined;
     if (objection !== undefined) return { outcome: 'NotUnknown', status, ...objection };
     if (status === 'approved' && outcome === 'did_not_happen') {

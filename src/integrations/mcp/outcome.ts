@@ -88,7 +88,7 @@ export function needsInput({ rpc }: Packet): boolean {
 }
 
 /** Returns the text of an answer that looks like an error, whether or not the server has marked it. */
-export function findApparentError(answer: Packet): string | undefined {
+function findApparentError(answer: Packet): string | undefined {
   return readError(answer.rpc) ?? readErrorResult(answer) ?? guessError(answer);
 }
 

@@ -13,9 +13,12 @@ export function readErrorResult(answer: Packet): string | undefined {
 }
 
 /** Returns the text of a result that only looks like an error. */
-export function guessError(answer: Packet): string | undefined {
+export function guessError(
+  answer: Packet,
+  isSuspect: (result: unknown) => boolean = looksLikeError,
+): string | undefined {
   const text = readContent(answer);
-  if (looksLikeError(parseContent(text) ?? text)) return text;
+  if (isSuspect(parseContent(text) ?? text)) return text;
   const structured = readStructured(answer);
-  return looksLikeError(structured) ? JSON.stringify(structured) : undefined;
+  return isSuspect(structured) ? JSON.stringify(structured) : undefined;
 }

@@ -67,17 +67,25 @@ describe('an execute that outlasts its timeout', () => {
   });
 });
 
-it.each<JsonObject>([{ error: 'declined' }, { object: 'error', status: 402, code: 'declined' }])(
-  'leaves the outcome unknown if the receipt is %j',
-  async (happened) => {
-    configurePayKind(() => ({ happened }));
+it.each<JsonObject>([
+  { error: 'declined' },
+  { object: 'error', status: 402, code: 'declined' },
+  { text: 'The card was declined' },
+])('leaves the outcome unknown if the receipt is %j', async (happened) => {
+  configurePayKind(() => ({ happened }));
 
-    expect(await desk.follow(aPayment())).toMatchObject({
-      status: 'needs_reconciliation',
-      error: expect.stringContaining('declined'),
-    });
-  },
-);
+  expect(await desk.follow(aPayment())).toMatchObject({
+    status: 'needs_reconciliation',
+    error: expect.stringContaining('declined'),
+  });
+});
+
+it('completes an action whose receipt repeats a word of failure from its arguments', async () => {
+  configurePayKind(() => ({ happened: { text: 'Paid to Failed Banks Ltd' } }));
+  const action = { kind: 'pay', target: { bank: 'Failed Banks Ltd' }, payload: {} };
+
+  expect(await desk.follow(aPayment({ action }))).toMatchObject({ status: 'completed' });
+});
 
 it.each<[string, (token: string) => ExecutionResult]>([
   ['throws', (token) => ({ happened: Object.fromEntries(new Headers({ 'x-key': token })) })],

@@ -34,6 +34,7 @@ const activities = {
     if (error !== undefined) throw ApplicationFailure.create({ message: 'The bank said no.', ...error });
     return result === 'huge' ? { id: 2 ** 60, fee: 2 } : result;
   },
+  Mail: async () => 'Email delivery [failed: ana@example.com; sent-copy: skipped]',
   Echo: async (...args: unknown[]) => args.map((each) => typeof each),
 };
 const serve = (queue: string) => world.startWorker({ taskQueue: queue, activities, dataConverter });
@@ -48,6 +49,7 @@ beforeAll(async () => {
     { ...pay, name: 'pay_later', taskQueue: laterQueue },
     { ...pay, name: 'unserved', taskQueue: randomUUID() },
     { ...pay, name: 'misspelt', activity: 'Pya' },
+    { name: 'mail', activity: 'Mail', taskQueue },
     { name: 'echo', activity: 'Echo', taskQueue, payload, args: ['a', 'b', 'c', 'd'] },
   ];
   const options = { config: { kinds }, env: { MANDATE_PAYLOAD_KEYS: KEYS }, namespace: 'encrypted' };
@@ -102,6 +104,7 @@ describe.concurrent('an activity kind', () => {
     ['pay', 'Error: declined', 'needs_reconciliation'],
     ['pay_or_fail', { object: 'error', status: 404 }, 'needs_reconciliation'],
     ['pay_anyway', 'Error: declined', 'completed'],
+    ['pay', 'Refunded the declined order', 'completed'],
   ])('%s that returns %j is %s, without a retry', async ([kind, result, status]) => {
     const action = await dispatch(kind, { result });
 
@@ -119,6 +122,15 @@ describe.concurrent('an activity kind', () => {
     await world.client.reconcile(action.draft.id, { by: 'olga', outcome });
 
     expect(await action.read()).toMatchObject(expected);
+  });
+
+  it('that mentions a failure in a short text is unknown, and can be reconciled as did_not_happen', async () => {
+    const action = await dispatch('mail', { subject: 'Your payment failed' });
+    await action.reach('needs_reconciliation');
+
+    await world.client.reconcile(action.draft.id, { by: 'olga', outcome: 'did_not_happen' });
+
+    expect(await action.read()).toMatchObject({ status: 'completed_with_error' });
   });
 
   it('keeps the success of a returned error if 0.7.0 has started the activity', async () => {

@@ -3,15 +3,16 @@ import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.t
 import type { JsonObject } from '../../../contract/json.ts';
 import type { ExecutionResult } from '../../../kinds/define-kind.ts';
 import { UnknownResult } from '../../../kinds/unknown-result.ts';
+import { looksLikeFailedAction } from '../../../values/guessed-error.ts';
 import { isRecord } from '../../../values/own-value.ts';
 import { ensureEndPunctuation } from '../../../values/plain-text.ts';
 import { isNestedTooDeeply } from '../../../values/recordable-json.ts';
 import { truncateWithEllipsis } from '../../../values/truncate.ts';
 import { createPacket, type Packet } from '../message.ts';
-import { findApparentError, needsInput, readError, readOutcome } from '../outcome.ts';
+import { needsInput, readError, readOutcome } from '../outcome.ts';
 import { refuse } from '../results.ts';
 import { isSaidTwice, listPartTexts, parseContent, readContent, readStructured } from '../tool-result.ts';
-import { readErrorResult } from '../unmarked-error.ts';
+import { guessError, readErrorResult } from '../unmarked-error.ts';
 
 const MAX_ERROR = 10_000;
 // Beside structured content, a longer text could push the receipt out into an artifact.
@@ -19,12 +20,15 @@ const MAX_TEXT = 2_000;
 
 /** Returns the outcome of a call that the server has answered. Throws if it's unknown. */
 export function readToolOutcome(
-  { server, returnedError = server.returnedError }: McpKind,
+  { server, tool, returnedError = server.returnedError }: McpKind,
   answer: Packet,
+  input: JsonObject = {},
 ): ExecutionResult {
   if (needsInput(answer)) throw new Error("The tool has asked for input, which Mandate can't give.");
   const reported = findToolError(server, answer) ?? readErrorResult(answer);
-  const error = reported ?? guessToolError(server, answer);
+  const error =
+    reported ??
+    guessToolError(server, answer, (result) => looksLikeFailedAction(result, { kind: tool, payload: input }));
   if (error === undefined) {
     if (!isRecord(answer.rpc.result)) throw new Error('The server has answered without a result.');
     return { happened: readReceipt(answer) };
@@ -66,8 +70,12 @@ export function findAnyError(server: RunServer, answer: Packet): string | undefi
   return findToolError(server, answer) ?? readErrorResult(answer) ?? guessToolError(server, answer);
 }
 
-function guessToolError({ errors }: RunServer, answer: Packet): string | undefined {
-  return errors?.length === 0 ? undefined : findApparentError(answer);
+function guessToolError(
+  { errors }: RunServer,
+  answer: Packet,
+  isSuspect?: (result: unknown) => boolean,
+): string | undefined {
+  return errors?.length === 0 ? undefined : guessError(answer, isSuspect);
 }
 
 /** Returns a result as a model reads it. */

@@ -53,7 +53,7 @@ export class SessionCalls implements ToolSession {
     const found = await waitAtMost(this.findObstacle(tool), beginByMs - Date.now(), late);
     const obstacle = found ?? (Date.now() < beginByMs ? undefined : late);
     const answer = obstacle ?? (await this.send(tool, input, timeoutSeconds + LATE_ANSWER_SECONDS, beginByMs));
-    if (!('cause' in answer)) return readToolOutcome(kind, answer);
+    if (!('cause' in answer)) return readToolOutcome(kind, answer, input);
     switch (answer.cause) {
       case 'unanswered':
         throw new UnknownResult('unanswered', '', answer.reason);

@@ -8,10 +8,10 @@ const says = (text: string, more = {}) => createPacket({ result: { content: [{ t
 const errs = (text: string) => says(text, { isError: true });
 const rejects = (code: number, message: string) => createPacket({ error: { code, message } });
 
-function read(answer: Packet, server = {}, action = {}) {
+function read(answer: Packet, server = {}, action = {}, input = {}) {
   const db = { command: ['db'], actions: [{ tool: 'write', ...action }], errors: ['^Database error: '], ...server };
   try {
-    return readToolOutcome(parseWrittenConfig({ mcp: { db } }, '/').kinds[0] as McpKind, answer);
+    return readToolOutcome(parseWrittenConfig({ mcp: { db } }, '/').kinds[0] as McpKind, answer, input);
   } catch (error) {
     return { unknown: (error as Error).message };
   }
@@ -73,6 +73,7 @@ describe("an MCP tool's answer", () => {
 
   describe.each([
     says('Error: violates foreign key'),
+    says('Email delivery [failed: ana@foreign.example (smtp-recipient-rejected); sent-copy: skipped]'),
     says('Error: unknown tool in the foreign workshop'),
     says('{"status":404,"object":"error","code":"foreign_page"}'),
     says('The foreign bank has answered', { structuredContent: { success: false, bank: 'foreign' } }),
@@ -92,6 +93,12 @@ describe("an MCP tool's answer", () => {
     it('is a receipt with an empty list of errors', () => {
       expect(read(answer, { errors: [] })).toHaveProperty('happened');
     });
+  });
+
+  it('is a receipt if it repeats a word of failure from the arguments', () => {
+    const answer = says('Created the issue "Login failed"');
+
+    expect(read(answer, { errors: undefined }, {}, { title: 'Login failed' })).toHaveProperty('happened');
   });
 
   it('reports no timeout for a column of that name, even if the structured content repeats it', () => {
