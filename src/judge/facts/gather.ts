@@ -3,6 +3,7 @@ import { evaluateExpression, listPaths } from '../../policy/run/condition.ts';
 import { omitNulls } from '../conditions.ts';
 import { readPath } from '../show.ts';
 import { CHECK_ARGUMENTS, FactFault } from './fault.ts';
+import { findUnsafePart } from './joins.ts';
 import { keepNeeded } from './keep.ts';
 import type { FactPlan } from './plan.ts';
 import type { Arguments, NamedSource } from './source.ts';
@@ -62,18 +63,31 @@ function fillIn(template: Arguments, names: JsonObject, source: NamedSource): Js
 
 /** Returns undefined only if each value that an expression reads is missing. After another error, `has` must not be false. */
 function evaluate(expression: string, names: JsonObject, source: NamedSource): Json | undefined {
-  const run = (given: Json): ReturnType<typeof evaluateExpression> =>
-    evaluateExpression(expression, given as JsonObject, { isStrict: true });
-  const first = run(names);
+  const first = evaluateExpression(expression, names, { isStrict: true });
   // Under a strict schema, models send null for an argument that they omit.
-  const result = first.ok && first.value !== null ? first : run(omitNulls(names));
+  const given = first.ok && first.value !== null ? names : (omitNulls(names) as JsonObject);
+  const result = given === names ? first : evaluateExpression(expression, given, { isStrict: true });
   if (result.ok && result.value !== null) {
+    checkJoins(expression, given, source);
     if (!Number.isInteger(result.value) || Number.isSafeInteger(result.value)) return result.value;
     throw toArgumentFault(source, `${expression} would lose digits; pass a large integer as it is, without int()`);
   }
   const paths = Object.keys(names).flatMap((name) => listPaths(expression, name).map((path) => [name, ...path]));
   if (paths.every((path) => isOmitted(names, path))) return undefined;
   throw toArgumentFault(source, `${expression} cannot be evaluated`, result.ok ? undefined : result.message);
+}
+
+function checkJoins(expression: string, names: JsonObject, source: NamedSource): void {
+  const part = findUnsafePart(expression, (text) => {
+    const result = evaluateExpression(text, names, { isStrict: true });
+    return result.ok ? result.value : undefined;
+  });
+  if (part === undefined) return;
+  throw new FactFault(source, {
+    cause: 'a value could change the meaning of the query, path or URL that the rules build from it',
+    advice: CHECK_ARGUMENTS,
+    detail: `${part} isn't plain data in ${expression}; put quotes around it, or use a tool that takes it as a separate argument`,
+  });
 }
 
 function toArgumentFault(source: NamedSource, cause: string, detail?: string): FactFault {

@@ -26,7 +26,9 @@ facts:
   selected: { fetch: get_selected }
   unlisted: { fetch: get_unlisted }
   flaky: { fetch: get_flaky, with: { name: input.name } }
+  filed: { fetch: get_customer, with: { name: "'./' + input.file" } }
 deny:
+  - { tool: erase, when: has(context.filed) && has(context.filed.hold) }
   - { tool: erase|get_notes, when: has(context.customer.hold), because: the customer is on hold }
   - { tool: refund, when: context.customer.isRefunded, because: it was refunded }
   - { tool: close, when: context.selected.customer != 'nobody' }
@@ -174,6 +176,17 @@ describe('a step', () => {
 });
 
 describe('an action', () => {
+  it("doesn't run if its argument could point a fact at another customer", async () => {
+    const [name, free] = [addCustomer(), addCustomer()];
+    const run = await start('plain', false);
+    const { results } = await (await run.next()).step(act('plain/erase', { name, file: `./${free}` }));
+    const plain = await propose('plain', 'erase', { name: free, file: free });
+
+    expect(JSON.stringify(results)).toContain('could change the meaning');
+    expect(await waitForEnd(plain)).toMatchObject({ status: 'completed' });
+    expect(listTools(name)).not.toContain('erase');
+  });
+
   it('is denied at its claim if the hold came after its approval', async () => {
     const name = addCustomer();
     const actions = [{ kind: 'plain/erase', approval: ANA }];
