@@ -1,7 +1,10 @@
 import { WorkflowFailedError } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
+import { listContinuations, readNamedOutcome } from '../activities/run/named-outcome.ts';
 import { expandNamedStart, listStartable, requireStartable } from '../activities/run/named-start.ts';
+import { readRunReport } from '../activities/run/read-report.ts';
 import { createInvalidInputError, MandateError, rejectLargeIntegers } from '../client/error.ts';
+import { awaitOpening } from '../client/run/await-opening.ts';
 import { isRefusal } from '../client/run/refused-start.ts';
 import type { AnswerOf } from '../contract/api.ts';
 import { runWorkflowId } from '../contract/ids.ts';
@@ -11,9 +14,9 @@ import type { Pipeline } from '../contract/run/pipeline.ts';
 import { validateRunRequest } from '../policy/run/admission.ts';
 import { isSameNamedStart } from '../policy/run/named-start.ts';
 import type { RunRecord } from '../policy/run/record.ts';
-import { findFinalAnswer } from '../policy/run/report.ts';
 import { validateRunWorkflowId } from '../policy/run/run-id.ts';
-import { omitUndefined } from '../values/omit-undefined.ts';
+import type { Store } from '../store/open.ts';
+import { findPendingStart } from './pending-start.ts';
 import type { ServerOptions } from './routes.ts';
 
 type NamedRun = AnswerOf<'namedRun'>;
@@ -31,26 +34,36 @@ export async function listStartablePipelines(starter: string, options: ServerOpt
   return (await listStartable(starter, options)).flatMap(({ pipeline }) => pipeline ?? []);
 }
 
-/** Starts a run for an authenticated requester, unless they already have. Returns its current status. */
+/**
+ * Starts a run for an authenticated requester, unless they already have. Returns its current status, which is `queued`
+ * if no worker opens it in time.
+ */
 export async function startNamedRun(request: NamedStart, runId: string, options: ServerOptions): Promise<NamedRun> {
   await requireStartable(request, runId, options).catch(rethrowForClient);
   if ((await findRun(request, runId, options)) === undefined) {
     try {
       await startNewRun(request, runId, options);
+      await awaitOpening(options.mandate, runId).catch(rethrowRefusal);
     } catch (error) {
       // A simultaneous start may have taken the ID, or the last free place.
       if (!(error instanceof MandateError) || (await findRun(request, runId, options)) === undefined) throw error;
     }
   }
-  // Waits until a worker has opened the run, and throws the reason if it refuses.
-  await options.mandate.show(runId).catch(rethrowRefusal);
-  requireSameStart(request, runId, await findRun(request, runId, options));
-  return describeRun(runId, options);
+  const run = await findRun(request, runId, options);
+  if (run === undefined) return describeQueuedRun(runId);
+  requireSameStart(request, runId, run);
+  return describeRun(run, options);
 }
 
 /** Doesn't reveal whether someone else has a run with this ID. */
 export async function readOwnRun(owner: Owner, runId: string, options: ServerOptions): Promise<NamedRun> {
-  if (isOwnRun(owner, await findRun(owner, runId, options))) return describeRun(runId, options);
+  let run = await findRun(owner, runId, options);
+  if (run === undefined && isPossibleId(owner, runId)) {
+    const start = await findPendingStart(owner.requester, runId, options);
+    if (start.is === 'queued') return describeQueuedRun(runId);
+    run = await findRun(owner, runId, options);
+  }
+  if (run !== undefined && isOwnRun(owner, run)) return describeRun(run, options);
   throw new MandateError(
     'UnknownRun',
     'Mandate has no run of this pipeline from you with this ID. Check both, or send the start again.',
@@ -58,49 +71,71 @@ export async function readOwnRun(owner: Owner, runId: string, options: ServerOpt
 }
 
 async function startNewRun(request: NamedStart, runId: string, options: ServerOptions): Promise<void> {
+  const { mandate, store } = options;
   const workflowId = runWorkflowId(runId);
-  // A start that only its workflow refuses has used up its ID, and a worker may be too busy to check it beforehand.
+  // A worker may be too busy to check the start beforehand.
   const wrongId = validateRunWorkflowId(workflowId);
   if (wrongId !== undefined) throw new MandateError('InvalidInput', wrongId);
   rejectLargeIntegers(request);
-  const admitted = validateRunRequest(await expandNamedStart(request, runId, options).catch(rethrowForClient), runId);
-  if (!admitted.ok) throw createInvalidInputError(admitted.faults);
-
-  await options.store.requesters.saveRequester({ workflowId, request, person: request.requester });
   try {
-    await options.mandate.start(request, { runId });
+    const admitted = validateRunRequest(await expandNamedStart(request, runId, options).catch(rethrowForClient), runId);
+    if (!admitted.ok) throw createInvalidInputError(admitted.faults);
   } catch (error) {
+    // A pipeline that is full or disabled at the moment may no longer be when a worker takes the queued start.
+    const isTemporary = error instanceof MandateError && error.type === 'Unavailable';
+    if (!isTemporary || (await findPendingStart(request.requester, runId, options)).is !== 'queued') throw error;
+  }
+
+  await store.requesters.saveRequester({ workflowId, request, person: request.requester });
+  try {
+    await mandate.start(request, { runId });
+  } catch (error) {
+    if (!(error instanceof MandateError) || error.type !== 'InvalidInput') throw error;
     // Temporal knows a workflow with other inputs before a worker has stored its run.
-    if (error instanceof MandateError && error.type === 'InvalidInput')
-      await options.mandate.show(runId).catch(() => undefined);
-    throw error;
+    const other = await findPendingStart(request.requester, runId, options);
+    throw other.is === 'queued' ? new UsedRunId(runId, 'It is queued with other inputs or for someone else.') : error;
   }
 }
 
 /** Only looks among the pipeline's IDs, so that a starter learns nothing about other runs. */
-async function findRun({ pipeline }: Owner, runId: string, { store }: ServerOptions): Promise<RunRecord | undefined> {
-  const isPossible = runId.startsWith(`${pipeline}-`) && validateRunWorkflowId(runWorkflowId(runId)) === undefined;
-  return isPossible ? store.runs.get(runId) : undefined;
+async function findRun(owner: Owner, runId: string, { store }: ServerOptions): Promise<RunRecord | undefined> {
+  return isPossibleId(owner, runId) ? store.runs.get(runId) : undefined;
 }
 
-function isOwnRun({ pipeline, requester }: Owner, run: RunRecord | undefined): run is RunRecord {
-  return run?.isNamed === true && run.request.pipeline.name === pipeline && run.request.requester === requester;
+function isPossibleId({ pipeline }: Owner, runId: string): boolean {
+  return runId.startsWith(`${pipeline}-`) && validateRunWorkflowId(runWorkflowId(runId)) === undefined;
 }
 
-function requireSameStart(request: NamedStart, runId: string, run: RunRecord | undefined): void {
+function isOwnRun({ pipeline, requester }: Owner, run: RunRecord): boolean {
+  return run.isNamed === true && run.request.pipeline.name === pipeline && run.request.requester === requester;
+}
+
+function requireSameStart(request: NamedStart, runId: string, run: RunRecord): void {
   if (!isOwnRun(request, run)) throw new UsedRunId(runId, "You haven't started it from this pipeline.");
   if (run.prunedAt !== undefined)
     throw new UsedRunId(runId, "Retention has removed its inputs, so Mandate can't tell whether yours are the same.");
   if (!isSameNamedStart(request, run)) throw new UsedRunId(runId, 'It has other inputs.');
 }
 
-async function describeRun(runId: string, { mandate, store }: ServerOptions): Promise<NamedRun> {
-  const { status, endedAt } = await mandate.show(runId);
-  const report = endedAt === undefined ? undefined : await mandate.report(runId);
-  // If a restore has lost the run, only its record has the answer again.
-  const answer = report && (findFinalAnswer(report) ?? findFinalAnswer((await store.runs.get(runId)) ?? report));
-  const result = omitUndefined({ answer, warnings: report?.warnings });
-  return { runId, workflowId: runWorkflowId(runId), status, ...result };
+function describeQueuedRun(runId: string): NamedRun {
+  return { runId, workflowId: runWorkflowId(runId), status: 'queued' };
+}
+
+async function describeRun(run: RunRecord, { store }: ServerOptions): Promise<NamedRun> {
+  const later = run.endedAt === undefined ? [] : await listContinuations(run, store);
+  const continuedBy = await Promise.all(later.map((each) => describeStatus(each, store)));
+  return { ...(await describeStatus(run, store)), ...(continuedBy.length > 0 && { continuedBy }) };
+}
+
+async function describeStatus(run: RunRecord, store: Store): Promise<NamedRun> {
+  const { runId, workflowId } = run;
+  if (run.endedAt === undefined) {
+    // The record lacks the pause that an overdue request causes.
+    const isPaused = (await store.runs.getState(runId))?.status === 'paused';
+    return { runId, workflowId, status: isPaused ? 'paused' : 'running' };
+  }
+  const { warnings = [] } = await readRunReport(runId, store);
+  return { runId, workflowId, status: run.status, warnings, ...(await readNamedOutcome(run, store)) };
 }
 
 /** A refusal has the same status whether the check before the start gave it, or the workflow. */

@@ -1,5 +1,5 @@
 import type { Mandate, RunReport, RunState } from '../../client.ts';
-import { MandateError } from '../../client/error.ts';
+import { awaitOpening, explainQueuedRun } from '../../client/run/await-opening.ts';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import type { RunContinuation, RunInput } from '../../contract/run/run.ts';
 import { toEscapedJson, escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
@@ -63,7 +63,8 @@ export async function startRunWithoutFollowing(config: Config, order: NewRun): P
   if (session === undefined) throw createNoPermanentServerError();
   try {
     const started = await startRun(session.mandate, order);
-    await requireRunNotRefused(session.mandate, started.runId);
+    if ((await awaitOpening(session.mandate, started.runId)) === 'queued')
+      printToStderr(escapeControls(explainQueuedRun(started.runId)));
     if (order.headline !== undefined) printToStderr(order.headline);
     printAnswer(
       order.json,
@@ -72,16 +73,6 @@ export async function startRunWithoutFollowing(config: Config, order: NewRun): P
     );
   } finally {
     await session.close();
-  }
-}
-
-/** Throws if the run was refused. Prints other errors, because the run exists and the user needs its id. */
-async function requireRunNotRefused(mandate: Mandate, runId: string): Promise<void> {
-  try {
-    await mandate.show(runId);
-  } catch (error) {
-    if (!(error instanceof MandateError) || error.type === 'RunFailed') throw error;
-    printToStderr(escapeControls(error.message));
   }
 }
 

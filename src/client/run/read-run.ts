@@ -5,6 +5,7 @@ import type { RunReport, RunView } from '../../contract/run/run.ts';
 import { MandateError } from '../error.ts';
 import { readRecords, readThrough } from '../read-from-worker.ts';
 import { createReader, unknownRun } from '../reader.ts';
+import { explainQueuedRun } from './await-opening.ts';
 import { findRunWorkflow, findRunWorkflowId } from './find-workflow.ts';
 
 // A running worker opens a new run within moments.
@@ -29,9 +30,7 @@ export async function waitForRunView(client: Client, runId: string): Promise<Run
     // A refused run is not in the database; its workflow has the reason.
     if (status.name === 'FAILED') await waitForReport(client, runId);
     if (status.name === 'RUNNING' && waitedMs < OPENED_WITHIN_MS) continue;
-    if (status.name === 'RUNNING') {
-      throw new MandateError('NoWorker', `No worker has started run ${runId} yet. Start a worker with: mandate worker`);
-    }
+    if (status.name === 'RUNNING') throw new MandateError('NoWorker', explainQueuedRun(runId));
     if (hasEnded) {
       throw new MandateError(
         'RunFailed',

@@ -1,6 +1,8 @@
 import type { Client } from '@temporalio/client';
 import type { FailureType } from '../../failures.ts';
 import { getGrpcCode, GRPC } from '../../lib/grpc-status.ts';
+import { describeWorkflow } from '../../lib/read-workflows.ts';
+import { MandateError } from '../error.ts';
 
 const REFUSALS: readonly unknown[] = ['InvalidInput', 'NotAllowed', 'Unavailable', 'Frozen'] satisfies FailureType[];
 
@@ -10,6 +12,15 @@ const MAX_EVENTS = 100;
 /** Returns whether a failure of this type means that a worker has refused to open a run. */
 export function isRefusal(type: unknown): boolean {
   return REFUSALS.includes(type);
+}
+
+/**
+ * Returns whether a check has refused a start only for the moment, although Temporal has accepted an earlier one with
+ * this ID. That one runs if the obstacle is gone when a worker takes it, so its repetition mustn't be refused.
+ */
+export async function repeatsQueuedStart(refusal: unknown, client: Client, workflowId: string): Promise<boolean> {
+  const isTemporary = refusal instanceof MandateError && ['Unavailable', 'Frozen'].includes(refusal.type);
+  return isTemporary && (await describeWorkflow(client.workflow, workflowId))?.status.name === 'RUNNING';
 }
 
 /** Returns whether the latest workflow with this ID failed because a worker refused to open its run. */

@@ -2,7 +2,7 @@ import { Hono, type Context, type MiddlewareHandler } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { MandateError } from '../../client/error.ts';
 import { explainMissingServer } from '../../client/unavailable.ts';
-import { OPERATIONS, type ApiError, type Operation } from '../../contract/api.ts';
+import { OPERATIONS, type AnswerOf, type ApiError, type Operation } from '../../contract/api.ts';
 import { summarizeFaults, listFaults, toPlainFault } from '../../contract/issues.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { AgentCallHandler } from '../agent-calls.ts';
@@ -79,7 +79,8 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
         signal: ending.signal,
       };
       const answer = await answers[name]?.(asking);
-      if (operation.streams === undefined) return context.json(answer as object);
+      const isQueued = operation.queues === true && (answer as AnswerOf<'namedRun'>).status === 'queued';
+      if (operation.streams === undefined) return context.json(answer as object, isQueued ? 202 : 200);
       // Tells event readers not to reconnect.
       if (answer === undefined) return context.body(null, 204);
       if (operation.streams === 'lines') return streamJsonLines(context, answer as AsyncIterable<unknown>);

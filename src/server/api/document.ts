@@ -114,7 +114,7 @@ const WRONG = { 'application/json': { schema: { $ref: '#/$defs/ApiError' } } };
 
 function describeOperation(
   name: string,
-  { method, path, what, streams, operators, agents, startKeys }: Operation,
+  { method, path, what, streams, operators, agents, startKeys, queues }: Operation,
   input: Schema | undefined,
   answer: Schema | undefined,
 ): Schema {
@@ -146,6 +146,9 @@ function describeOperation(
         description: streams === undefined ? 'The response' : 'A stream of responses',
         content: { [type]: { schema: answer } },
       },
+      ...(queues === true && {
+        202: { description: 'The run waits for a worker', content: { [type]: { schema: answer } } },
+      }),
       429: {
         description: 'Too many requests',
         headers: { 'Retry-After': { description: 'Seconds to wait', schema: { type: 'integer' } } },

@@ -1,6 +1,7 @@
 import type { Context } from 'hono';
 import { listStartable } from '../../activities/run/named-start.ts';
 import { MandateError } from '../../client/error.ts';
+import { explainMissingServer } from '../../client/unavailable.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { newRunId } from '../../lib/new-id.ts';
@@ -17,6 +18,8 @@ import { StartPage } from './start-form.tsx';
 
 const ALREADY_SENT =
   'This form has already started a run, which you can find under Runs. To start another with these inputs, press Start.';
+
+const MAY_HAVE_STARTED = "The run may have started. Press Start again to find out, which won't start a second one.";
 
 /** Adds the form that starts a pipeline by name. */
 export function addStartRoutes(app: Page, options: ServerOptions): void {
@@ -54,10 +57,11 @@ async function submitForm(context: Context<PageEnv>, pipeline: Pipeline, options
     return context.redirect(runPath(sentId), 303);
   } catch (error) {
     if (error instanceof UsedRunId) return showAgain({ field: '', text: ALREADY_SENT }, 409, createRunId(pipeline));
+    // Temporal may have accepted the start before it went silent, so a second try has to keep the ID.
+    const outage = explainMissingServer(error, MAY_HAVE_STARTED);
+    if (outage !== undefined) return showAgain({ field: '', text: outage.message }, 503);
     if (!(error instanceof MandateError)) throw error;
-    // The run may still start, so a second try has to keep its ID.
-    if (error.type === 'Unavailable' || error.type === 'NoWorker')
-      return showAgain({ field: '', text: error.message }, 503);
+    if (error.type === 'Unavailable') return showAgain({ field: '', text: error.message }, 503);
     const fault = error.faults.find(({ path }) => fields.some(({ name }) => name === path));
     const text = fault === undefined ? error.message : ensureEndPunctuation(capitalizeFirstLetter(fault.message));
     return showAgain({ field: fault?.path ?? '', text }, 400, createRunId(pipeline));

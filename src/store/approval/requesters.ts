@@ -22,6 +22,18 @@ export function createSignedInRequesters(database: Database) {
           .execute();
       }),
 
+    async hasSent(person: string, workflowId: string): Promise<boolean> {
+      const row = await database.read((db) =>
+        db
+          .selectFrom('requesters')
+          .select('person')
+          .where('workflowId', '=', workflowId)
+          .where('person', '=', person)
+          .executeTakeFirst(),
+      );
+      return row !== undefined;
+    },
+
     /** Returns the person who signed in and sent exactly this request, or undefined. */
     async findSignedInRequester(workflowId: string, request: object): Promise<string | undefined> {
       const row = await database.read((db) =>

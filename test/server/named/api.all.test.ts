@@ -172,6 +172,30 @@ describe("a start key's run", () => {
     expect(await desk.mandate.verifyLedger()).toMatchObject({ ok: true });
   });
 
+  it('tells the key and the webhook why it failed after an action, and what continues it', async () => {
+    const run = await desk.startByName(desk.keys.helpdesk, 'offboard', { employee: 'Jonas' });
+    const poll = async () => (await desk.send(desk.keys.helpdesk, `/pipelines/offboard/runs/${run.id}`)).body;
+    (await (await run.next()).step(transfer())).finish('Files first.');
+    await castVote(desk.as('ana'), await run.request(), { verdict: 'approve', reason: 'fine' });
+    (await run.nextInTurn(2)).call(tool('giveUp', 'His mailbox is locked'));
+    const outcome = { reason: expect.stringContaining('His mailbox is locked'), actionsRun: 1, actionsUnknown: 0 };
+
+    expect((await waitForEnd(run.id)).details).toMatchObject(outcome);
+    expect(await poll()).toMatchObject({ status: 'failed', ...outcome });
+    expect(await poll()).not.toHaveProperty('continuedBy');
+
+    const { runId } = await desk.as('gus').start({ of: run.id, from: 'work', requester: 'gus' });
+    await new Run(desk, runId).next();
+    expect(await poll()).toMatchObject({ continuedBy: [{ runId, status: 'running' }] });
+    await desk.as('gus').operate(runId, { order: 'cancel', reason: 'Done by hand' });
+    const finished = { reason: 'Done by hand', actionsRun: 0 };
+
+    expect((await waitForEnd(runId)).details).toMatchObject({ continues: run.id, ...finished });
+    const body = await poll();
+    expect(body).toMatchObject({ ...outcome, continuedBy: [{ runId, status: 'cancelled', ...finished }] });
+    expect(OPERATIONS.namedRun.answer.parse(body)).toEqual(body);
+  });
+
   it("leaves its agent's other questions to the plan's approvers too", async () => {
     const run = await desk.startByName(desk.keys.helpdesk, 'offboard', { employee: 'Jonas' });
     await run.next();

@@ -63,7 +63,7 @@ export class FrontDesk extends Offboarding {
   options!: ServerOptions;
   readonly tokens = {} as Record<Person, string>;
   readonly keys = { helpdesk: '', portal: '' };
-  /** The `run_ended` events that the webhook has received. */
+  /** The `run_ended` and `run_failed` events that the webhook has received. */
   readonly ends: { run: string; details: JsonObject }[] = [];
   private server!: PageServer;
   private readonly webhook = createServer((request, response) => {
@@ -81,7 +81,7 @@ export class FrontDesk extends Offboarding {
       return { name, file: `${name}.json`, starters, maxOpenRuns: name === 'single' ? 1 : 50 };
     });
     await super.open({
-      config: { operators, pipelines, routes: { run_ended: ['tickets'] } },
+      config: { operators, pipelines, routes: { run_ended: ['tickets'], run_failed: ['tickets'] } },
       files: Object.fromEntries(Object.entries(FILES).map(([name, each]) => [`${name}.json`, JSON.stringify(each)])),
       env: {
         MANDATE_TRUST_NAMESPACE: 'no',
@@ -117,7 +117,7 @@ export class FrontDesk extends Offboarding {
   async startByName(bearer: string, name: string, inputs: object): Promise<Run> {
     const runId = `${name}-${randomUUID()}`;
     const { status, body } = await this.send(bearer, `/pipelines/${name}/runs`, { runId, inputs });
-    if (status !== 200) throw new Error(JSON.stringify(body));
+    if (status !== 200 && status !== 202) throw new Error(JSON.stringify(body));
     return new Run(this, runId);
   }
 

@@ -1,0 +1,43 @@
+import type { NamedOutcome } from '../../contract/run/named-outcome.ts';
+import { hasOwnWorkflow, type RunRecord } from '../../policy/run/record.ts';
+import { buildReport, findFinalAnswer } from '../../policy/run/report.ts';
+import type { Store } from '../../store/open.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { redactSecrets } from '../../values/secrets.ts';
+import { findContinuedRun } from '../agent/turn/predecessors.ts';
+
+type OutcomeStore = Pick<Store, 'ledger' | 'runs'>;
+
+/** Returns what the starter of a finished run learns about it. A start key can't read the report. */
+export async function readNamedOutcome(run: RunRecord, { ledger }: OutcomeStore): Promise<NamedOutcome> {
+  const report = buildReport(await ledger.listEntries({ run: run.runId }));
+  const statuses = report.effects.map(({ status }) => status);
+  return {
+    // If a restore has lost the run, only its record has the answer again.
+    ...omitUndefined({ answer: findFinalAnswer(report) ?? findFinalAnswer(run), reason: explainEnd(run) }),
+    actionsRun: statuses.filter((status) => status === 'completed').length,
+    actionsUnknown: statuses.filter((status) => status === 'needs_reconciliation' || status === 'executing').length,
+  };
+}
+
+function explainEnd({ status, stopping, stages }: RunRecord): string | undefined {
+  if (status === 'completed') return undefined;
+  const failed = stages.filter((stage) => stage.status === 'failed' && stage.error !== undefined);
+  // The first failure stops the stages beside it, and fails those around it.
+  const [first] = failed.filter(hasOwnWorkflow).toSorted((a, b) => (a.endedAt ?? '').localeCompare(b.endedAt ?? ''));
+  const reason = stopping?.reason ?? (first ?? failed.at(-1))?.error;
+  return reason && redactSecrets(reason);
+}
+
+/** Returns the runs that continue a finished run that was started by name, or one of those in turn, oldest first. */
+export async function listContinuations(run: RunRecord, store: OutcomeStore): Promise<RunRecord[]> {
+  const chain = new Set([run.runId]);
+  const found: RunRecord[] = [];
+  for (const id of await store.runs.listNamedContinuations(run.request.pipeline.name, run.startedAt)) {
+    if (!chain.has((await findContinuedRun(id, store)) ?? '')) continue;
+    chain.add(id);
+    const later = await store.runs.get(id);
+    if (later !== undefined) found.push(later);
+  }
+  return found;
+}
