@@ -8,6 +8,7 @@ import { createDuplicateCalls } from './call/duplicate-calls.ts';
 import { createAttestations } from './dispatch/attestations.ts';
 import { createCallAttemptLog } from './dispatch/calls.ts';
 import { createEffectClaimQueries } from './dispatch/claims.ts';
+import { createIdenticalActions } from './dispatch/identical-actions.ts';
 import { createDatabase, type Connection, type Database } from './database/database.ts';
 import { requireCompatibleSchema, migrate, type Migrated } from './database/migrate.ts';
 import { MIGRATIONS } from './database/migrations.ts';
@@ -109,6 +110,7 @@ function createStore(
   routes: ConfiguredRoutes,
 ) {
   const notifications = createNotifications(database, approvalsOver, routes);
+  const ledger = createLedger(database);
   return {
     kind: database.kind,
     addresses: createAddresses(database),
@@ -119,10 +121,11 @@ function createStore(
     hookCopy: createHookCopy(database, where),
     keptReads: createKeptReads(database),
     laptops: createLaptops(database),
-    ledger: createLedger(database),
+    ledger,
     findIds: (query: IdQuery) => findIds(database, query),
     searchLedger: createLedgerSearch(database),
     claims: createEffectClaimQueries(database),
+    identicalActions: createIdenticalActions(database, ledger),
     attestations: createAttestations(database),
     standingApprovals: createStandingApprovals(database),
     outputs: createOutputs(database),

@@ -7,6 +7,7 @@ import { toActionError } from '../../policy/dispatch/action-error.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { DuplicateDigests } from '../../policy/dispatch/draft-state.ts';
 import { awaitCheck, awaitConfirmation, awaitWorker, deferExecution } from '../../policy/dispatch/draft-delays.ts';
+import { toRepeatError } from '../../policy/dispatch/identical-text.ts';
 import type { ClaimResult } from '../../store/dispatch/claims.ts';
 import type { Stop } from '../../store/run/stops.ts';
 import { explainRevocation, refuseReplaced, type DraftRefusal } from './claim-checks.ts';
@@ -58,6 +59,10 @@ export function applyActionClaimRefusal(
       refuseUnapproved(state, `The action would exceed the budget of ${result.exceeded}`),
       nowMs,
     );
+  if (result.why === 'duplicate' && result.isRepeat) {
+    if (state.question === undefined) return changing.reopenUncoveredDraft('an identical action has started');
+    return applyRefusal(changing, { result: 'verify_failed', ...toRepeatError(result.other.draft) }, nowMs);
+  }
   if (result.why !== 'duplicate' || gists === undefined) return applyClaimRefusal(changing, result, draft, nowMs);
   if (state.question !== undefined) return applyRefusal(changing, refuseReplaced(result.other.requestId), nowMs);
   changing.reopenUncoveredDraft('a possible duplicate has started');

@@ -1,6 +1,8 @@
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
+import { digestOf } from '../../contract/canonical.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { ReadyAction } from '../../kinds/action-parser.ts';
+import type { RuleInput } from '../../kinds/rule-input.ts';
 import { parseActionWithItsKind } from '../../kinds/table.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import { digestGist } from '../../policy/call/remarks.ts';
@@ -16,15 +18,21 @@ import { currentAction, isBeforeClaim, type DuplicateDigests } from '../../polic
 import { toRuleInput } from '../../policy/dispatch/ruling.ts';
 import type { Store } from '../../store/open.ts';
 
-/** `key` works for any kind. Without one, only the actions that the rules judge are compared. */
+/** `key` works for any kind. Without one, only the actions that the rules judge have gists. */
 export function digestForDuplicates(draft: Draft, ready: ReadyAction, isRuled: boolean): DuplicateDigests {
   const { kind, run } = draft;
   if (ready.key !== undefined) return { key: digestKey(kind, ready.key) };
-  const read = isRuled && !ready.isRepeatable ? ready.readInput() : undefined;
+  const read = ready.isRepeatable ? undefined : ready.readInput();
   if (read?.ok !== true) return {};
+  const parsedDigest = digestParsed(kind, read.value);
+  if (!isRuled) return { parsedDigest };
   // Parsing makes `ACME` and `acme` alike, but a generated default makes even identical proposals differ.
   const gists = [toRuleInput(draft), read.value.input].map((input) => digestGist(run, kind, input, true));
-  return { gists: [...new Set(gists)] };
+  return { gists: [...new Set(gists)], parsedDigest };
+}
+
+export function digestParsed(kind: string, { input }: RuleInput): string {
+  return digestOf([kind, input]);
 }
 
 /** Gives an edited action its new key before the claim, because a backup may be taken in between. */

@@ -110,6 +110,6 @@ async function findCandidates(
   return candidates;
 }
 
-function countRequestBytes({ steps, knownIds: _knownIds, ...list }: StepList): number {
+export function countRequestBytes({ steps, knownIds: _knownIds, ...list }: StepList): number {
   return countJsonBytes({ ...list, steps: steps.map(({ step }) => step) });
 }

@@ -19,12 +19,13 @@ const ActionErrorCode = z.enum([
   'overtaken',
   'already_done',
   'duplicate_approved',
-  // With these five, no new request replaces the action.
+  // With these six, no new request replaces the action.
   'denied',
   'facts_outdated',
   'approval_missing',
   'key_used',
   'key_held',
+  'repeat_unapproved',
   'cancelled_undecided',
   'cancelled_unstarted',
   'run_ended',

@@ -44,6 +44,8 @@ const DRAFT: Erasure<DraftState> = {
   isKeyConfirmed: 'keep',
   key: 'keep',
   gists: 'keep',
+  parsedDigest: 'keep',
+  acceptedRepeats: 'keep',
   charges: 'drop',
   claimedAt: 'keep',
 };

@@ -16,6 +16,7 @@ import type { ProposalResult } from '../../policy/enforcement/repetition.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
+import { removeListedSteps } from '../dispatch/identical-actions.ts';
 import { appendFacts } from '../ledger.ts';
 import { addToTally, tallyAgentChange } from '../overview/tallies.ts';
 import { createAgentActionQueries } from './actions.ts';
@@ -292,6 +293,7 @@ async function saveAgent(
   const version = current.version + 1;
   const columns = { version, lastChange: changeId, ...toAgentColumns(changed.agent) };
   await send(tx, tx.updateTable('agents').set(columns).where('id', '=', id));
+  if (changed.agent.spec.stage.plan?.exact === true && hasAgentEnded(changed.agent)) await removeListedSteps(tx, id);
   await appendAgentFacts(database, tx, id, version, changed);
   const { revocation, spec } = changed.agent;
   if (revocation !== undefined && current.agent.revocation === undefined) {

@@ -8,6 +8,7 @@ import { saveCallRecord } from '../call/call-log.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { saveActionKey } from './action-keys.ts';
+import { saveActionDigests } from './identical-actions.ts';
 
 /** Saves what follows from a change to an action that an executor carries out. */
 export async function saveAction(
@@ -19,6 +20,7 @@ export async function saveAction(
 ): Promise<void> {
   for (const record of records) await saveCallRecord(tx, record);
   await saveActionKey(tx, draft, before);
+  await saveActionDigests(tx, draft, before);
   // A claim charges for itself, once it has checked the budgets.
   if (draft.status === 'executing') return;
 

@@ -18,6 +18,7 @@ ask:
 const store = {
   rules: { mapTexts: async () => ({ v1: RULES }) },
   callLog: { mapFacts: async () => new Map([['facts', { paid: 500 }]]) },
+  agents: { get: async () => undefined },
   claims: { mapKeyHolders: async () => new Map() },
 } as unknown as PlanStore;
 
