@@ -10,6 +10,7 @@ import type { InvoiceFacts } from './invoices/consistency.ts';
 import type { OutageFacts } from './outages/facts.ts';
 import type { PaymentFacts } from './payment-consistency.ts';
 import type { RunFacts } from './runs/consistency.ts';
+import type { WageFacts } from './wages/consistency.ts';
 
 // One cause shows in many drafts.
 const MAX_DRAFTS = 20;
@@ -52,6 +53,7 @@ export async function keepPaymentEvidence(
     readonly runs: RunFacts;
     readonly invoices: InvoiceFacts;
     readonly customers: CustomerFacts;
+    readonly wages: WageFacts;
   },
 ): Promise<string> {
   const folder = await createFolder(seed);

@@ -1,10 +1,11 @@
 import { CLOSER } from './customers/plan.ts';
 import { CLERK, PAY_INVOICE } from './invoices/plan.ts';
 import { WORKFLOW } from './runs/plan.ts';
+import { PAY_WAGE, PAYROLL } from './wages/plan.ts';
 
 /** Some drafts go past everybody. */
-export const RULES = `workflows: ${JSON.stringify([WORKFLOW, CLERK, CLOSER])}
-kinds: ${JSON.stringify([PAY_INVOICE])}
+export const RULES = `workflows: ${JSON.stringify([WORKFLOW, CLERK, CLOSER, PAYROLL])}
+kinds: ${JSON.stringify([PAY_INVOICE, PAY_WAGE])}
 rules: { kinds: [${PAY_INVOICE.name}] }
 approvals:
   rules:

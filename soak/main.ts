@@ -25,6 +25,7 @@ import { comeToRest } from './rest.ts';
 import { loseAndRestore } from './restores.ts';
 import { openRuns, type Runs } from './runs/runs.ts';
 import { createTally } from './tally.ts';
+import { payWages } from './wages/wages.ts';
 
 // What died with its worker is missed within a minute, and tried again then.
 const REST_MS = 300_000;
@@ -77,6 +78,7 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
   const running = runs.keepBusy(tally, leaving.signal);
   const invoices = createInvoices(environment, random.fork('invoices'));
   const racing = invoices.keepBusy(leaving.signal);
+  const overlapping = payWages(environment, random.fork('wages'), leaving.signal);
 
   doing = 'disturbing';
   say(`Disturbing for ${minutes} minutes`);
@@ -99,7 +101,7 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
   if (!rested) say('Something did not come to rest in time');
   await Promise.all([paying, running, racing]);
   // A restore loses the calls that have begun to wait since its backup, so the chats end before.
-  const [chats, outages, customers] = await Promise.all([chatting, crediting, closing]);
+  const [chats, outages, customers, wages] = await Promise.all([chatting, crediting, closing, overlapping]);
   clearInterval(progress);
 
   doing = 'reading the books';
@@ -149,11 +151,12 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
     runs: runFacts,
     invoices: invoiceFacts,
     customers,
+    wages,
     answers: agents.answers,
     disturbances: new Map([...tally.counts, ['processes that ended by themselves', endedByThemselves]]),
     failedCalls: environment.calls.failed,
   });
-  const evidence = { ...payments, chats, outages, runs: runFacts, invoices: invoiceFacts, customers };
+  const evidence = { ...payments, chats, outages, runs: runFacts, invoices: invoiceFacts, customers, wages };
   if (!found.ok) say(`The evidence is in ${await keepPaymentEvidence(environment, seed, evidence)}`);
   return found;
 }

@@ -5,7 +5,7 @@ import type { Report } from './report.ts';
 
 /** The figures under each other, then what does not balance. */
 export function formatReport(report: Report): string {
-  const { seconds, unknown, jobs, chats, outages, runs, invoices, customers, ledger } = report;
+  const { seconds, unknown, jobs, chats, outages, runs, invoices, customers, wages, ledger } = report;
   const rows: [string, string][] = [];
   const row = (name: string, value: string | number): void => {
     rows.push([name, String(value)]);
@@ -58,6 +58,9 @@ export function formatReport(report: Report): string {
   for (const [end, count] of Object.entries(invoices.ends)) row(`  actions: ${end}`, count);
   row('runs that closed a customer', customers.runs);
   for (const [end, count] of Object.entries(customers.ends)) row(`  steps: ${end}`, count);
+  row('runs with identical steps', wages.runs);
+  row('  payments', wages.paid);
+  for (const [verdict, count] of Object.entries(wages.repeats)) row(`  repeats: ${verdict}`, count);
   for (const { temporal, gap, restricted } of report.restores) {
     const gapSeconds = gap && Math.round((Date.parse(gap.until) - Date.parse(gap.from)) / 1_000);
     row(`restore with Temporal's data ${temporal}`, gapSeconds === undefined ? 'no gap' : `gap of ${gapSeconds} s`);

@@ -17,6 +17,7 @@ import {
   type RunFacts,
 } from './runs/consistency.ts';
 import { isPlannedRun, readPlanning } from './runs/plan.ts';
+import { checkWages, type WageFacts } from './wages/consistency.ts';
 
 type Counts = Readonly<{ [what: string]: number }>;
 
@@ -82,6 +83,8 @@ export interface Report {
   };
   /** The runs whose MCP server remembers its customer. */
   readonly customers: { readonly runs: number; readonly ends: Counts };
+  /** The overlapping runs with identical steps and no key. `repeats` counts the decisions on those. */
+  readonly wages: { readonly runs: number; readonly paid: number; readonly repeats: Counts };
   readonly restores: readonly Pick<PaymentFacts['restores'][number], 'temporal' | 'gap' | 'restricted'>[];
   readonly doubleEffects: number;
   readonly lost: number;
@@ -104,6 +107,7 @@ export interface Findings extends Pick<Report, 'seed' | 'store' | 'seconds'> {
   readonly runs: RunFacts;
   readonly invoices: InvoiceFacts;
   readonly customers: CustomerFacts;
+  readonly wages: WageFacts;
   readonly answers: ReadonlyMap<string, number>;
   readonly disturbances: ReadonlyMap<string, number>;
   readonly failedCalls: ReadonlyMap<string, number>;
@@ -119,6 +123,7 @@ export function reportOf(findings: Findings): Report {
     ...checkRuns(runs),
     ...checkInvoices(invoices),
     ...checkCustomers(findings.customers),
+    ...checkWages(findings.wages),
   ];
   const ofType = (type: string): number => record.types.get(type) ?? 0;
   const inBook = (book: Fault['book']): number => faults.filter((fault) => fault.book === book).length;
@@ -173,6 +178,11 @@ export function reportOf(findings: Findings): Report {
       ends: countBy(invoices.ends),
     },
     customers: { runs: findings.customers.runs.length, ends: countBy(findings.customers.ends) },
+    wages: {
+      runs: findings.wages.runs.length,
+      paid: findings.wages.payments.length,
+      repeats: countBy(findings.wages.decisions.map(({ verdict }) => verdict)),
+    },
     restores: payments.restores.map(({ temporal, gap, restricted }) => ({ temporal, gap, restricted })),
     doubleEffects: inBook('double'),
     lost: inBook('lost'),

@@ -31,3 +31,11 @@ export async function closer({ objective, earlier }: Turn): Promise<string> {
   await propose({ action: { kind: `${server}/close`, target: {}, payload: { by } } });
   return 'Open the customer, and close their account.';
 }
+
+/** Plans the wages of the month in its objective, once. */
+export async function payroll({ phase, objective }: Turn): Promise<string> {
+  if (phase !== 'PLAN') return 'Done.';
+  for (const employee of ['ada', 'bo'])
+    await propose({ action: { kind: 'pay_wage', target: { employee }, payload: { month: Number(objective) } } });
+  return 'Pay both wages.';
+}

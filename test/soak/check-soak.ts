@@ -92,6 +92,9 @@ export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void
       expect(Object.keys(report.customers.ends)).toEqual(
         expect.arrayContaining(['crm/close, completed', 'web/close, completed']),
       );
+      expect(report.wages.runs).toBeGreaterThanOrEqual(20);
+      expect(report.wages.paid).toBeGreaterThan(0);
+      expect(report.wages.repeats['reject']).toBeGreaterThan(0);
       // This agent starts after a gap was closed.
       expect((report.jobs.unasked['payer-current'] ?? 0) > 0).toBe(restores === 3);
     },
