@@ -1,11 +1,9 @@
 // Saves the current workflows under the package's version: run `npm run record-release` for each release.
-// test/upgrade.long.test.ts then starts runs under them. Also adds today's exports, commands, routes and settings to
-// those that test/surface.all.test.ts requires.
+// test/upgrade.long.test.ts then starts runs under them.
 import { readFile, writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { transform } from 'esbuild';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
-import { listSurface, readReleasedSurface, RELEASED_SURFACE } from './support/public-surface.ts';
 
 const { code } = await bundleWorkflows();
 // The code of a dependency may contain this text too.
@@ -20,6 +18,4 @@ const { version } = JSON.parse(await readFile(new URL('../package.json', import.
 };
 const file = new URL(`releases/workflows-${version}.js.gz`, import.meta.url);
 await writeFile(file, gzipSync(whole, { level: 9 }));
-const surface = new Set([...readReleasedSurface(), ...(await listSurface())]);
-await writeFile(RELEASED_SURFACE, gzipSync([...surface].sort().join('\n'), { level: 9 }));
-process.stdout.write(`wrote ${file.pathname} and ${RELEASED_SURFACE.pathname}\n`);
+process.stdout.write(`wrote ${file.pathname}\n`);

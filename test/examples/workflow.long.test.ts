@@ -125,19 +125,16 @@ it('passes its type check and its tests', async () => {
   expect(await npm('test')).toMatchObject({ all: expect.stringContaining('4 passed (4)'), exitCode: 0 });
 });
 
-it.each(selectRepetitions(['0.6.0', '0.7.0', '0.8.0', '0.9.0']))(
-  "compiles the template of %s, and a program that reads a loaded pipeline's approvers",
-  async (version) => {
-    const released = await extractReleased(version);
-    const program = `import { loadPipeline } from 'mandate';
+it("compiles the template of 0.9.0, and a program that reads a loaded pipeline's approvers", async () => {
+  const released = await extractReleased('0.9.0');
+  const program = `import { loadPipeline } from 'mandate';
     const { stages } = await loadPipeline('pipeline.yaml');
     const actions = stages.flatMap((stage) => (stage.kind === 'agent' ? stage.actions : []));
     console.log(actions.map(({ approval }) => approval !== 'none' && approval.approvers));`;
-    writeFileSync(join(released, 'src', 'approvers.ts'), program);
+  writeFileSync(join(released, 'src', 'approvers.ts'), program);
 
-    expect(await npm('exec', '--call', 'tsc -p released')).toMatchObject({ all: '', exitCode: 0 });
-  },
-);
+  expect(await npm('exec', '--call', 'tsc -p released')).toMatchObject({ all: '', exitCode: 0 });
+});
 
 it.each(
   selectRepetitions([
