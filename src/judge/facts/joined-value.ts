@@ -3,8 +3,8 @@ import { readDateValue } from '../../values/date-text.ts';
 // Only the server knows the language of a text and how to escape in it. So nothing is escaped, and each position has a
 // list of characters that are plain data there in SQL, paths, URLs and search queries alike.
 const QUOTED = /^[\p{L}\p{M}\p{N} _.,@+/:&#()'’-]*$/u;
-const NAME = /^[\p{L}\p{N}_/][\p{L}\p{M}\p{N} _.,@+/&()'’-]*$/u;
-const TERM = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.@+/-]*$/u;
+const NAME = /^#?[\p{L}\p{N}_/][\p{L}\p{M}\p{N} _.,@+/&()'’-]*$/u;
+const TERM = /^#?[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.@+/-]*$/u;
 const NUMBER = /^[-+]?\d+(?:\.\d+)?$/;
 const IDENTIFIER = /^[\p{L}\p{N}_]+$/u;
 
