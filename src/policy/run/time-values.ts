@@ -8,6 +8,8 @@ const NAMED_ZONE = /^([\d:.TZ +-]{10,40})(?:\[([\w/+-]+)\]| (UTC|\w+\/[\w/+-]+))
 const ABBREVIATED_ZONE = /^(.{10,40}) ([A-Z]{3,5})$/;
 // Each language abbreviates only the zones of its own region.
 const ABBREVIATING = ['en-US', 'en-GB', 'en-AU', 'en-IN', 'ja'];
+// Without one of these zones, JavaScript reads a text in the machine's own. It skips whatever is in parentheses.
+const STATED_ZONE = /^[^(]*\d(?: ?[AP]M)? ?(?:Z|UTC?|GMT|[ECMP][SD]T)\b|^[^(]*\d:\d\d(?:\.\d+)?(?: ?[AP]M)? ?[+-]\d\d/i;
 const UNIX_TEXT = /^\d{9,13}(?:\.\d+)?$/;
 const CEL_DURATION = /^[-+]?(?:\d{1,12}(?:\.\d{1,9})?(?:ns|us|ms|s|m|h)){1,6}$/;
 const TIME_EXAMPLES = '2030-12-24 or 2030-12-24T18:00:00+01:00';
@@ -22,7 +24,7 @@ export function toTime(value: unknown, zone?: string): Date {
   if (time !== undefined) return time;
   // CEL passes a text of this length to JavaScript, which also knows the dates of HTTP and mail.
   const isOtherForm = zone === undefined && text.length >= 20 && text.length <= 30 && /\d{4}/.test(text);
-  if (isOtherForm && !Number.isNaN(Date.parse(text))) return new Date(text);
+  if (isOtherForm && STATED_ZONE.test(text) && !Number.isNaN(Date.parse(text))) return new Date(text);
   throw new Error(
     readDateValue(ABBREVIATED_ZONE.exec(text)?.[1] ?? text) === undefined
       ? `timestamp() needs a date such as ${TIME_EXAMPLES}, or a Unix time`
