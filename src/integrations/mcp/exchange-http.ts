@@ -6,6 +6,9 @@ import type { Dispatcher } from 'undici';
 
 const MAX_REDIRECTS = 3;
 
+/** How long a body that nobody needs may take to end. Its connection can only be used again if it does. */
+export const HANG_UP_MS = 1_000;
+
 export interface HttpOutgoing {
   readonly method: 'GET' | 'POST' | 'DELETE';
   readonly headers: Readonly<Record<string, string>>;
@@ -28,8 +31,14 @@ export async function exchangeHttp(url: URL, request: HttpOutgoing, redirects = 
   body.on('error', () => undefined);
   const next = (status === 307 || status === 308) && headers.location !== undefined && new URL(headers.location, url);
   if (next === false || next.origin !== url.origin || redirects === MAX_REDIRECTS) return response;
-  body.resume();
+  discardBody(response);
   return exchangeHttp(next, request, redirects + 1);
+}
+
+/** Drops a body that nobody needs, and hangs up if it doesn't end. */
+export function discardBody({ body }: HttpIncoming): void {
+  const timer = setTimeout(() => body.destroy(), HANG_UP_MS).unref();
+  body.once('close', () => clearTimeout(timer)).resume();
 }
 
 async function sendOnce(url: URL, { body, ...request }: HttpOutgoing): Promise<HttpIncoming> {

@@ -55,6 +55,8 @@ export interface ServerLink {
   readonly isSessionless?: boolean;
   /** `schema` is the input schema of the tool that the message calls. A request isn't sent after `beginByMs`. */
   send(packet: Packet, schema?: unknown, beginByMs?: number): void;
+  /** Says that nobody waits for a request any longer, so that its own stream needn't be read. */
+  release?(id: unknown): void;
   close(): Promise<void>;
 }
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Launch } from '../../contract/mcp.ts';
 import { parseRetryAfterSeconds } from '../../lib/http/retry-after.ts';
 import { findNotSentCode } from '../../lib/http/not-sent.ts';
-import { exchangeHttp, type HttpIncoming, type HttpOutgoing } from './exchange-http.ts';
+import { discardBody, exchangeHttp, HANG_UP_MS, type HttpIncoming, type HttpOutgoing } from './exchange-http.ts';
 import { mirrorHeaders } from './headers.ts';
 import { reportsIdleSession } from './idle-session.ts';
 import { RenewalFailed, Unanswered, type LinkEvents, type NoAnswer, type ServerLink } from './link.ts';
@@ -15,6 +15,8 @@ const EVENTS = 'text/event-stream';
 const RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 const GOODBYE_MS = 1_000;
+// Nobody waits for the answer to a notification, so it has no other timeout.
+const NOTIFICATION_MS = 120_000;
 const TOO_LATE: NoAnswer = { why: "wasn't ready in time", isSent: false };
 
 /** The sign-in at a remote server. */
@@ -30,6 +32,14 @@ export interface RemoteAuth {
   adviseOnScope(needed: string): { readonly advice: string; readonly needsLogin?: true };
 }
 
+/** The connection of a request that is under way. */
+interface RequestStream {
+  readonly abort: () => void;
+  /** Whether its end cancels the request, so that the server needs no message. */
+  readonly cancels: boolean;
+  timer?: NodeJS.Timeout;
+}
+
 /** Speaks Streamable HTTP, with or without a session, or the older HTTP with SSE. */
 export class RemoteLink implements ServerLink {
   private readonly launch: Extract<Launch, { url: string }>;
@@ -37,8 +47,7 @@ export class RemoteLink implements ServerLink {
   private readonly auth: RemoteAuth | undefined;
   private readonly redact: (text: string) => string;
   private readonly closing = new AbortController();
-  /** The requests that are cancelled by the end of their connection. */
-  private readonly streams = new Map<unknown, AbortController>();
+  private readonly streams = new Map<unknown, RequestStream>();
   private readonly session: Record<string, string> = {};
   private endpoint: string;
   private authorization: string | undefined;
@@ -68,11 +77,13 @@ export class RemoteLink implements ServerLink {
   send(packet: Packet, schema?: unknown, beginByMs?: number): void {
     const { id, method, params } = packet.rpc;
     const cancelled = method === CANCELLED ? this.streams.get(params?.['requestId']) : undefined;
-    if (cancelled !== undefined) return cancelled.abort();
+    if (cancelled?.cancels === true) return cancelled.abort();
     const stream = new AbortController();
     const abort = (): void => stream.abort();
     this.closing.signal.addEventListener('abort', abort);
-    if (isRequest(packet) && getStatedVersion(packet) !== undefined) this.streams.set(id, stream);
+    const own: RequestStream = { abort, cancels: getStatedVersion(packet) !== undefined };
+    if (isRequest(packet)) this.streams.set(id, own);
+    else own.timer = setTimeout(abort, NOTIFICATION_MS).unref();
     const sent = this.opened
       .then(() => this.post(packet, schema, stream.signal, beginByMs))
       .catch(
@@ -80,11 +91,17 @@ export class RemoteLink implements ServerLink {
       )
       .finally(() => {
         this.closing.signal.removeEventListener('abort', abort);
-        if (this.streams.get(id) === stream) this.streams.delete(id);
+        clearTimeout(own.timer);
+        if (this.streams.get(id) === own) this.streams.delete(id);
       });
     if (method === 'initialize') this.opened = sent;
     if (method === 'notifications/initialized' && this.launch.isSse !== true)
       this.opened = sent.then(() => void this.listen());
+  }
+
+  release(id: unknown): void {
+    const stream = this.streams.get(id);
+    if (stream !== undefined) stream.timer ??= setTimeout(stream.abort, HANG_UP_MS).unref();
   }
 
   async close(): Promise<void> {
@@ -92,7 +109,7 @@ export class RemoteLink implements ServerLink {
     this.events.onEnd({ why: 'was disconnected during the call', isSent: true, isFinal: true, isTemporary: true });
     if (this.session['mcp-session-id'] === undefined) return;
     await this.request({ method: 'DELETE', headers: {}, signal: AbortSignal.timeout(GOODBYE_MS) }).then(
-      ({ body }) => body.resume(),
+      discardBody,
       () => undefined,
     );
   }
@@ -109,7 +126,7 @@ export class RemoteLink implements ServerLink {
     if (response.status >= 300) return this.takeRefusal(packet, response);
     const sessionId = response.headers['mcp-session-id'];
     if (method === 'initialize' && typeof sessionId === 'string') this.session['mcp-session-id'] = sessionId;
-    if (!isRequest(packet) || this.launch.isSse === true) return void response.body.resume();
+    if (!isRequest(packet) || this.launch.isSse === true) return discardBody(response);
 
     let isAnswered = false;
     const take = (text: string): void => {
@@ -129,6 +146,7 @@ export class RemoteLink implements ServerLink {
       await sleep(position.retryMs, undefined, { signal });
       // The request was sent, whatever this one proves about itself.
       response = await this.openStream(position, signal).catch(() => ({ ...response, headers: {} }));
+      if (!isEventStream(response)) discardBody(response);
     }
     if (!isAnswered) throw new Unanswered({ why: 'has closed the connection without an answer', isSent: true });
   }
@@ -191,7 +209,10 @@ export class RemoteLink implements ServerLink {
         if (isEventStream(response)) {
           await readEvents(response, position, ({ data }) => this.takeEvent(data));
           failures = 0;
-        } else if (response.body.resume() && response.status < 500) return;
+        } else {
+          discardBody(response);
+          if (response.status < 500) return;
+        }
       } catch {
         // Requests report a server that cannot be reached.
       }
@@ -261,7 +282,7 @@ export class RemoteLink implements ServerLink {
     };
     const response = await exchangeHttp(new URL(this.endpoint), { ...request, headers });
     if (response.status !== 401 || auth === undefined || isRenewed) return response;
-    response.body.resume();
+    discardBody(response);
     await auth.renew(authorization, response.headers['www-authenticate']).catch(refuse);
     return this.request(request, beginByMs, true);
   }

@@ -21,6 +21,8 @@ import { RemoteLink } from './remote.ts';
 const START_SECONDS = 45;
 // A timer cannot be much longer.
 const LONGEST_START_SECONDS = 86_400;
+// A late answer settles an unknown outcome, but a stream that never brings one mustn't be read for ever.
+const LATE_ANSWER_MS = 3_600_000;
 
 // A new process or session must learn these again.
 const SETTING_UP: readonly unknown[] = [
@@ -257,6 +259,10 @@ export class Upstream {
     if (!this.all.has(connection) || connection.isRetired) return Promise.resolve({ why: 'has ended', isSent: false });
     return new Promise((resolve) => {
       const end = (outcome: Packet | NoAnswer): void => {
+        stopWaiting(outcome);
+        link.release?.(id);
+      };
+      const stopWaiting = (outcome: Packet | NoAnswer): void => {
         waiting.delete(id);
         clearTimeout(timer);
         signal?.removeEventListener('abort', onAbort);
@@ -265,8 +271,18 @@ export class Upstream {
         if (connection.isRetired) queueMicrotask(() => this.closeIfIdle(connection));
       };
       const giveUp = (why: string): void => {
-        end({ why, isSent: true, isFinal: true, isTemporary: true });
-        if (onLate) waiting.set(id, { end: (late) => void (waiting.delete(id) && 'rpc' in late && onLate(late)) });
+        const failure: NoAnswer = { why, isSent: true, isFinal: true, isTemporary: true };
+        if (onLate === undefined) return end(failure);
+        stopWaiting(failure);
+        const endLate = (late: Packet | NoAnswer): void => {
+          clearTimeout(lateTimer);
+          // The client may have given the id to another request.
+          if (waiting.get(id)?.end !== endLate) return;
+          end(late);
+          if ('rpc' in late) onLate(late);
+        };
+        const lateTimer = setTimeout(endLate, LATE_ANSWER_MS, failure).unref();
+        waiting.set(id, { end: endLate });
       };
       const onAbort = (): void => giveUp('had not answered when the client cancelled the call');
       const onTimeout = (): void => {
