@@ -17,8 +17,22 @@ export function readRegularFile(file: string, maxBytes = MAX_BYTES): Buffer {
 }
 
 /** Returns the content of a file that a user has named. Accepts `~`, and the pipes that a shell passes. */
-export function readUserFile(file: string): Buffer {
-  return SHELL_PIPE.test(file) ? readLimited(file, constants.O_RDONLY, MAX_BYTES) : readRegularFile(expandHome(file));
+export function readUserFile(file: string, maxBytes = MAX_BYTES): Buffer {
+  if (SHELL_PIPE.test(file)) return readLimited(file, constants.O_RDONLY, maxBytes);
+  return readRegularFile(expandHome(file), maxBytes);
+}
+
+/** Like {@link readUserFile}, but reads standard input for `-`. */
+export async function readFileOrInput(file: string, maxBytes = MAX_BYTES): Promise<Buffer> {
+  if (file !== '-') return readUserFile(file, maxBytes);
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > maxBytes) throw refuseSize(maxBytes);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
 }
 
 /** Returns the path of a user's file that is safe to stream, whatever its size. Throws {@link RefusedFile}. */
@@ -63,6 +77,11 @@ function requireRegularFile(file: string): void {
   if (!stats.isFile()) throw new RefusedFile(stats.isDirectory() ? 'is a folder' : 'is not a regular file');
 }
 
+function refuseSize(maxBytes: number): RefusedFile {
+  const limit = maxBytes < 1_000_000 ? `${maxBytes / 1_000} KB` : `${maxBytes / 1_000_000} MB`;
+  return new RefusedFile(`is larger than ${limit}`);
+}
+
 function readLimited(file: string, flags: number, maxBytes: number): Buffer {
   const descriptor = openSync(file, flags);
   try {
@@ -74,7 +93,7 @@ function readLimited(file: string, flags: number, maxBytes: number): Buffer {
       chunks.push(Buffer.from(chunk.subarray(0, count)));
       size += count;
     }
-    throw new RefusedFile(`is larger than ${maxBytes / 1_000_000} MB`);
+    throw refuseSize(maxBytes);
   } finally {
     closeSync(descriptor);
   }

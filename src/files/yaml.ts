@@ -7,8 +7,11 @@ import {
   parseDocument,
   Scalar,
   visit,
+  YAMLParseError,
   type Document,
+  type Pair,
   type YAMLError,
+  type YAMLMap,
 } from 'yaml';
 import type { Fault } from '../contract/issues.ts';
 import { validateIntegerSize } from '../contract/large-integer.ts';
@@ -34,6 +37,9 @@ interface YamlOptions {
   /** Returns the errors that would remain after the missing quotes are added, so that they are reported together. */
   readonly checkCorrected?: (text: string) => string | undefined;
 }
+
+/** The limit of a file that has no lower one. Parsing it takes seconds, and Temporal accepts no larger input. */
+export const MAX_YAML_BYTES = 2_000_000;
 
 // More errors at once would not help.
 const MAX_FAULTS = 5;
@@ -95,7 +101,39 @@ export function parseYaml(
 
 function readDocument(text: string, lineCounter = new LineCounter()): Document {
   // Names are always text, even 1.10 or on.
-  return parseDocument(text, { uniqueKeys: true, stringKeys: true, merge: true, prettyErrors: false, lineCounter });
+  const options = { uniqueKeys: false, stringKeys: true, merge: true, prettyErrors: false, lineCounter };
+  const document = parseDocument(text, options);
+  const duplicates = listDuplicateKeys(document);
+  if (duplicates.length > 0)
+    document.errors = [...document.errors, ...duplicates].toSorted((one, other) => one.pos[0] - other.pos[0]);
+  return document;
+}
+
+/** The parser's own check compares each key with all earlier ones, which takes minutes for a large map. */
+function listDuplicateKeys(document: Document): YAMLParseError[] {
+  const errors: YAMLParseError[] = [];
+  visit(document, {
+    Map(_, map) {
+      for (const pair of map.items) {
+        const { key } = pair;
+        const isDuplicate = isScalar(key) && typeof key.value === 'string' && findPair(map, key.value) !== pair;
+        if (!isDuplicate || errors.length === MAX_FAULTS) continue;
+        const offset = getNodeOffset(key) ?? 0;
+        errors.push(new YAMLParseError([offset, offset + 1], 'DUPLICATE_KEY', 'Map keys must be unique'));
+      }
+    },
+  });
+  return errors;
+}
+
+const PAIRS = new WeakMap<YAMLMap, ReadonlyMap<string, Pair>>();
+
+/** Returns the first entry with a name. */
+function findPair(map: YAMLMap, name: string | number): Pair | undefined {
+  const toEntry = (pair: Pair): [string, Pair][] => (isScalar(pair.key) ? [[String(pair.key.value), pair]] : []);
+  const pairs = PAIRS.get(map) ?? new Map(map.items.flatMap(toEntry).toReversed());
+  PAIRS.set(map, pairs);
+  return pairs.get(String(name));
 }
 
 function findFirstFault(document: Document, text: string): number | undefined {
@@ -163,14 +201,17 @@ function findSyntaxMistake(
 /** Returns the first value that YAML reads differently than it is written, or the first alias without an anchor. */
 function findMisreadValue(document: Document, text: string): Slip | undefined {
   let found: ReturnType<typeof findMisreadValue>;
+  // `alias.resolve` would search the whole document for each alias.
+  const anchors = new Set<string | undefined>();
   visit(document, {
     Alias(_, alias) {
-      if (alias.resolve(document) !== undefined) return undefined;
+      if (anchors.has(alias.source)) return undefined;
       const message = `there is no anchor &${alias.source}; quote a value that begins with *`;
       found = { offset: getNodeOffset(alias) ?? 0, message };
       return visit.BREAK;
     },
     Value(place, node) {
+      anchors.add(node.anchor);
       const message =
         node.tag === '!' ? LOST_NEGATION : isScalar(node) ? describeMisreadValue(node, place, text) : undefined;
       if (message === undefined) return undefined;
@@ -213,7 +254,7 @@ function findNode(document: Document, segments: Fault['segments']): unknown {
   let node: unknown = document.contents;
   for (const segment of segments) {
     if (isAlias(node)) node = node.resolve(document);
-    if (isMap(node)) node = node.items.find(({ key }) => isScalar(key) && String(key.value) === String(segment))?.value;
+    if (isMap(node)) node = findPair(node, segment)?.value;
     else if (isSeq(node)) node = node.items[Number(segment)];
     else return undefined;
   }
@@ -232,7 +273,7 @@ function findNearestEntryOffset(document: Document, segments: Fault['segments'])
   for (const segment of segments) {
     if (isAlias(node)) node = node.resolve(document);
     if (isMap(node)) {
-      const pair = node.items.find(({ key }) => isScalar(key) && String(key.value) === String(segment));
+      const pair = findPair(node, segment);
       if (pair === undefined) return start;
       start = getNodeOffset(pair.key) ?? start;
       node = pair.value;

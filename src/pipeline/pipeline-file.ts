@@ -17,6 +17,9 @@ import { errorMessage } from '../contract/text.ts';
 import { suggestFieldName, suggestFieldLocation } from './misplaced-field.ts';
 import { ExpandedPipeline, isShortForm, ShortPipeline } from '../contract/run/short-pipeline.ts';
 
+// Each run's copy goes into its Temporal history, and parsing more would take seconds.
+const MAX_FILE_BYTES = 500_000;
+
 /** Thrown for a file without a valid pipeline. The message has one line per mistake, with its location. */
 export class InvalidPipelineFile extends Error {
   override readonly name = 'InvalidPipelineFile';
@@ -46,7 +49,7 @@ export async function readPipelineFile(file: string): Promise<ParsedYaml> {
 function readPipelineText(file: string): string {
   let bytes: Uint8Array;
   try {
-    bytes = readUserFile(file);
+    bytes = readUserFile(file, MAX_FILE_BYTES);
   } catch (cause) {
     const code = cause instanceof Error && 'code' in cause ? cause.code : '';
     const why =

@@ -1,7 +1,6 @@
-import { text as readAll } from 'node:stream/consumers';
 import type { Command } from 'commander';
 import { parseActionWithItsKind } from '../../kinds/table.ts';
-import { describeReadError, readUserFile } from '../../files/read-file.ts';
+import { describeReadError, readFileOrInput } from '../../files/read-file.ts';
 import { Action } from '../../contract/action.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
@@ -71,7 +70,7 @@ async function findRestrictedEffectsOfAction(actionFile: string): Promise<Classi
     invalidInput(`${source}: ${why}`, { field: 'action', given: actionFile, cause });
   let content: string;
   try {
-    content = actionFile === '-' ? await readAll(process.stdin) : readUserFile(actionFile).toString();
+    content = (await readFileOrInput(actionFile)).toString();
   } catch (cause) {
     throw createActionFileError(
       `the action ${describeReadError(cause)}. Use --action with a JSON file that has kind, target and payload.`,

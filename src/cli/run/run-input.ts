@@ -1,11 +1,10 @@
-import { buffer as readAll } from 'node:stream/consumers';
 import { runIdOf } from '../../contract/ids.ts';
 import { createFault, joinFaultLines, listFaults, type Fault } from '../../contract/issues.ts';
 import { RunContinuation } from '../../contract/run/run.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { decodeTextFile } from '../../files/decode-text.ts';
-import { describeReadError, readUserFile } from '../../files/read-file.ts';
-import { parseYaml, type ParsedYaml } from '../../files/yaml.ts';
+import { describeReadError, readFileOrInput } from '../../files/read-file.ts';
+import { MAX_YAML_BYTES, parseYaml, type ParsedYaml } from '../../files/yaml.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { validateNamedRunId } from '../../policy/run/named-start.ts';
 import { validateRunWorkflowId } from '../../policy/run/run-id.ts';
@@ -42,7 +41,7 @@ export async function readRunInput(workflowId: string, file: string): Promise<ob
 
 async function readInputFile(file: string): Promise<Uint8Array> {
   try {
-    return file === '-' ? await readAll(process.stdin) : readUserFile(file);
+    return await readFileOrInput(file, MAX_YAML_BYTES);
   } catch (cause) {
     const why = (cause as NodeJS.ErrnoException).code === 'ENOENT' ? 'file not found' : describeReadError(cause);
     throw invalidInput(`${file}: ${why}. Pass the input of the run in JSON or YAML.`, { field: 'file', cause });
