@@ -10,6 +10,7 @@ import { isReadingTool, pickDefinition } from './judgement.ts';
 import { TOO_LARGE, type NoAnswer } from './link.ts';
 import { changePacket, copyEnvelope, createOwnRequest, type Packet, type Rpc } from './message.ts';
 import { needsInput, readError } from './outcome.ts';
+import { describeUnreadable, explainUnparsable } from './tool-result.ts';
 
 const MAX_RESULT_MB = 4;
 
@@ -44,6 +45,8 @@ export function readFetchAnswer(answer: Packet, error: string | undefined): Fetc
   if (error !== undefined || !isRecord(answer.rpc.result)) return { failure: 'error', detail: error?.slice(0, 500) };
   const megabytes = Buffer.byteLength(answer.text) / 1_024 / 1_024;
   if (megabytes > MAX_RESULT_MB) return toTooLarge(`${Math.ceil(megabytes * 10) / 10} MB`);
+  const unreadable = explainUnparsable(answer);
+  if (unreadable !== undefined) return { failure: 'error', detail: describeUnreadable(unreadable) };
   const value = readValue((parseExactly(answer.text) as Rpc).result as CallToolResult);
   return value === undefined ? { failure: 'no text' } : { value };
 }

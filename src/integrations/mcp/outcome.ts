@@ -5,6 +5,7 @@ import type { RunOutcome } from './gate.ts';
 import { parseExactly } from './json.ts';
 import { RPC_CODES, type Packet, type Rpc } from './message.ts';
 import { refuse } from './results.ts';
+import { describeUnreadable, explainTooDeep } from './tool-result.ts';
 import { guessError, readErrorResult } from './unmarked-error.ts';
 
 // The limit of a report, less its other fields.
@@ -49,6 +50,8 @@ function isUntouched(error: string): boolean {
 /** Returns what the answer of a server says about the effect of a call. */
 export function readOutcome(answer: Packet, isReversible: boolean): RunOutcome {
   const { text, rpc, status = 200 } = answer;
+  const unreadable = isReversible ? undefined : explainTooDeep(answer);
+  if (unreadable !== undefined) return { outcome: 'unknown', error: describeUnreadable(unreadable), hasEnded: true };
   const error = readError(rpc);
   if (error !== undefined) {
     const meaning = classifyError(error, rpc, status);

@@ -1,13 +1,51 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Json, JsonObject } from '../../contract/json.ts';
+import { tryParseJson, type Json, type JsonObject } from '../../contract/json.ts';
 import { isRecord } from '../../values/own-value.ts';
-import { isNestedTooDeeply } from '../../values/recordable-json.ts';
+import { isNestedTooDeeply, MAX_JSON_DEPTH } from '../../values/recordable-json.ts';
 import { parseExactly } from './json.ts';
 import type { Packet, Rpc } from './message.ts';
 
+const TOO_DEEP = `it's nested more than ${MAX_JSON_DEPTH} levels deep`;
+const MALFORMED = "it doesn't have the form of a tool's result";
+const RESULT_FIELDS = ['content', 'structuredContent', 'isError', 'resultType', '_meta'];
+
+/** Returns why a part of an answer can't be read. That part may have an error, or data that has changed. */
+export function explainUnreadable({ rpc }: Packet): string | undefined {
+  if (hasDeepData(rpc)) return TOO_DEEP;
+  if (rpc.error) return undefined;
+  if (!isRecord(rpc.result)) return 'it has no result';
+  const { content, structuredContent } = rpc.result;
+  const parts: readonly unknown[] = [content ?? []].flat();
+  if (!parts.every(isPart)) return MALFORMED;
+  const isEmpty = parts.length === 0 && (structuredContent ?? null) === null;
+  const hasOtherFields = Object.keys(rpc.result).some((name) => !RESULT_FIELDS.includes(name));
+  return isEmpty && hasOtherFields ? MALFORMED : undefined;
+}
+
+/** Like {@link explainUnreadable}, for a reader that also looks for an error in the fields of a JSON text. */
+export function explainUnparsable(answer: Packet): string | undefined {
+  return explainUnreadable(answer) ?? explainTooDeep(answer);
+}
+
+export function explainTooDeep(answer: Packet): string | undefined {
+  return hasDeepData(answer.rpc) || isNestedTooDeeply(tryParseJson(readContent(answer))) ? TOO_DEEP : undefined;
+}
+
+export function describeUnreadable(why: string): string {
+  return `Mandate can't read the tool's answer, because ${why}.`;
+}
+
+function hasDeepData({ error, result }: Rpc): boolean {
+  return isNestedTooDeeply([error?.data, result?.['structuredContent']]);
+}
+
+function isPart(part: unknown): boolean {
+  return isRecord(part) && (typeof part['text'] === 'string' || (part['type'] ?? 'text') !== 'text');
+}
+
 /** Returns a result's text, or its structured content if it has no text. */
 export function readContent(answer: Packet): string {
-  return listPartTexts(answer.rpc.result?.['content']).join('\n') || JSON.stringify(readStructured(answer) ?? {});
+  return listPartTexts(answer.rpc.result?.['content']).join('\n') || JSON.stringify(readAnyStructured(answer) ?? {});
 }
 
 /** Returns whether a result's text and its structured content say the same. Many servers only wrap the text in a field. */
@@ -39,9 +77,14 @@ function describePart({ type, text, resource, uri }: Readonly<Record<string, unk
   return found ?? `[${typeof type === 'string' ? type : 'content'} that isn't text]`;
 }
 
-export function readStructured({ rpc, text }: Packet): JsonObject | undefined {
-  if (!isRecord(rpc.result?.['structuredContent']) || isNestedTooDeeply(rpc.result)) return undefined;
-  return (parseExactly(text) as Rpc).result?.['structuredContent'] as JsonObject;
+export function readStructured(answer: Packet): JsonObject | undefined {
+  const structured = readAnyStructured(answer);
+  return isRecord(structured) ? structured : undefined;
+}
+
+function readAnyStructured({ rpc, text }: Packet): Json | undefined {
+  if (rpc.result?.['structuredContent'] === undefined || hasDeepData(rpc)) return undefined;
+  return (parseExactly(text) as Rpc).result?.['structuredContent'] as Json;
 }
 
 /** Returns undefined if the text isn't JSON. */

@@ -11,7 +11,15 @@ import { truncateWithEllipsis } from '../../../values/truncate.ts';
 import { createPacket, type Packet } from '../message.ts';
 import { needsInput, readError, readOutcome } from '../outcome.ts';
 import { refuse } from '../results.ts';
-import { isSaidTwice, listPartTexts, parseContent, readContent, readStructured } from '../tool-result.ts';
+import {
+  describeUnreadable,
+  explainUnparsable,
+  isSaidTwice,
+  listPartTexts,
+  parseContent,
+  readContent,
+  readStructured,
+} from '../tool-result.ts';
 import { guessError, readErrorResult } from '../unmarked-error.ts';
 
 const MAX_ERROR = 10_000;
@@ -25,14 +33,13 @@ export function readToolOutcome(
   input: JsonObject = {},
 ): ExecutionResult {
   if (needsInput(answer)) throw new Error("The tool has asked for input, which Mandate can't give.");
+  const unreadable = explainUnparsable(answer);
+  if (unreadable !== undefined) throw new Error(describeUnreadable(unreadable));
   const reported = findToolError(server, answer) ?? readErrorResult(answer);
   const error =
     reported ??
     guessToolError(server, answer, (result) => looksLikeFailedAction(result, { kind: tool, payload: input }));
-  if (error === undefined) {
-    if (!isRecord(answer.rpc.result)) throw new Error('The server has answered without a result.');
-    return { happened: readReceipt(answer) };
-  }
+  if (error === undefined) return { happened: readReceipt(answer) };
 
   // A timeout may only show in an error's details, or in an error that the server didn't mark.
   const { error: rejection } = answer.rpc;

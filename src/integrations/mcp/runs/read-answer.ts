@@ -2,6 +2,7 @@ import type { CalledRead } from '../../../contract/agent/reads.ts';
 import type { RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { Packet } from '../message.ts';
 import { needsInput } from '../outcome.ts';
+import { describeUnreadable, explainUnreadable } from '../tool-result.ts';
 import { findToolError, readResultText } from './answer.ts';
 
 // A result stays in Temporal's history, and in the model's conversation.
@@ -12,7 +13,12 @@ export function toReadAnswer(server: RunServer, answer: Packet | { readonly reas
   if (needsInput(answer))
     return { outcome: 'failed', reason: "The tool has asked for input, which Mandate can't give." };
   const error = findToolError(server, answer);
-  if (error === undefined) return { outcome: 'read', text: shorten(readResultText(answer)) };
+  if (error === undefined) {
+    const unreadable = explainUnreadable(answer);
+    if (unreadable !== undefined)
+      return { outcome: 'failed', reason: describeUnreadable(unreadable), isToolError: true };
+    return { outcome: 'read', text: shorten(readResultText(answer)) };
+  }
   const reason = shorten(error.trim() || 'The tool reported an error without a text.');
   return { outcome: 'failed', reason, isToolError: true };
 }
