@@ -1,6 +1,6 @@
 import type { ActivityKind } from '../contract/dispatch/activity-kind.ts';
 import type { ErrorCause } from '../contract/dispatch/error-cause.ts';
-import { reportsLostAnswer } from '../values/lost-answer.ts';
+import { refusalReportsLostAnswer, reportsLostAnswer } from '../values/lost-answer.ts';
 import { ensureEndPunctuation } from '../values/plain-text.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
 import { MissingWorker, type FoundOutcome } from '../kinds/kind.ts';
@@ -31,10 +31,14 @@ export function toFoundOutcome(kind: ActivityKind, attempt: AttemptState): Found
 function readAttemptOutcome(kind: ActivityKind, attempt: AttemptState): AttemptOutcome {
   if (attempt.is === 'completed') return readResultOutcome(kind, attempt);
   const description = describeActivity(kind, attempt);
-  if (attempt.is === 'unreadable') return { happened: { activityId: attempt.id, note: description } };
+  if (attempt.is === 'unreadable' && kind.returnedError === 'success')
+    return { happened: { activityId: attempt.id, note: description } };
   if (attempt.is === 'open') return { unknown: `${description} Mandate checks for its result every minute.` };
   if (attempt.is !== 'failed' || !isListedType(attempt.type ?? '', kind.nothingHappened))
     return { unknown: description };
+  // A wrapper may give each error the same type, also one that came after the effect.
+  if (refusalReportsLostAnswer(attempt.message))
+    return toUnknownOutcome('reported_loss', `The activity ${kind.activity} threw ${attempt.type}: `, attempt.message);
   // The user's own error, such as "Jonas has no leave left", explains itself.
   return { failed: attempt.message || description, temporary: !attempt.isFinal };
 }
@@ -42,16 +46,21 @@ function readAttemptOutcome(kind: ActivityKind, attempt: AttemptState): AttemptO
 function readResultOutcome(kind: ActivityKind, attempt: Extract<AttemptState, { is: 'completed' }>): AttemptOutcome {
   const { result, returnedError: error } = attempt;
   if (error === undefined || kind.returnedError === 'success') return { happened: result };
-  const toUnknown = (code: ErrorCause['code'], lead: string): AttemptOutcome => {
-    const { message, errorCause } = new UnknownResult(code, lead, ensureEndPunctuation(error));
-    return { unknown: message, errorCause };
-  };
   if (attempt.isGuessed)
-    return toUnknown('guessed_error', `The result of the activity ${kind.activity} looks like an error: `);
+    return toUnknownOutcome(
+      'guessed_error',
+      `The result of the activity ${kind.activity} looks like an error: `,
+      error,
+    );
   // This is never temporary, because a lookup takes the first attempt that has completed.
   if (kind.returnedError === 'failed' && !reportsLostAnswer(error)) return { failed: error };
   const code = reportsLostAnswer(error) ? 'reported_loss' : 'returned_error';
-  return toUnknown(code, `The activity ${kind.activity} returned an error: `);
+  return toUnknownOutcome(code, `The activity ${kind.activity} returned an error: `, error);
+}
+
+function toUnknownOutcome(code: ErrorCause['code'], lead: string, error: string): AttemptOutcome {
+  const { message, errorCause } = new UnknownResult(code, lead, ensureEndPunctuation(error));
+  return { unknown: message, errorCause };
 }
 
 export function describeActivity(

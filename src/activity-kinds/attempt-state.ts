@@ -6,6 +6,7 @@ import type { JsonObject } from '../contract/json.ts';
 import { errorMessage } from '../contract/text.ts';
 import { looksLikeFailedAction, type AskedAction } from '../values/guessed-error.ts';
 import { isRecord } from '../values/own-value.ts';
+import { isNestedTooDeeply, MAX_JSON_DEPTH } from '../values/recordable-json.ts';
 import { describeReturnedError } from '../values/returned-error.ts';
 import { toStoredValue } from '../kinds/adjustments/stored-value.ts';
 import { createOutcomeReader } from './protobuf.ts';
@@ -132,14 +133,17 @@ const UNDECODABLE_ERROR = "Mandate can't decode its error. Give your worker the 
 async function readResult(described: ActivityExecutionDescription, action?: AskedAction): Promise<AttemptState> {
   const id = described.activityId;
   try {
-    const value = toStoredValue((await described.getResult()) ?? {});
+    const returned: unknown = await described.getResult();
+    if (isNestedTooDeeply(returned))
+      return { id, is: 'unreadable', message: `it's nested more than ${MAX_JSON_DEPTH} levels deep` };
+    const value = toStoredValue(returned ?? {});
     const result = isRecord(value) ? value : { result: value };
     // In 0.7.0, any result was a success, and a lookup after a restore has to find the same outcome.
     const returnedError = readTimeoutMs(described) === undefined ? undefined : readActivityError(result);
     // Likewise, 0.8.0 didn't guess. Its activities have no summary.
     const mayGuess = action !== undefined && Boolean(described.rawInfo.userMetadata?.summary);
     if (returnedError === undefined && mayGuess && looksLikeFailedAction(result, action)) {
-      const text = typeof value === 'string' ? value : describeReturnedError(result);
+      const text = typeof value === 'object' ? describeReturnedError(result) : String(value);
       return { id, is: 'completed', result, returnedError: text, isGuessed: true };
     }
     return { id, is: 'completed', result, returnedError };

@@ -45,6 +45,7 @@ export async function ruleOutEffect(client: Client, report: NoEffectReport): Pro
 }
 
 function hasSucceeded(attempt: AttemptState, kind: string): boolean {
-  if (attempt.is !== 'completed') return attempt.is === 'unreadable';
-  return attempt.returnedError === undefined || getKindScope().activities?.get(kind)?.returnedError === 'success';
+  if (attempt.is !== 'completed' && attempt.is !== 'unreadable') return false;
+  if (attempt.is === 'completed' && attempt.returnedError === undefined) return true;
+  return getKindScope().activities?.get(kind)?.returnedError === 'success';
 }

@@ -17,7 +17,6 @@ import type { KindContext, KindDefinition, ProposingRun } from './define-kind.ts
 import type { ExecutionContext, KindCalls } from './kind.ts';
 import type { LoadedKind } from './load-kind.ts';
 import { createCredentialRedactor } from './credential-redactor.ts';
-import { hasErrorShape, looksLikeFailedAction } from '../values/guessed-error.ts';
 import { checkModuleOutcomes } from './module-outcomes.ts';
 import { createValuesParser, type ReadResult } from './read-with.ts';
 import { readRuleInput, type RuleInput } from './rule-input.ts';
@@ -90,13 +89,12 @@ export function createConfiguredActionParser<Target, Payload>(
       ? undefined
       : `The executor's environment is missing ${absent.join(', ')}. Set each missing variable, then restart the executor.`;
   };
-  // An MCP tool's answer has had the whole test already, unless its server's `errors` turns that off.
-  const isSuspect = mcp === undefined ? looksLikeFailedAction : hasErrorShape;
+  const source = { isMcpTool: mcp !== undefined };
   const read = createActionParser(definition, createKindContext);
   return (action, adjustments) => {
     const parsed = read(action, adjustments);
     if (!parsed.ok) return parsed;
-    const ready = activity === undefined ? { ...parsed, ...checkModuleOutcomes(parsed, names, isSuspect) } : parsed;
+    const ready = activity === undefined ? { ...parsed, ...checkModuleOutcomes(parsed, names, source) } : parsed;
     return {
       ...ready,
       ...(activity && { taskQueue: activity.taskQueue }),

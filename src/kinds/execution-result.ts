@@ -6,7 +6,9 @@ import { JsonObject } from '../contract/json.ts';
 import { omitRoundedIntegers } from '../contract/large-integer.ts';
 import { errorMessage, truncate } from '../contract/text.ts';
 import type { ArtifactStore } from '../store/artifact-store.ts';
-import { toWellFormedJson } from '../values/recordable-json.ts';
+import { looksLikeError } from '../values/guessed-error.ts';
+import { isRecord } from '../values/own-value.ts';
+import { isNestedTooDeeply, toWellFormedJson } from '../values/recordable-json.ts';
 import { readReturnedError } from '../values/returned-error.ts';
 import type { ExecutionFailure, ExecutionResult } from './define-kind.ts';
 import type { FoundOutcome } from './kind.ts';
@@ -59,6 +61,12 @@ function toRecordableReceipt(value: unknown): JsonObject {
     if (read.success) return omitRoundedIntegers(read.data) as JsonObject;
   } catch {
     // Other values are handled below.
+  }
+  // A note in its place would hide an error, as in `{ happened: await answer.text() }`.
+  if (typeof value === 'string' && looksLikeError(value)) return { text: value.toWellFormed() };
+  if (isRecord(value) && isNestedTooDeeply(value)) {
+    const shallow = Object.fromEntries(Object.entries(value).filter(([, each]) => !isNestedTooDeeply([each])));
+    if (looksLikeError(shallow) || readReturnedError(shallow) !== undefined) return toRecordableReceipt(shallow);
   }
   return {
     note: 'The action happened, but its receipt was not recorded, because the module of its kind returned a value that is not a JSON object.',

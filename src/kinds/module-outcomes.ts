@@ -1,6 +1,7 @@
 import type { JsonObject } from '../contract/json.ts';
 import { errorMessage } from '../contract/text.ts';
-import type { AskedAction } from '../values/guessed-error.ts';
+import { hasErrorShape, looksLikeFailedAction } from '../values/guessed-error.ts';
+import { refusalReportsLostAnswer } from '../values/lost-answer.ts';
 import { describeReturnedError, readReturnedError } from '../values/returned-error.ts';
 import { createCredentialRedactor } from './credential-redactor.ts';
 import type { ExecutionContext, KindCalls } from './kind.ts';
@@ -13,8 +14,11 @@ import { UnknownResult } from './unknown-result.ts';
 export function checkModuleOutcomes(
   ready: Readonly<KindCalls>,
   credentials: readonly string[],
-  isSuspect: (receipt: JsonObject, action: AskedAction) => boolean,
+  { isMcpTool }: { readonly isMcpTool: boolean },
 ): KindCalls {
+  // An MCP tool's answer has had all these tests already, unless its server's `errors` turns them off.
+  const isSuspect = isMcpTool ? hasErrorShape : looksLikeFailedAction;
+
   function findReceiptError(receipt: JsonObject, { draft }: ExecutionContext): string | undefined {
     return isSuspect(receipt, draft) ? describeReturnedError(receipt) : readReturnedError(receipt);
   }
@@ -41,7 +45,13 @@ export function checkModuleOutcomes(
     inspect: (context) => call(ready.inspect, context),
     async execute(context) {
       const result = await call(ready.execute, context);
-      if ('failed' in result) return { ...result, failed: redact(result.failed, context) };
+      if ('failed' in result) {
+        const failed = redact(result.failed, context);
+        // `catch (error) { return { failed: error.message } }` also catches a timeout that came after the effect.
+        if (!isMcpTool && refusalReportsLostAnswer(result.failed))
+          throw new UnknownResult('reported_loss', 'The action reported a failure: ', failed);
+        return { ...result, failed };
+      }
       const error = findReceiptError(result.happened, context);
       if (error !== undefined)
         throw new UnknownResult('guessed_error', 'The receipt looks like an error: ', redact(error, context));

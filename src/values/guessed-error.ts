@@ -45,9 +45,14 @@ export interface AskedAction {
  * for facts, reads and stored receipts: those often describe something else that has failed.
  */
 export function looksLikeFailedAction(result: unknown, { kind, target, payload, adjustments }: AskedAction): boolean {
-  if (looksLikeError(result)) return true;
+  if (looksLikeError(result) || isPlainFalse(result)) return true;
   const listValues = (): string[] => listStrings([target, payload, adjustments?.inputs]);
   return listReports(result).some((text) => mentionsFailure(text.trim(), kind, listValues));
+}
+
+/** A receipt has a plain value as `{ result }`. */
+function isPlainFalse(result: unknown): boolean {
+  return result === false || (isRecord(result) && result['result'] === false && Object.keys(result).length === 1);
 }
 
 /** Returns the texts in which a result says how the call went. */

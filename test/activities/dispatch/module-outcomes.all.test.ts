@@ -80,6 +80,30 @@ it.each<JsonObject>([
   });
 });
 
+it.each<[string, unknown]>([
+  ['false', { result: false }],
+  ['the text of an error', 'Error: declined'],
+  ['an error with a deep trace', { error: 'declined', trace: JSON.parse('['.repeat(101) + ']'.repeat(101)) }],
+])('leaves the outcome unknown if the receipt is %s', async (_, happened) => {
+  configurePayKind(() => ({ happened: happened as JsonObject }));
+
+  expect(await desk.follow(aPayment())).toMatchObject({ status: 'needs_reconciliation' });
+});
+
+it("doesn't retry a failure that reports a timeout", async () => {
+  let calls = 0;
+  configurePayKind(() => ((calls += 1), { failed: 'The bank timed out', temporary: true }));
+
+  expect(await desk.follow(aPayment())).toMatchObject({ status: 'needs_reconciliation' });
+  expect(calls).toBe(1);
+});
+
+it('believes a failure that only names an argument called timeout', async () => {
+  configurePayKind(() => ({ failed: 'timeout must be a number' }));
+
+  expect(await desk.follow(aPayment())).toMatchObject({ status: 'completed_with_error' });
+});
+
 it('completes an action whose receipt repeats a word of failure from its arguments', async () => {
   configurePayKind(() => ({ happened: { text: 'Paid to Failed Banks Ltd' } }));
   const action = { kind: 'pay', target: { bank: 'Failed Banks Ltd' }, payload: {} };

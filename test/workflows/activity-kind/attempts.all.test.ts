@@ -32,6 +32,7 @@ const activities = {
     started.push(activityId);
     const error = errors[Number(activityId.split('/').at(-1)) - 1];
     if (error !== undefined) throw ApplicationFailure.create({ message: 'The bank said no.', ...error });
+    if (result === 'deep') return JSON.parse('['.repeat(102) + ']'.repeat(102)) as unknown;
     return result === 'huge' ? { id: 2 ** 60, fee: 2 } : result;
   },
   Mail: async () => 'Email delivery [failed: ana@example.com; sent-copy: skipped]',
@@ -86,7 +87,8 @@ const BUSY = { type: 'Busy' };
 describe.concurrent('an activity kind', () => {
   it.for<[JsonObject, object]>([
     [{ result: { id: 7, error: 'no receipt' } }, { id: 7, error: 'no receipt' }],
-    [{ result: false }, { result: false }],
+    [{ result: true }, { result: true }],
+    [{ result: 0 }, { result: 0 }],
     [{}, {}],
     [{ result: 'huge' }, { id: expect.stringContaining('2^53'), fee: 2 }],
   ])('succeeds with any value but an error: %j', async ([payload, receipt]) => {
@@ -95,7 +97,12 @@ describe.concurrent('an activity kind', () => {
     expect((await action.reach('completed')).receipt).toEqual(receipt);
   });
 
-  it.for<[string, JsonObject | string, string]>([
+  it.for<[string, JsonObject | string | boolean, string]>([
+    ['pay', false, 'needs_reconciliation'],
+    ['pay_or_fail', false, 'needs_reconciliation'],
+    ['pay_anyway', false, 'completed'],
+    ['pay', 'deep', 'needs_reconciliation'],
+    ['pay_anyway', 'deep', 'completed'],
     ['pay', { error: 'declined' }, 'needs_reconciliation'],
     ['pay_anyway', { error: 'declined' }, 'completed'],
     ['pay_or_fail', { error: 'declined' }, 'completed_with_error'],
@@ -126,6 +133,15 @@ describe.concurrent('an activity kind', () => {
 
   it('that mentions a failure in a short text is unknown, and can be reconciled as did_not_happen', async () => {
     const action = await dispatch('mail', { subject: 'Your payment failed' });
+    await action.reach('needs_reconciliation');
+
+    await world.client.reconcile(action.draft.id, { by: 'olga', outcome: 'did_not_happen' });
+
+    expect(await action.read()).toMatchObject({ status: 'completed_with_error' });
+  });
+
+  it.for([false, 'deep'])('that returns %j can be reconciled as did_not_happen', async (result) => {
+    const action = await dispatch('pay', { result });
     await action.reach('needs_reconciliation');
 
     await world.client.reconcile(action.draft.id, { by: 'olga', outcome: 'did_not_happen' });
@@ -168,6 +184,12 @@ describe.concurrent('an activity kind', () => {
 
   it.for<[JsonObject[], string, number]>([
     [[{ type: 'Other' }], 'needs_reconciliation', 1],
+    [[{ ...BUSY, message: 'The bank said no. It timed out.' }], 'needs_reconciliation', 1],
+    [
+      [{ ...BUSY, message: 'The bank said no. timeout must be a number', nonRetryable: true }],
+      'completed_with_error',
+      1,
+    ],
     [[{ type: 'NotFoundError' }], 'needs_reconciliation', 1],
     [[{ type: 'Mandate.denied' }], 'needs_reconciliation', 1],
     [[BUSY, { type: 'Other' }], 'needs_reconciliation', 2],

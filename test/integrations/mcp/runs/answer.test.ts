@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { parseWrittenConfig } from '../../../../src/config/file.ts';
 import type { McpKind } from '../../../../src/contract/dispatch/mcp-server.ts';
+import { readFetchAnswer } from '../../../../src/integrations/mcp/fetch.ts';
 import { createPacket, parsePacket, type Packet } from '../../../../src/integrations/mcp/message.ts';
+import { readOutcome } from '../../../../src/integrations/mcp/outcome.ts';
 import { findToolError, readResultText, readToolOutcome } from '../../../../src/integrations/mcp/runs/answer.ts';
+import { toReadAnswer } from '../../../../src/integrations/mcp/runs/read-answer.ts';
 
 const says = (text: string, more = {}) => createPacket({ result: { content: [{ type: 'text', text }], ...more } });
 const errs = (text: string) => says(text, { isError: true });
@@ -155,4 +158,62 @@ describe("a read's result", () => {
     expect(findToolError(server, USERS)).toBe('Found 2 users');
     expect(findToolError(server, says('Error: the first line of a log'))).toBeUndefined();
   });
+});
+
+describe("an answer that can't be read", () => {
+  const { server } = parseWrittenConfig({ mcp: { db: { command: ['db'], actions: ['write'] } } }, '/')
+    .kinds[0] as McpKind;
+  const nest = (levels: number): unknown => JSON.parse('['.repeat(levels) + ']'.repeat(levels));
+  const deep = { error: 'declined', trace: nest(101) };
+  const UNKNOWN = { unknown: expect.stringContaining("can't read") };
+
+  it.each([
+    { content: [], structuredContent: deep },
+    { content: [{ type: 'text', text: 'See the details' }], structuredContent: deep },
+    { content: 'Declined' },
+    { content: [{ type: 'text', text: { error: 'declined' } }] },
+    { toolResult: { error: 'declined' } },
+  ])('makes an action unknown, and fails a read and a fetch: %#', (result) => {
+    const answer = createPacket({ result });
+
+    expect(read(answer, { errors: undefined })).toEqual(UNKNOWN);
+    expect(toReadAnswer(server, answer)).toMatchObject({ outcome: 'failed' });
+    expect(readFetchAnswer(answer, undefined)).toMatchObject({ failure: 'error' });
+  });
+
+  it('makes an action unknown if its text is such JSON, which a model can still read', () => {
+    const text = JSON.stringify(deep);
+
+    expect(read(says(text))).toEqual(UNKNOWN);
+    expect(toReadAnswer(server, says(text))).toEqual({ outcome: 'read', text });
+  });
+
+  it('is no refusal, because its details may report a timeout', () => {
+    const answer = createPacket({ error: { code: -32_602, message: 'Refused', data: ['ETIMEDOUT', nest(101)] } });
+
+    expect(read(answer)).toEqual(UNKNOWN);
+  });
+
+  it('makes a relayed call unknown', () => {
+    const answer = createPacket({ result: { content: [], structuredContent: deep } });
+
+    expect(readOutcome(answer, false)).toMatchObject({ outcome: 'unknown' });
+  });
+
+  it.each<[object, string]>([
+    [{}, '{}'],
+    [{ content: [] }, '{}'],
+    [{ content: [], structuredContent: [{ id: 7 }] }, '[{"id":7}]'],
+    [{ structuredContent: { id: 7 }, _meta: { trace: nest(200) } }, '{"id":7}'],
+    [{ content: [{ type: 'image', data: '' }] }, "[image that isn't text]"],
+  ])("isn't one with the result %#", (result, text) => {
+    const answer = createPacket({ result: { ...result } });
+
+    expect(toReadAnswer(server, answer)).toEqual({ outcome: 'read', text });
+    expect(read(answer)).toHaveProperty('happened');
+  });
+});
+
+it.each([says('false'), says('', { structuredContent: { result: false } })])('leaves false unknown: %#', (answer) => {
+  expect(read(answer, { errors: undefined })).toHaveProperty('unknown');
 });
