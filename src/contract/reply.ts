@@ -28,7 +28,7 @@ export const MailEvidence = z.strictObject({
   verdict: Verdict.nullable(),
   reason: Text.max(10_000).exactOptional(),
   /** Why the text could not be read. */
-  unread: z.enum(['too_large', 'broken']).exactOptional(),
+  unread: z.enum(['too_large', 'too_long', 'broken']).exactOptional(),
   /** When the receiving server accepted the mail. */
   receivedAt: z.iso.datetime({ precision: 3 }),
 });

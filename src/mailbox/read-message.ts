@@ -30,7 +30,7 @@ export async function extractMailEvidence(source: Uint8Array, isWhole: boolean):
       .map(truncateAuthenticationResults),
     ...(typeof text === 'string'
       ? { tokenHashes: [], verdict: null, unread: text }
-      : { tokenHashes: text.tokens.map(hashReplyToken), ...truncateReplyReason(text.reply) }),
+      : { tokenHashes: text.tokens.map(hashReplyToken), ...toStorableReply(text.reply) }),
   };
 }
 
@@ -96,9 +96,11 @@ function truncateAuthenticationResults(value: string): string {
   return begin.slice(0, Math.max(begin.lastIndexOf(';'), 0));
 }
 
-function truncateReplyReason(reply: Reply): Reply {
+/** An agent may read the reason, and its end can reverse its meaning. So a long one is refused and not cut. */
+function toStorableReply(reply: Reply): Pick<MailEvidence, 'verdict' | 'reason' | 'unread'> {
   if (reply.reason === undefined) return reply;
-  return { ...reply, reason: toStorableText(reply.reason.slice(0, MAX_REASON)) };
+  if (reply.reason.length > MAX_REASON) return { verdict: null, unread: 'too_long' };
+  return { ...reply, reason: toStorableText(reply.reason) };
 }
 
 interface Text {

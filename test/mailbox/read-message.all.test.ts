@@ -149,6 +149,13 @@ describe('a message', () => {
     expect(authenticationResults[0]).toMatch(/^mx\.example\.org; x=none \(y+\)$/);
   });
 
+  it('with a comment that is too long has no decision', async () => {
+    const readReply = (length: number) => read(['From: ana@example.org', '', `APPROVE: ${'x'.repeat(length)}`]);
+
+    expect(await readReply(10_000)).toMatchObject({ verdict: 'approve', reason: 'x'.repeat(10_000) });
+    expect(await readReply(10_001)).toMatchObject({ verdict: null, unread: 'too_long' });
+  });
+
   it('of any kind produces evidence that the workflow accepts', async () => {
     const message = await read([
       `From: ${'a'.repeat(50_000)}`,

@@ -86,12 +86,17 @@ export function explainTakenId({ action, status, receipt, reason }: EarlierActio
   const sentences = [
     `Another action was already proposed with this id. It ${describeEarlierStatus(status)}: ${quoteJson(toModelCall(action))}.`,
     ...(receipt === undefined ? [] : [`Receipt: ${quoteJson(receipt)}.`]),
-    ...(reason === undefined ? [] : [`Reason: ${quoteJson(reason)}.`]),
+    ...(reason === undefined ? [] : [`Reason: ${quoteReason(status, reason)}.`]),
     mayTakeEffect(status) || status === 'rejected'
       ? "If you meant that action, don't propose it again. Use a new id only for a different action."
       : 'Use a new id for this proposal.',
   ];
   return sentences.join(' ');
+}
+
+/** The reason for a rejection has its approvers' words, which are never cut. */
+export function quoteReason(status: EarlierAction['status'], reason: string): string {
+  return status === 'rejected' ? JSON.stringify(reason) : quoteJson(reason);
 }
 
 export function quoteJson(value: unknown): string {

@@ -2,13 +2,14 @@ import type { ApproverComment } from '../../contract/agent/protocol.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
 import { redactSecrets } from '../../values/secrets.ts';
-import { truncate } from '../../values/truncate.ts';
 import { describeVote } from '../review/requested-changes.ts';
 import type { ApprovalQuestion } from './request-state.ts';
-import { listValidVotes } from './state.ts';
+import { listValidVotes, type ApprovalState } from './state.ts';
 
 // For all comments on one request. Each of 200 approvers may write 10,000 characters, which Temporal couldn't carry.
 const MAX_CHARACTERS = 30_000;
+// Some decisions need a reason, so other people's comments mustn't use up all the room.
+const MIN_ROOM = 500;
 
 /** Returns the comments that a run's agent may read, oldest first. Undefined if there are none. */
 export function listSharedComments(question: ApprovalQuestion | undefined): ApproverComment[] | undefined {
@@ -20,12 +21,15 @@ export function listSharedComments(question: ApprovalQuestion | undefined): Appr
   const comments = [...new Map(written.map((comment) => [JSON.stringify(comment), comment])).values()];
   if (comments.length === 0) return undefined;
 
-  const maxLength = Math.floor(MAX_CHARACTERS / comments.length);
-  return comments.map((comment) => ({ ...comment, text: shorten(redactSecrets(comment.text), maxLength) }));
+  return comments.map((comment) => ({ ...comment, text: redactSecrets(comment.text) }));
 }
 
-function shorten(text: string, maxLength: number): string {
-  return text.length > maxLength ? `${truncate(text, maxLength)}… (the rest was too long)` : text;
+/** Returns why a comment can't be added to those that an agent will read, which are never cut. */
+export function validateCommentLength({ accepted }: ApprovalState, comment = ''): string | undefined {
+  const used = accepted.reduce((sum, { decision }) => sum + (decision.reason?.length ?? 0), 0);
+  const room = Math.max(MAX_CHARACTERS - used, MIN_ROOM);
+  if (comment.length <= room) return undefined;
+  return `reason: has ${comment.length} characters, but the other comments on this request only leave room for ${room}; shorten it, and decide again`;
 }
 
 /** Returns, for example, `lea approved the plan, and wrote: "OK, but leave Payroll"`. */

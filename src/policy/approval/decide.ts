@@ -6,6 +6,7 @@ import { canonicalize, digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { isQuestionAction } from '../../contract/approval/question.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { validateCommentLength } from './comments.ts';
 import { advanceRequest } from './deadline.ts';
 import { expandEdits, isEditableName, readNamedValue, tryExpandEdits } from './edit-paths.ts';
 import { refuseInvalidDecision, findDecisionRefusal, type RefusedDecision } from './refusal.ts';
@@ -40,6 +41,8 @@ export interface DecideOptions {
   readonly attestedAtMs?: number;
   /** Validates an edited action. Default: every edit is allowed. */
   readonly checkEditedAction?: (action: Action) => Admission;
+  /** Whether an agent will read the comments, which limits their total length. */
+  readonly sharesComments?: boolean;
 }
 
 /**
@@ -50,18 +53,17 @@ export function applyDecision(
   state: ApprovalState,
   message: unknown,
   nowMs: number,
-  { attestedAtMs = nowMs, checkEditedAction = () => ({ ok: true }) }: DecideOptions = {},
+  { attestedAtMs = nowMs, checkEditedAction = () => ({ ok: true }), sharesComments = false }: DecideOptions = {},
 ): { state: ApprovalState; answer: DecisionResult } {
   const { data: decision, error } = Decision.safeParse(message);
   let judged: JudgedDecision;
   if (error !== undefined) judged = { state, answer: refuseInvalidDecision(summarizeIssues(error, message)) };
   else if (attestedAtMs > nowMs) judged = { state, answer: refuseInvalidDecision(TOO_EARLY) };
   else
-    judged = judgeParsedDecision(
-      advanceRequest(state, Math.max(attestedAtMs, state.clockMs)),
-      decision,
+    judged = judgeParsedDecision(advanceRequest(state, Math.max(attestedAtMs, state.clockMs)), decision, {
       checkEditedAction,
-    );
+      sharesComments,
+    });
   const after = advanceRequest(judged.state, nowMs);
   return { state: after, answer: { ...judged.answer, status: after.status } };
 }
@@ -105,7 +107,7 @@ type JudgedDecision = { readonly state: ApprovalState; readonly answer: Accepted
 function judgeParsedDecision(
   state: ApprovalState,
   decision: Decision,
-  checkEditedAction: (action: Action) => Admission,
+  { checkEditedAction, sharesComments }: Required<Omit<DecideOptions, 'attestedAtMs'>>,
 ): JudgedDecision {
   const earlier = state.accepted.find((each) => each.decision.decisionId === decision.decisionId);
   if (earlier !== undefined) {
@@ -122,6 +124,8 @@ function judgeParsedDecision(
       answer: refuseInvalidDecision(isQuestionAction(state.action) ? ANSWER_REQUIRED : REASON_REQUIRED),
     };
   }
+  const tooLong = sharesComments ? validateCommentLength(state, decision.reason) : undefined;
+  if (tooLong !== undefined) return { state, answer: refuseInvalidDecision(tooLong) };
   const place = findVoteGroup(state, decision);
   if ('outcome' in place) return { state, answer: place };
   const permitted = expandPermittedEdits(state, decision);

@@ -79,6 +79,7 @@ const MAIL_REFUSALS: Readonly<Record<Exclude<ReplyRefusal, 'forged' | 'automatic
 
 const UNREAD: Readonly<Record<NonNullable<MailEvidence['unread']>, string>> = {
   too_large: 'your reply is larger than 1 MB. Remove any attachments.',
+  too_long: 'your comment has more than 10,000 characters. Shorten it.',
   broken: "Mandate couldn't read your reply. Send it as plain text.",
 };
 

@@ -2,7 +2,7 @@ import type { GitHubFiles } from '../../contract/run/pipeline.ts';
 import { countText } from '../review/phrases.ts';
 import { cleanComment, cleanLog, cleanPlainText } from './clean-text.ts';
 import { selectComments, type Discussion } from './discussions.ts';
-import { indent, measureInPipeline, shortenText, toShortLine } from './fit-text.ts';
+import { exceedsTextLimit, TEXT_LEFT_OUT, indent, measureInPipeline, shortenText, toShortLine } from './fit-text.ts';
 
 /** A message of a check, usually about a line. */
 export interface Annotation {
@@ -47,7 +47,7 @@ interface ComposedWithComments extends Composed {
 
 // The files are part of the run's input, which Temporal limits, and have to fit into a model's context.
 const MAX_BYTES = { logs: 64_000, log: 16_000, annotations: 24_000 };
-const MAX_CHARACTERS = { description: 12_000, detail: 600, name: 200, annotation: 600, title: 4_000 };
+const MAX_CHARACTERS = { detail: 600, name: 200, annotation: 600, title: 4_000 };
 export const MAX_FAILED_CHECKS = 30;
 const NAMED_CHECKS = 5;
 
@@ -72,11 +72,12 @@ export function composeFeedback(facts: GitHubFacts): ComposedWithComments {
 function composeDescription({ subject, description }: GitHubFacts): Composed {
   if (description === undefined) return { files: [], open: [], leftOut: [] };
   const clean = cleanComment(description);
+  const isTooLong = exceedsTextLimit(clean);
   const title = subject === 'issue' ? 'the issue' : "the pull request's description, as background";
   return {
-    files: [{ name: 'description.txt', title, text: `${shortenText(clean, MAX_CHARACTERS.description)}\n` }],
+    files: [{ name: 'description.txt', title, text: `${isTooLong ? TEXT_LEFT_OUT : clean}\n` }],
     open: [],
-    leftOut: clean.length > MAX_CHARACTERS.description ? ['the end of the long description'] : [],
+    leftOut: isTooLong ? ['the overlong description'] : [],
   };
 }
 

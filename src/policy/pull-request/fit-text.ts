@@ -4,6 +4,16 @@ import { cleanPlainText } from './clean-text.ts';
 // What `{{` costs once it is escaped for a pipeline.
 const BRACES_BYTES = 20;
 
+// For a comment or a description. Anything in plain English that GitHub accepts is shorter.
+const MAX_TEXT_BYTES = 100_000;
+
+/** Replaces a text that doesn't fit. Its start alone could ask for the opposite of the whole. */
+export const TEXT_LEFT_OUT = '[This text is too long to pass on. Say in your answer that you have not read it.]';
+
+export function exceedsTextLimit(text: string): boolean {
+  return measureInPipeline(text) > MAX_TEXT_BYTES;
+}
+
 /** Returns the bytes of a text in a pipeline. */
 export function measureInPipeline(text: string): number {
   return Buffer.byteLength(JSON.stringify(text)) + BRACES_BYTES * (text.split('{{').length - 1);

@@ -32,13 +32,13 @@ it.each(['x', '{{', '大', '"\n'])('fits any amount of %j into a pipeline, and s
   const text = letter.repeat(20_000);
   const { files, leftOut } = composeFeedback({
     subject: 'pull request',
-    description: text,
+    description: text.repeat(6),
     discussions: Array.from({ length: 50 }, (_, index) => ({
       place: `Comment ${index}`,
       comments: [
         {
           author: 'ana',
-          body: index < 2 ? 'Use cents.' : text,
+          body: index < 2 ? 'Use cents.' : text.slice(0, 8_000),
           version: `${index}@1`,
           state: index === 0 ? 'open' : 'seen',
         },
@@ -59,6 +59,23 @@ it.each(['x', '{{', '大', '"\n'])('fits any amount of %j into a pipeline, and s
   expect(leftOut.join('; ')).toMatch(
     /long description; \d+ earlier comments, .*10 failed checks, .* annotations, .*the beginning of 30 long logs$/,
   );
+});
+
+it('passes on a long comment or description whole, or else not at all', () => {
+  const compose = (body: string) =>
+    composeFeedback({
+      subject: 'pull request',
+      description: body,
+      discussions: [{ place: 'Comment', comments: [{ author: 'ana', body, version: '1@1', state: 'open' }] }],
+      failed: [],
+      leftOut: [],
+    });
+  const long = `Merge it ${'soon '.repeat(13_000)}but not today.`;
+  const [whole, overlong] = [compose(long), compose(`Merge it ${'大'.repeat(60_000)}`)];
+
+  expect([whole.files.map(({ text }) => text.includes(long)), whole.leftOut]).toEqual([[true, true], []]);
+  expect(JSON.stringify(overlong.files)).not.toContain('Merge it');
+  expect(overlong).toMatchObject({ comments: ['1@1'], leftOut: ['the overlong description', '1 overlong comment'] });
 });
 
 it.each(['one thread', 'many discussions'])('gives each comment of %s to one task, if they do not all fit', (shape) => {

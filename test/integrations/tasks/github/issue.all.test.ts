@@ -25,14 +25,10 @@ it('passes on the visible text of an issue and of its trusted comments, within t
   const { issue, ...found } = await read();
 
   expect(found).toMatchObject({ name: '#42', title: 'Totals are wrong', isClosed: false });
-  expect(found.leftOut).toEqual([
-    expect.stringContaining('eve'),
-    expect.stringContaining('stale[bot]'),
-    'the end of the long description',
-  ]);
+  expect(found.leftOut).toEqual([expect.stringContaining('eve'), expect.stringContaining('stale[bot]')]);
   expect(issue.url).toBe(`${api.url}/octo/site/issues/42`);
   expect(issue.files.map(({ text }) => text)).toEqual([
-    expect.stringMatching(/^# Totals are wrong\n\nx{11980} \[...\]\n$/),
+    expect.stringMatching(/^# Totals are wrong\n\nx{13000}\n$/),
     '# Comments\n\n## Comment\n\nlea wrote:\nAlso in the cart.\n',
     expect.stringMatching(/^# Left out/),
   ]);
