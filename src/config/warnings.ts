@@ -1,4 +1,4 @@
-import type { ConfiguredKinds } from '../contract/rules.ts';
+import { listGovernable, type ConfiguredKinds } from '../contract/rules.ts';
 import { findKindFields, listKindWarnings } from '../kinds/table.ts';
 import type { Config } from './config.ts';
 import { sortKinds } from './kind-names.ts';
@@ -12,7 +12,7 @@ export function listSettingWarnings({ fileWarnings }: Config): string[] {
 export function describeLoadedKinds(config: Config): ConfiguredKinds | undefined {
   const kinds = sortKinds(config);
   if (kinds === undefined) return undefined;
-  const fields = kinds.ruled.flatMap((kind) => {
+  const fields = listGovernable(kinds).flatMap((kind) => {
     const found = findKindFields(kind);
     return found === undefined ? [] : [[kind, found] as const];
   });

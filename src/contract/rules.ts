@@ -48,11 +48,13 @@ const ServerPlace = z.object({
 });
 export type ServerPlace = z.infer<typeof ServerPlace>;
 
-/** The kinds that aren't built in, by whether `rules.kinds` lists them. */
+/** The kinds that aren't built in, by whether the rules judge them. */
 export const ConfiguredKinds = z.object({
   ruled: z.array(z.string()).readonly(),
   unlisted: z.array(z.string()).readonly(),
-  /** The fields of the kinds in `ruled`. Missing up to 0.7.0. */
+  /** Your own kinds, if `rules.kinds` isn't set. The rules in force decide which of them are `ruled`. */
+  implied: z.array(z.string()).readonly().exactOptional(),
+  /** The fields of the kinds in `ruled` and `implied`. Missing up to 0.7.0. */
   fields: z.record(z.string(), KindFields).exactOptional(),
   /** The names in `ruled` that are the `read` tools of MCP servers, and not kinds. */
   reads: z.array(z.string()).readonly().exactOptional(),
@@ -68,6 +70,11 @@ export const NO_KINDS: ConfiguredKinds = { ruled: [], unlisted: [] };
 /** Returns the kinds that the rules govern, without the reads. */
 export function listRuledActions({ ruled, reads = [] }: ConfiguredKinds): string[] {
   return ruled.filter((name) => !reads.includes(name));
+}
+
+/** Returns the kinds and reads that a rules file can govern without a change to the configuration. */
+export function listGovernable({ ruled, implied = [] }: ConfiguredKinds): string[] {
+  return [...new Set([...ruled, ...implied])];
 }
 
 /** An MCP tool that runs may use. */

@@ -40,6 +40,8 @@ export interface RuleLine {
   readonly verdict: Permission;
   readonly kind: 'rule' | 'run' | 'tool' | 'write' | 'read';
   readonly text: string;
+  /** The kinds that `text` names by their activity. */
+  readonly kinds?: readonly string[];
   /** The calls that the line does not match. A `rule` line has commands here. */
   readonly except?: readonly Pick<RuleLine, 'kind' | 'text'>[];
   /** Its number in the rules file. Built-in lines have none. */
@@ -109,13 +111,22 @@ export function citeWithNumber({ rule, line }: { readonly rule: string; readonly
 }
 
 /** Returns whether a line names a tool. */
-export function namesTool({ kind, text, verdict, isBare }: RuleLine, tool: string): boolean {
+export function namesTool({ kind, text, verdict, isBare, kinds }: RuleLine, tool: string): boolean {
+  if (kinds?.includes(tool)) return true;
   return (kind === 'tool' || isBare === true) && matchesTool(text, tool, { allows: verdict === 'allow' });
 }
 
 /** Like {@link namesTool}, but each letter must have the same Unicode form in both. */
-export function namesToolAsWritten({ kind, text, verdict, isBare }: RuleLine, tool: string): boolean {
+export function namesToolAsWritten({ kind, text, verdict, isBare, kinds }: RuleLine, tool: string): boolean {
+  if (kinds?.includes(tool)) return true;
   return (kind === 'tool' || isBare === true) && matchesToolAsWritten(text, tool, verdict === 'allow');
+}
+
+/** Returns whether a line's `except` names a tool. */
+export function isExcepted({ verdict, except = [] }: RuleLine, tool: string): boolean {
+  return except.some(({ kind, text }) =>
+    namesTool({ kind, text, verdict: verdict === 'allow' ? 'deny' : 'allow' }, tool),
+  );
 }
 
 /** Returns whether a line is written for a tool such as `refund`, rather than `github/create_issue` or `WebFetch`. */

@@ -7,6 +7,7 @@ import { toCodedReason } from './grounds.ts';
 import {
   citeLine,
   explainLine,
+  isExcepted,
   namesTool,
   namesToolAsWritten,
   type FactPath,
@@ -129,11 +130,10 @@ export function listToolLines(tool: string, rules: RuleSet): RuleLine[] {
 }
 
 function matchTool(tool: string, { lines }: RuleSet): LineMatch[] {
-  const isExcepted = ({ verdict, except = [] }: RuleLine): boolean =>
-    except.some(({ kind, text }) => namesTool({ kind, text, verdict: verdict === 'allow' ? 'deny' : 'allow' }, tool));
   return lines.flatMap((line): LineMatch[] => {
-    if (namesTool(line, tool)) return isExcepted(line) ? [] : [{ line, isLoose: !namesToolAsWritten(line, tool) }];
-    return restrictsOwnTool(line, tool) && !isExcepted(line) ? [{ line, isLoose: true }] : [];
+    if (namesTool(line, tool))
+      return isExcepted(line, tool) ? [] : [{ line, isLoose: !namesToolAsWritten(line, tool) }];
+    return restrictsOwnTool(line, tool) && !isExcepted(line, tool) ? [{ line, isLoose: true }] : [];
   });
 }
 

@@ -1,6 +1,12 @@
 import { getKindInputs } from '../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../contract/json.ts';
-import { findConfiguredTool, type ConfiguredKinds, type TrialInput, type TrialReader } from '../contract/rules.ts';
+import {
+  findConfiguredTool,
+  listGovernable,
+  type ConfiguredKinds,
+  type TrialInput,
+  type TrialReader,
+} from '../contract/rules.ts';
 import { isRecord, ownValue } from '../values/own-value.ts';
 import { findAdjustments } from './adjustments/find.ts';
 import type { ReadResult } from './read-with.ts';
@@ -10,7 +16,7 @@ import { describeKindForModel, findConfiguredValuesParser } from './table.ts';
 /** Returns a function that applies the schemas of these kinds, as a run does. It leaves the input of a tool alone. */
 export function createTrialReader(kinds: ConfiguredKinds): TrialReader {
   return (tool, input) => {
-    if (!kinds.ruled.includes(tool)) return { input };
+    if (!listGovernable(kinds).includes(tool)) return { input };
     const runTool = findConfiguredTool(tool, kinds);
     if (runTool !== undefined) return { input, runTool, ...warnAboutArguments(tool, input) };
     const read = applySchemas(tool, input);

@@ -1,18 +1,24 @@
 import type { Principal } from '../contract/approval/principal.ts';
 import type { Json } from '../contract/json.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
-import type {
-  ConfiguredKinds,
-  KnownAccount,
-  PastCallsPage,
-  PastCallsQuery,
-  SeenNames,
-  RulesView,
+import {
+  ACTIONS_OWNER,
+  type ConfiguredKinds,
+  type KnownAccount,
+  type PastCallsPage,
+  type PastCallsQuery,
+  type SeenNames,
+  type RuleSource,
+  type RulesView,
 } from '../contract/rules.ts';
 import type { Operators } from '../contract/run/order.ts';
+import { sortImpliedKinds } from '../judge/kind-rules.ts';
+import type { LoadedRules } from '../judge/loaded-rules.ts';
 import { isAmong } from '../policy/roles.ts';
+import { chooseSource } from '../policy/rule-source.ts';
 import type { CallLogQuery } from '../store/call/call-log.ts';
 import type { Store } from '../store/open.ts';
+import { loadRulesText, RULES_FILE } from './file.ts';
 import { toAnsweredHookCall, toPastAnswer } from './past-answers.ts';
 import { readSourceFile } from './source-file.ts';
 
@@ -27,7 +33,9 @@ export async function readRulesView(store: Store): Promise<RulesView> {
     if (source.version !== null) texts[source.version] ??= text ?? (await store.rules.getText(source.version));
   }
   const hasLaptops = await store.laptops.hasAny();
-  const kinds = await readKinds(store);
+  const configured = await readKinds(store);
+  const kinds =
+    configured && sortImpliedKinds(configured, loadStoredRules(chooseSource(sources, ACTIONS_OWNER), texts));
   return {
     agents: await listAgentsWithKeys(store),
     sources,
@@ -35,6 +43,12 @@ export async function readRulesView(store: Store): Promise<RulesView> {
     ...(hasLaptops && { hasLaptops }),
     ...(kinds && { kinds }),
   };
+}
+
+function loadStoredRules(source: RuleSource | undefined, texts: RulesView['texts']): LoadedRules | undefined {
+  if (source === undefined) return undefined;
+  const loaded = loadRulesText(RULES_FILE, texts[source.version ?? ''] ?? '');
+  return source.faults === null ? loaded : { ...loaded, faults: source.faults };
 }
 
 /** Returns the kinds of the worker that started last. */

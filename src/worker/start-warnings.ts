@@ -2,9 +2,11 @@ import { basename } from 'node:path';
 import type { Config } from '../config/config.ts';
 import { listSettingWarnings } from '../config/warnings.ts';
 import { ALL_AGENTS, type ConfiguredKinds } from '../contract/rules.ts';
+import { sortImpliedKinds } from '../judge/kind-rules.ts';
 import type { LoadedRules } from '../judge/loaded-rules.ts';
 import { createAgentRules } from '../rules/agent-rules.ts';
 import { loadRulesFile } from '../rules/file.ts';
+import { loadOwnRules } from '../rules/judged-kinds.ts';
 import { warnAboutActionRules } from '../rules/lint/lint-file.ts';
 import type { Store } from '../store/open.ts';
 
@@ -13,6 +15,8 @@ type RulesStore = Pick<Store, 'rules'>;
 interface NamedRules {
   readonly name: string;
   readonly loaded: LoadedRules;
+  /** Set if the file is missing, and nothing asks for it. */
+  readonly isAbsent?: boolean;
 }
 
 /** Returns the warnings about a worker's settings. With `kinds`, it adds those about the rules for their actions. */
@@ -54,10 +58,12 @@ function createRulesReader(config: Config, store: RulesStore): () => Promise<Nam
     const applied = await agentRules.loadApplied(ALL_AGENTS);
     if (applied !== undefined) return { name: 'applied rules', loaded: applied };
     const file = config.rulesFile ?? config.ruled.file;
-    return { name: basename(file), loaded: loadRulesFile(file) };
+    const own = loadOwnRules(config.ruled, config.rulesFile);
+    return { name: basename(file), loaded: own ?? loadRulesFile(file), isAbsent: own === undefined };
   };
 }
 
-function listRulesWarnings({ name, loaded }: NamedRules, kinds: ConfiguredKinds): string[] {
+function listRulesWarnings({ name, loaded, isAbsent }: NamedRules, configured: ConfiguredKinds): string[] {
+  const kinds = sortImpliedKinds(configured, isAbsent ? undefined : loaded);
   return warnAboutActionRules(name, loaded, [...kinds.ruled, ...kinds.unlisted], kinds);
 }

@@ -12,18 +12,23 @@ const written = [
 const config = parseWrittenConfig({ kinds: written, rules: { kinds: written.map(({ name }) => name) } }, '/');
 const kinds = sortKinds({ ...config, ruled: config.rules })!;
 
-const load = (rule: unknown) => ({ rules: parseCodingAgentRules('rules.yaml', JSON.stringify({ deny: [rule] })) });
+const load = (rule: unknown, verdict = 'allow') => ({
+  rules: parseCodingAgentRules('rules.yaml', JSON.stringify({ [verdict]: [rule] })),
+});
 const KNOWN = { tools: new Map(), people: [], groups: [], kinds };
 
 it.each([
   [{ tool: 'CreateAbsence' }, 'book_leave'],
-  ['CreateAbsence', 'book_leave'],
   [{ tool: 'notify|Create*' }, 'book_leave'],
   [{ tool: 'pay_bonuss' }, 'pay_bonus'],
-])('warns once that %j names an activity, and suggests %s', (rule, kind) => {
+])('warns once that the allow rule %j names an activity, and suggests %s', (rule, kind) => {
   const warnings = [{ line: 1, message: expect.stringMatching(`names an activity.*did you mean ${kind}\\?`) }];
 
   expect([lintRulesFile(load(rule), KNOWN), lintActionRules(load(rule), kinds)]).toEqual([warnings, warnings]);
+});
+
+it.each([{ tool: 'CreateAbsence' }, 'CreateAbsence'])('accepts the deny rule %j', (rule) => {
+  expect([lintRulesFile(load(rule, 'deny'), KNOWN), lintActionRules(load(rule, 'deny'), kinds)]).toEqual([[], []]);
 });
 
 it.each(['book_leave', 'notify', 'CreateAbsence|book_leave'])('accepts %s', (tool) => {

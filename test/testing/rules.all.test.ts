@@ -105,7 +105,8 @@ describe('the rules of a test Mandate', () => {
   });
 
   it.each([
-    [{ text: PAYABLES_RULES }, 'list the kinds'],
+    [{ kinds: [], text: PAYABLES_RULES }, 'govern no kind'],
+    [{ file: 'missing.yaml' }, 'missing.yaml'],
     [{ kinds: ['webhook'], text: PAYABLES_RULES }, 'webhook is not one of your own kinds'],
     [{ kinds: ['refund'], text: PAYABLES_RULES, file: 'rules.yaml' }, 'choose one of'],
     [{ kinds: ['refund'], text: 'alow: []' }, 'alow'],

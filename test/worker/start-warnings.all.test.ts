@@ -40,9 +40,9 @@ async function setUp(configText: string, rules: string) {
 it.each([
   [
     'a rule for a kind that is not under the rules',
-    CONFIG.replace(/^rules:.*/m, ''),
+    CONFIG.replace('[leave]', '[]'),
     RULES,
-    /add leave to rules.kinds/,
+    /leave will be refused.*add leave to rules.kinds/,
   ],
   [
     'an invalid rules file',

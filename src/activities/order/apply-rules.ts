@@ -8,6 +8,7 @@ import { createTrialReader } from '../../kinds/trial-input.ts';
 import { readKinds, listAgentsWithKeys } from '../../rules/view.ts';
 import type { Store } from '../../store/open.ts';
 import type { Verified } from './handler.ts';
+import { listKindFaults } from '../../rules/lint/lint-file.ts';
 
 /** Stores or removes the applied rules of an agent, or those of all agents. */
 export async function applyRules(order: Verified<'orderRules'>, store: Store): Promise<OrderAnswer<'orderRules'>> {
@@ -26,9 +27,11 @@ export async function applyRules(order: Verified<'orderRules'>, store: Store): P
       : { outcome: 'accepted', message: `Removed the applied rules for ${whom}.` };
   }
   if (text === undefined) return { outcome: 'Invalid', message: 'text: is missing; send the contents of a rules file' };
-  const { faults, version = '' } = loadRulesText(file, text);
-  const readInput = createTrialReader((await readKinds(store)) ?? NO_KINDS);
-  const refusal = faults ?? describeFailures(runRuleTests(file, text, readInput));
+  const loaded = loadRulesText(file, text);
+  const { faults, version = '' } = loaded;
+  const kinds = (await readKinds(store)) ?? NO_KINDS;
+  const missed = key.owner === ALL_AGENTS ? listKindFaults(file, loaded, kinds).join('\n') || undefined : undefined;
+  const refusal = faults ?? missed ?? describeFailures(runRuleTests(file, text, createTrialReader(kinds), kinds));
   if (refusal !== undefined) return { outcome: 'Invalid', message: `${refusal}\nNothing was applied.` };
   const isNew = await store.rules.save({ ...key, file, folder: null, version, faults: null, text }, order);
   const short = shortenVersion(version);

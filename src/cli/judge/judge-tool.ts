@@ -43,6 +43,7 @@ import {
 import { formatDuration } from '../times.ts';
 import { fitText } from '../wrap-text.ts';
 import { formatConditionError, printHookJudgement, VERDICT_LABELS } from './judge-hook.ts';
+import { sortImpliedKinds, toActionRules } from '../../judge/kind-rules.ts';
 
 interface ToolOptions {
   readonly tool: string;
@@ -68,7 +69,8 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   const machine = { dataFolder: config.dataFolder, env: process.env };
   const findWrapped = (): ServerTool | undefined => findWrappedTool(tool, findProjectFolder(process.cwd()), machine);
   // The calls of hooks have no facts.
-  const mayBeHooked = context === undefined && findWrapped() === undefined && !config.ruled.kinds.includes(tool);
+  const isKind = config.kinds.some(({ name }) => name === tool);
+  const mayBeHooked = context === undefined && findWrapped() === undefined && !isKind;
   if (agent === undefined && mayBeHooked && isClientTool(tool)) {
     await printHookJudgement({ tool, input }, { tried: tried?.loaded, now, json, mayMeanKey: true });
     return;
@@ -84,7 +86,8 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   }
 
   const isLocal = agent === undefined || client !== undefined;
-  const kinds = findKindsToCheck(config, inForce);
+  const own = findKindsToCheck(config, inForce);
+  const kinds = tried === undefined ? own : sortImpliedKinds(own, tried.loaded);
   const isAction = !hasKey && kinds.ruled.includes(tool);
   const trial: TrialInput = isAction ? (await prepareTrialReader(config, inForce))(tool, input) : { input };
   const { runTool } = trial;
@@ -92,7 +95,8 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   const source = tried ?? ofActions ?? (isLocal ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
   const wrapped = isLocal && !isAction ? findWrapped() : undefined;
   const kept = wrapped !== undefined && tried === undefined ? findKeptRules(config.dataFolder) : undefined;
-  const loaded = atTime(kept?.loaded ?? source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, now);
+  const written = atTime(kept?.loaded ?? source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, now);
+  const loaded = isAction ? toActionRules(written, kinds) : written;
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
   const fetchable = runTool && listFetchable(loaded.rules.factSources, runTool.server);
   const call = { tool, input: trial.input, ...(fetchable ? selectFacts(facts, fetchable) : { context: facts }) };

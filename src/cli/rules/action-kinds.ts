@@ -2,24 +2,32 @@ import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import { readConfigFile, type ConfigFile } from '../../config/file.ts';
 import type { KindFields } from '../../contract/field-shape.ts';
-import { NO_KINDS, type ConfiguredKinds, type TrialReader } from '../../contract/rules.ts';
+import {
+  ACTIONS_OWNER,
+  listGovernable,
+  NO_KINDS,
+  type ConfiguredKinds,
+  type TrialReader,
+} from '../../contract/rules.ts';
+import { sortImpliedKinds } from '../../judge/kind-rules.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
+import { chooseSource } from '../../policy/rule-source.ts';
 import { loadRulesFile } from '../../rules/file.ts';
+import { loadOwnRules } from '../../rules/judged-kinds.ts';
 import { describeOwnKinds, type RulesInForce } from './agent-rules.ts';
 
 /** Returns the kinds to check rules against. A project's configuration counts even if this shell doesn't name it. */
 export function findKindsToCheck(config: Config, { kinds }: RulesInForce): ConfiguredKinds {
   if (kinds !== undefined) return kinds;
   const file = readProjectConfig();
-  return (
-    (file && describeOwnKinds({ ...config, kinds: file.kinds, ruled: file.rules, mcpServers: file.mcpServers })) ??
-    NO_KINDS
-  );
+  if (file === undefined) return NO_KINDS;
+  const own = describeOwnKinds({ ...config, kinds: file.kinds, ruled: file.rules, mcpServers: file.mcpServers });
+  return sortImpliedKinds(own ?? NO_KINDS, loadOwnRules(file.rules));
 }
 
 /** Returns the rules that govern actions, from the same configuration as {@link findKindsToCheck}. */
-export function findActionRules({ kinds, actions }: RulesInForce): LoadedRules | undefined {
-  if (kinds !== undefined) return actions?.loaded;
+export function findActionRules({ kinds, sources }: RulesInForce): LoadedRules | undefined {
+  if (kinds !== undefined) return chooseSource(sources, ACTIONS_OWNER)?.loaded;
   const file = readProjectConfig();
   return file && loadRulesFile(file.rules.file);
 }
@@ -52,7 +60,7 @@ function readProjectConfig(): ConfigFile | undefined {
 /** Loads the modules that the configuration names. Without them, the reader says that it judges the written input. */
 export async function prepareTrialReader(config: Config, inForce: RulesInForce): Promise<TrialReader> {
   const kinds = findKindsToCheck(config, inForce);
-  if (kinds.ruled.length === 0) return (_tool, input) => ({ input });
+  if (listGovernable(kinds).length === 0) return (_tool, input) => ({ input });
   // Slow to load.
   const { loadConfiguredKinds } = await import('../../config/kinds.ts');
   const { createTrialReader } = await import('../../kinds/trial-input.ts');

@@ -49,12 +49,12 @@ export async function prepareFindings(config: Config, given?: RulesInForce): Pro
     facts: new Map(Object.entries(facts)),
     tools: new Map(tools.map((each) => [each.tool, new Set(each.arguments)])),
   };
-  const { ruled, unlisted, reads = [], activities = {} } = findKindsToCheck(config, inForce);
+  const { ruled, unlisted, implied = [], reads = [], activities = {} } = findKindsToCheck(config, inForce);
   const fields = await readKindFields(config, inForce);
   const actions = findActionRules(inForce);
   return (file, loaded, isForActions = actions !== undefined && areSameRules(loaded, actions)) => {
     // In another file, a kind's name stands for a tool, which may have other arguments.
-    const kinds = { ruled, unlisted, reads, activities, ...(isForActions && { fields }) };
+    const kinds = { ruled, unlisted, implied, reads, activities, ...(isForActions && { fields }) };
     return lintRulesFile(loaded, { ...known, kinds }).map((finding) => formatRuleFinding(file, finding));
   };
 }

@@ -1,7 +1,6 @@
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import { namesTool, type RuleLine } from '../../judge/rule-line.ts';
 
-/** `ruledKinds` are those in `rules.kinds`, because the rules judge no other. */
 export function warnOfMissingAllowRules(
   stages: readonly AgentStage[],
   lines: readonly RuleLine[],
@@ -13,6 +12,6 @@ export function warnOfMissingAllowRules(
     .filter(({ plan, actions }) => plan?.runIfAllowed === true && !actions.some(({ kind }) => mayBeAllowed(kind)))
     .map(
       ({ name }) =>
-        `${name}: runIfAllowed has no effect, because no allow rule applies to any of its actions. List their kinds in rules.kinds and add an allow rule, or remove runIfAllowed.`,
+        `${name}: runIfAllowed has no effect, because no allow rule applies to any of its actions. Add one, or remove runIfAllowed.`,
     );
 }

@@ -30,6 +30,7 @@ const LINE_FIELDS: Destinations<RuleLine, SentLine> = {
   title: 'kept',
   show: 'kept',
   fault: 'kept',
+  kinds: 'kept',
   grounds: 'kept',
 };
 

@@ -1,7 +1,8 @@
 import { isMcpKind } from '../../contract/dispatch/kinds.ts';
 import type { ConfiguredKinds } from '../../contract/rules.ts';
 import { parseYaml } from '../../files/yaml.ts';
-import type { LoadedRules } from '../../judge/loaded-rules.ts';
+import { findMissedKinds, type MissedKind } from '../../judge/kind-rules.ts';
+import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
 import { nameSome } from '../../values/plain-text.ts';
 import { isEmptyRulesFile, RULES_FILE } from '../file.ts';
 import { checkKindFields } from './lint-fields.ts';
@@ -11,7 +12,9 @@ import { lintApprovers, lintRules, type Finding, type KnownNames } from './lint.
 /** Returns all warnings about a valid rules file. Set `known.kinds.fields` only if it governs the actions of runs. */
 export function lintRulesFile(loaded: LoadedRules, known: KnownNames): Finding[] {
   if (loaded.faults !== undefined) return [];
-  return sortByLine([...lintText(loaded, known.kinds), ...lintRules(loaded.rules, known)]);
+  const findings = [...lintText(loaded, known.kinds), ...lintRules(loaded.rules, known)];
+  const missed = known.kinds?.fields === undefined ? [] : findMissedKinds(loaded.rules, known.kinds);
+  return sortByLine(omitLines(findings, missed));
 }
 
 /** Returns the warnings about the rules for actions that don't depend on past calls or on the people in the database. */
@@ -30,7 +33,36 @@ export function lintActionRules(loaded: LoadedRules, kinds: ConfiguredKinds): Fi
     })),
   );
   const approvers = lintApprovers(loaded.rules, { people: [], groups: [] });
-  return sortByLine([...lintText(loaded, { ...kinds, fields }), ...unknown, ...approvers]);
+  const missed = findMissedKinds(loaded.rules, kinds);
+  return sortByLine([
+    ...lintText(loaded, { ...kinds, fields }),
+    ...omitLines(unknown, missed),
+    ...listRefusals(loaded, kinds),
+    ...approvers,
+  ]);
+}
+
+/** Returns the errors that only show with the kinds of the runs. Set `used` to leave out those about other kinds. */
+export function listKindFaults(
+  file: string,
+  { rules }: LoadedRules,
+  kinds: ConfiguredKinds,
+  used?: readonly string[],
+): string[] {
+  const missed = findMissedKinds(rules, kinds).filter(({ kind }) => used?.includes(kind) ?? true);
+  return missed.map((each) => formatRuleFinding(file, each));
+}
+
+function listRefusals({ rules }: LoadedRules, kinds: ConfiguredKinds): Finding[] {
+  return findMissedKinds(rules, kinds).map(({ kind, line, message }) => ({
+    line,
+    message: `${kind} will be refused, because ${message}`,
+  }));
+}
+
+/** A rule with an error needs no warning about the same thing. */
+function omitLines(findings: readonly Finding[], missed: readonly MissedKind[]): Finding[] {
+  return findings.filter(({ line }) => !missed.some((each) => each.line === line));
 }
 
 /** Returns a warning for each rule that names one of these kinds without governing it. */
@@ -40,8 +72,12 @@ export function warnAboutKinds(
   names: readonly string[],
   kinds: ConfiguredKinds,
 ): string[] {
-  return rules.lines.flatMap((rule) =>
-    names.flatMap((name) => checkKind(rule, name, kinds) ?? []).map((message) => `${file}:${rule.line}: ${message}`),
+  return findUngovernedKinds(rules, names, kinds).map((each) => formatRuleFinding(file, each));
+}
+
+function findUngovernedKinds({ lines }: RuleSet, names: readonly string[], kinds: ConfiguredKinds): Finding[] {
+  return lines.flatMap((rule) =>
+    names.flatMap((name) => checkKind(rule, name, kinds) ?? []).map((message) => ({ line: rule.line, message })),
   );
 }
 
@@ -57,8 +93,9 @@ export function warnAboutActionRules(
     const faults = loaded.faults.replaceAll('\n', '; ');
     return ruled.length === 0 ? [] : [`${nameSome(ruled, 5)} will be refused until the rules are fixed: ${faults}`];
   }
-  const findings = ruled.length === 0 ? [] : lintActionRules(loaded, kinds);
-  return [...warnAboutKinds(file, loaded, used, kinds), ...findings.map((each) => formatRuleFinding(file, each))];
+  const findings = ruled.length === 0 ? listRefusals(loaded, kinds) : lintActionRules(loaded, kinds);
+  const ungoverned = omitLines(findUngovernedKinds(loaded.rules, used, kinds), findMissedKinds(loaded.rules, kinds));
+  return [...ungoverned, ...findings].map((each) => formatRuleFinding(file, each));
 }
 
 export function formatRuleFinding(file: string, { line, message }: Finding): string {
@@ -69,7 +106,7 @@ function lintText(loaded: LoadedRules, kinds: ConfiguredKinds | undefined): Find
   if (loaded.text === undefined) return [];
   if (!isEmptyRulesFile(loaded)) return parseYaml(RULES_FILE, loaded.text).listWarnings('rules');
   // MCP tools are under the rules without being listed.
-  const listed = kinds?.ruled.filter((kind) => !isMcpKind(kind)) ?? [];
+  const listed = kinds?.ruled.filter((kind) => !isMcpKind(kind) && !kinds.implied?.includes(kind)) ?? [];
   if (kinds?.fields === undefined || listed.length === 0) return [];
   const message = `the file is empty, but rules.kinds lists ${listed.join(', ')}; restore its rules, or remove rules.kinds from the configuration file`;
   return [{ line: undefined, message }];

@@ -1,5 +1,5 @@
 import { BuiltInKind, isMcpKind } from '../../contract/dispatch/kinds.ts';
-import { listServerReads, type ConfiguredKinds } from '../../contract/rules.ts';
+import { listGovernable, listServerReads, type ConfiguredKinds } from '../../contract/rules.ts';
 import { listToolGlobs } from '../../contract/tool-name.ts';
 import { explainUnreadableFact, findUnreadableFact, planRunFacts } from '../../judge/facts/plan.ts';
 import { listFetchable } from '../../judge/facts/source.ts';
@@ -15,11 +15,11 @@ export function listUngovernedKinds({ ruled, unlisted }: ConfiguredKinds, seenTo
 }
 
 /** Returns a warning if a rule names a kind whose actions it doesn't govern. `*` names no kind in particular. */
-export function checkKind(line: RuleLine, kind: string, { ruled, unlisted }: ConfiguredKinds): string | undefined {
-  if (ruled.includes(kind) || !namesTool(line, kind)) return undefined;
+export function checkKind(line: RuleLine, kind: string, kinds: ConfiguredKinds): string | undefined {
+  if (listGovernable(kinds).includes(kind) || !namesTool(line, kind)) return undefined;
   const globs = listToolGlobs(line.text).filter((glob) => /[^*]/.test(glob));
   const problem = `this rule doesn't apply to ${kind} actions in runs`;
-  if (unlisted.includes(kind)) {
+  if (kinds.unlisted.includes(kind)) {
     const isNamed = globs.some((text) => namesTool({ ...line, text }, kind));
     return isNamed ? `${problem}; add ${kind} to rules.kinds in the configuration file` : undefined;
   }
@@ -40,17 +40,18 @@ export function checkKindSpelling(line: RuleLine, kinds: ConfiguredKinds): strin
   });
 }
 
-/** Returns a warning for each name in a rule that is a kind's activity. A governed tool may have that name too. */
+/** Returns a warning for each name in an `allow` rule that is a kind's activity. A governed tool may have that name too. */
 export function checkActivityNames(
   line: RuleLine,
   kinds: ConfiguredKinds,
   seenTools: readonly string[] = [],
 ): string[] {
+  if (line.verdict !== 'allow') return [];
   return listToolGlobs(line.text).flatMap((text) => {
     const meant = listKindsOfActivity(line, text, kinds);
     if (meant.length === 0 || seenTools.some((tool) => namesTool({ ...line, text }, tool))) return [];
     return [
-      `"${text}" names an activity, but rules only match an action by its kind; did you mean ${meant.join('|')}?`,
+      `"${text}" names an activity, but allow rules only match an action by its kind; did you mean ${meant.join('|')}?`,
     ];
   });
 }

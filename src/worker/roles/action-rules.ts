@@ -1,3 +1,4 @@
+import { sortKinds } from '../../config/kind-names.ts';
 import { listMcpKinds, listReadNames } from '../../contract/dispatch/mcp-server.ts';
 import { judgeRunTool } from '../../integrations/coding-judge/run-call.ts';
 import { findRunTool } from '../../integrations/mcp/runs/judge.ts';
@@ -12,12 +13,18 @@ import type { RoleOptions } from './role-options.ts';
 /** Returns the rules of a process with the role `worker`, which reads their file itself. */
 export function createOwnActionRules(options: RoleOptions): WorkerActionRules {
   const { store, config } = options;
-  const rules = createActionRules(store, { ...config.ruled, kinds: listGoverned(options) }, config.rulesFile);
+  const rules = createActionRules(
+    store,
+    { ...config.ruled, kinds: listGoverned(options) },
+    config.rulesFile,
+    sortKinds(config),
+  );
   return addServerJudge(rules, options);
 }
 
 export function createFollowedActionRules(options: RoleOptions): ActionRules {
-  return addServerJudge(followActionRules(options.store, listGoverned(options)), options);
+  const rules = followActionRules(options.store, listGoverned(options), sortKinds(options.config));
+  return addServerJudge(rules, options);
 }
 
 /** No setting takes an MCP tool out of the rules. */

@@ -75,7 +75,7 @@ export function startWorkerTasks(
       CHECK_RULES_EVERY_MS,
     ),
     runInBackground(
-      async () => (ownRules.kinds.length === 0 ? undefined : ownRules.announce()),
+      async () => (ownRules.kinds.length + config.kinds.length === 0 ? undefined : ownRules.announce()),
       createWarningLogger('cannot store the rules for actions; retrying'),
       CHECK_RULES_EVERY_MS,
     ),

@@ -54,6 +54,14 @@ describe("a rule for a kind that the rules don't govern", () => {
     for (const command of COMMANDS) expect((await run(command.replace('KIND', kind))).all).toContain(warning);
   });
 
+  it.each(['refund', 'pay_invoce'])('is an error if it denies %s', async (tool) => {
+    const { run, declare } = await openProject(`deny: [{ tool: ${tool} }]`);
+    declare(tool === 'refund' ? tool : 'pay_invoice', LEA);
+
+    for (const command of ['rules', 'apply mandate.rules.yaml --dry-run', 'check pipeline.yaml'])
+      expect((await run(command)).exitCode).not.toBe(0);
+  });
+
   it("gets one in a project whose configuration the shell doesn't name", async () => {
     const { run } = await openProject('deny: [{ tool: "ref*" }]');
 
@@ -64,6 +72,30 @@ describe("a rule for a kind that the rules don't govern", () => {
     const { run } = await openProject('deny: [{ tool: "*" }]');
 
     expect((await run('rules')).all).not.toContain('rules.kinds');
+  });
+});
+
+describe('a project without a "rules" setting', () => {
+  it('has its rules applied by each command, also those that name an activity', async () => {
+    const test = '{ tool: refund, input: {}, expect: deny }';
+    const { run, json, write, declare } = await openProject(`deny: [{ tool: sendMoney }]\ntests: [${test}]`);
+    write('mandate.yaml', 'kinds: [{ name: refund, activity: sendMoney, taskQueue: bank, args: [amount] }]');
+    declare('refund', LEA);
+
+    expect(await json('judge --tool refund')).toMatchObject({ verdict: 'deny' });
+    expect(await run('rules')).toMatchObject({ exitCode: 0, stderr: '' });
+    expect(await run('check pipeline.yaml')).toMatchObject({
+      exitCode: 0,
+      all: expect.not.stringContaining('sendMoney'),
+    });
+  });
+
+  it('gets no warning about rules that it never had', async () => {
+    const { run, write, declare } = await openProject('');
+    write('mandate.yaml', KINDS);
+    declare('refund', LEA);
+
+    expect(await run('check pipeline.yaml')).toMatchObject({ exitCode: 0, all: expect.not.stringContaining('rules') });
   });
 });
 

@@ -140,12 +140,12 @@ describe('a rules file', () => {
     expect(all.includes(`add ${fetched} to that list`)).toBe(isWarned);
   });
 
-  it('gets a warning from check about a misspelled tool', async () => {
+  it('gets an error from check about a misspelled tool', async () => {
     write('pipeline.yaml', '{ name: pay, workflow: oncall, objective: Pay., actions: [bank/pay], approvers: [ana] }');
     write('mandate.rules.yaml', `${RULES}deny: [{ tool: bank/pai }, { tool: send_email }]`);
     const { all } = await run('check', 'pipeline.yaml').finally(() => write('mandate.rules.yaml', RULES));
 
-    expect(all.match(/runs have no [^?]*/g)).toEqual(['runs have no action or read "bank/pai"; did you mean bank/pay']);
+    expect(all.match(/runs have no [^?]*/g)).toEqual(['runs have no action "bank/pai"; did you mean bank/pay']);
   });
 
   it('gets one warning about a fact, and no advice to wrap the server', async () => {

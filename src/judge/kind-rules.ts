@@ -1,0 +1,120 @@
+import type { ConfiguredKinds } from '../contract/rules.ts';
+import { listToolGlobs } from '../contract/tool-name.ts';
+import type { LoadedRules, RuleSet } from './loaded-rules.ts';
+import { findMeant } from './meant-name.ts';
+import { isExcepted, namesTool, type RuleLine } from './rule-line.ts';
+import { isKnownTool } from './tool-names.ts';
+
+/** A `deny` or `ask` rule that is meant for a kind, but wouldn't apply to it. */
+export interface MissedKind {
+  readonly kind: string;
+  readonly line: number | undefined;
+  readonly message: string;
+}
+
+/** Lets `deny` and `ask` rules name a kind by its activity. A name that belongs to a kind only means that kind. */
+export function matchActivities(rules: RuleSet, kinds: ConfiguredKinds): RuleSet {
+  const activities = Object.entries(kinds.activities ?? {});
+  if (activities.length === 0) return rules;
+  const lines = rules.lines.map((line) => {
+    if (line.verdict === 'allow') return line;
+    const globs = listToolGlobs(line.text).filter((glob) => glob.includes('*') || !isKindName(line, glob, kinds));
+    const named = activities.filter(
+      ([kind, activity]) => !namesTool(line, kind) && globs.some((glob) => appliesAs(line, glob, activity)),
+    );
+    return named.length === 0 ? line : { ...line, kinds: named.map(([kind]) => kind) };
+  });
+  return { ...rules, lines };
+}
+
+/** Returns the rules as they apply to actions. */
+export function toActionRules<Loaded extends LoadedRules>(loaded: Loaded, kinds: ConfiguredKinds): Loaded {
+  return { ...loaded, rules: matchActivities(loaded.rules, kinds) };
+}
+
+/** Finds restrictions that misspell a kind, or name one that `rules.kinds` leaves out. Its actions mustn't run. */
+export function findMissedKinds(rules: RuleSet, kinds: ConfiguredKinds): MissedKind[] {
+  const { lines } = matchActivities(rules, kinds);
+  const restrictions = lines.filter(({ verdict, line }) => verdict !== 'allow' && line !== undefined);
+  return restrictions.flatMap((line) => [...findExcludedKinds(line, kinds), ...findMisspeltKinds(line, kinds)]);
+}
+
+/**
+ * Returns which of the `implied` kinds these rules judge. A file that names none of them is about tools or coding agents.
+ * Otherwise it covers them all, unless it has no approvers to ask about a kind that it doesn't name.
+ */
+export function listJudgedKinds({ rules, faults }: LoadedRules, kinds: ConfiguredKinds): readonly string[] {
+  const { implied = [] } = kinds;
+  // Nobody knows what an invalid file denies.
+  if (faults !== undefined) return implied;
+
+  const lines = matchActivities(rules, kinds).lines.filter(({ line }) => line !== undefined);
+  const missed = findMissedKinds(rules, kinds).map(({ kind }) => kind);
+  const isNamedBy = (line: RuleLine, kind: string): boolean =>
+    line.verdict === 'allow' ? singlesOut(line, kind) : namesTool(line, kind) && !isExcepted(line, kind);
+  const named = implied.filter((kind) => missed.includes(kind) || lines.some((line) => isNamedBy(line, kind)));
+  return named.length > 0 && rules.approvers !== undefined ? implied : named;
+}
+
+/** Sorts the `implied` kinds by whether these rules judge them. Pass no rules if the project has none. */
+export function sortImpliedKinds(kinds: ConfiguredKinds, loaded: LoadedRules | undefined): ConfiguredKinds {
+  const { implied } = kinds;
+  if (implied === undefined) return kinds;
+  const judged = loaded === undefined ? [] : listJudgedKinds(loaded, kinds);
+  return {
+    ...kinds,
+    ruled: [...judged, ...kinds.ruled.filter((kind) => !implied.includes(kind))],
+    unlisted: implied.filter((kind) => !judged.includes(kind)),
+  };
+}
+
+function findExcludedKinds(line: RuleLine, { unlisted, implied = [] }: ConfiguredKinds): MissedKind[] {
+  return unlisted
+    .filter((kind) => !implied.includes(kind) && singlesOut(line, kind))
+    .map((kind) => ({
+      kind,
+      line: line.line,
+      message: `this rule can't apply to ${kind} actions in runs; add ${kind} to rules.kinds, or remove that setting`,
+    }));
+}
+
+function findMisspeltKinds(line: RuleLine, kinds: ConfiguredKinds): MissedKind[] {
+  if (line.kind !== 'tool') return [];
+  const { ruled, unlisted, reads = [], activities = {} } = kinds;
+  const actions = [...ruled, ...unlisted].filter((kind) => !reads.includes(kind));
+  const spellings = actions.flatMap((kind) =>
+    [kind, kind.replace(/.*\//s, ''), activities[kind] ?? kind].map((name) => ({ kind, name })),
+  );
+  const names = spellings.map(({ name }) => name);
+  return listToolGlobs(line.text).flatMap((glob) => {
+    const isKnown = [...names, ...reads].some((name) => matchesGlob(line, glob, name));
+    const meant = isKnown || glob.includes('*') || isKnownTool(glob) ? undefined : findMeant(glob, names);
+    return spellings
+      .filter(({ kind, name }) => name === meant && !namesTool(line, kind))
+      .filter(({ kind }, index, all) => all.findIndex((each) => each.kind === kind) === index)
+      .map(({ kind }) => ({
+        kind,
+        line: line.line,
+        message: `runs have no action "${glob}"; did you mean ${meant}? If it's another tool, give runs their own rules.file`,
+      }));
+  });
+}
+
+/** `*` names no kind in particular. */
+function singlesOut(line: RuleLine, kind: string): boolean {
+  const globs = listToolGlobs(line.text).filter((glob) => /[^*]/.test(glob));
+  const isNamed = line.kinds?.includes(kind) === true || globs.some((glob) => matchesGlob(line, glob, kind));
+  return isNamed && !isExcepted(line, kind);
+}
+
+function isKindName(line: RuleLine, glob: string, { ruled, unlisted }: ConfiguredKinds): boolean {
+  return [...ruled, ...unlisted].some((kind) => matchesGlob(line, glob, kind));
+}
+
+function appliesAs(line: RuleLine, glob: string, name: string): boolean {
+  return matchesGlob(line, glob, name) && !isExcepted(line, name);
+}
+
+function matchesGlob({ kinds: _kinds, ...line }: RuleLine, text: string, name: string): boolean {
+  return namesTool({ ...line, text }, name);
+}

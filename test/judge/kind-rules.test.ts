@@ -1,0 +1,64 @@
+import { describe, expect, it } from 'vitest';
+import type { ConfiguredKinds } from '../../src/contract/rules.ts';
+import { findMissedKinds, listJudgedKinds, toActionRules } from '../../src/judge/kind-rules.ts';
+import { judgeTool } from '../../src/judge/tool-rules.ts';
+import { loadRulesText } from '../../src/rules/file.ts';
+
+const OWN = ['pay', 'send_email', 'web_fetch'];
+const activities = { pay: 'transferMoney' };
+const BY_DEFAULT: ConfiguredKinds = { ruled: [], unlisted: OWN, implied: OWN, activities };
+const LISTED: ConfiguredKinds = { ruled: ['send_email'], unlisted: ['pay', 'web_fetch'], activities };
+
+function load(text: string) {
+  const loaded = loadRulesText('rules', `version: 2\nextends: built-in\n${text}`);
+  expect(loaded.faults).toBeUndefined();
+  return loaded;
+}
+
+describe('the kinds that are judged by default', () => {
+  it.each([
+    ['only the built-in rules', '', []],
+    ['rules for tools', 'approvers: [lea]\nask: [{ tool: refund }]\nallow: [{ tool: "*" }]', []],
+    ['rules for coding agents', 'deny: [{ run: git push }, { tool: WebFetch }]', []],
+    ['a rule for one kind', 'deny: [{ tool: pay }]', ['pay']],
+    ['a rule for its activity', 'ask: [{ tool: transferMoney }]', ['pay']],
+    ['a pattern', 'deny: [{ tool: "send_*" }]', ['send_email']],
+    ['a misspelt restriction', 'deny: [{ tool: send_emial }]', ['send_email']],
+    ['a restriction of every other tool', 'deny: [{ tool: "*", except: [pay] }]', OWN.slice(1)],
+    ['a rule for one kind, and approvers', 'approvers: [lea]\nallow: [{ tool: pay }]', OWN],
+  ])('with %s', (_what, text, expected) => {
+    expect(listJudgedKinds(load(text), BY_DEFAULT)).toEqual(expected);
+  });
+
+  it('are all kinds if the file is invalid', () => {
+    expect(listJudgedKinds(loadRulesText('rules', 'deny: ['), BY_DEFAULT)).toEqual(OWN);
+  });
+});
+
+it.each([
+  ['deny: [{ tool: transferMoney }]', 'deny'],
+  ['ask: [{ tool: "transfer*" }]', 'ask'],
+  ['allow: [{ tool: transferMoney }]', 'unmatched'],
+  ['deny: [{ tool: "transfer*", except: [pay] }]', 'unmatched'],
+  ['deny: [{ tool: "transfer*", except: [transferMoney] }]', 'unmatched'],
+])('judges a kind by its activity: %s', (text, verdict) => {
+  expect(judgeTool({ tool: 'pay', input: {} }, toActionRules(load(text), BY_DEFAULT))).toMatchObject({ verdict });
+});
+
+it("takes a kind's name to mean only that kind, although another one starts an activity of that name", () => {
+  const kinds = { ...BY_DEFAULT, activities: { pay: 'send_email' } };
+
+  expect(listJudgedKinds(load('deny: [{ tool: send_email }]'), kinds)).toEqual(['send_email']);
+});
+
+it.each([
+  ['deny: [{ tool: pay }]', ['pay']],
+  ['ask: [{ tool: transferMoney }]', ['pay']],
+  ['ask: [{ tool: transferMony }]', ['pay']],
+  ['deny: [{ tool: sendEmail }]', ['send_email']],
+  ['deny: [{ tool: send_email|send_emails }]', []],
+  ['deny: [{ tool: "*" }]', []],
+  ['allow: [{ tool: pay|send_emial }]', []],
+])('finds the kinds that a restriction misses: %s', (text, expected) => {
+  expect(findMissedKinds(load(text).rules, LISTED).map(({ kind }) => kind)).toEqual(expected);
+});
