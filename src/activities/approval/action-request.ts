@@ -27,6 +27,7 @@ import type { AdmittedAction } from '../dispatch/admission.ts';
 import { askInsteadOfStarter, askOperators } from './ask-operators.ts';
 import { toAskingPath } from './prepare-question.ts';
 import type { ActionCheck, ApprovalPath, RequestDeps } from './request-deps.ts';
+import { explainMissingApprovers } from './requester.ts';
 import { findRuleTerms, type RequestTerms } from './rule-terms.ts';
 
 const MAX_RISK = 200;
@@ -36,7 +37,7 @@ export interface NewAction {
   /** As an executor would get it, but without a signature. */
   readonly draft: Draft;
   readonly admitted: AdmittedAction;
-  /** Set for a kind in `rules.kinds`. */
+  /** Set if the rules judge its kind. */
   readonly judged: ActionJudgement | undefined;
   /** Set if only a person's decision will do, as for a possible duplicate. */
   readonly mustAsk: boolean;
@@ -65,7 +66,7 @@ export async function askAboutAction(proposed: NewAction, nowMs: number, deps: R
   const found = await findTerms(proposed, asking, deps);
   if (!found.ok) return { kind: 'refused', reason: found.reason };
   const { onTimeout } = found.value;
-  const needsVotes = mustAsk || planTerms !== undefined;
+  const needsVotes = mustAsk || planTerms !== undefined || !proposed.isProven;
   const terms = { ...found.value, onTimeout: needsVotes && onTimeout === 'approve' ? 'reject' : onTimeout };
 
   const coder = draft.kind === 'git_push' ? proposer?.coding && proposer : undefined;
@@ -119,7 +120,7 @@ async function explainRequest(
 }
 
 async function findTerms(
-  { input, admitted, planTerms, asksOnlyForPlan }: NewAction,
+  { input, admitted, planTerms, asksOnlyForPlan, isProven }: NewAction,
   asking: ActionJudgement | undefined,
   deps: RequestDeps,
 ): Promise<ReadResult<RequestTerms>> {
@@ -136,6 +137,9 @@ async function findTerms(
     minimum.approvers !== undefined ||
     toNamedSets(asking?.terms ?? {}).sets.length > 0;
   const approval = namesApprovers ? input.approval : (planTerms ?? input.approval);
+  // The requester would be asked, but nobody knows who that is.
+  if (!isProven && !namesApprovers && planTerms === undefined)
+    return { ok: false, reason: explainMissingApprovers(input) };
   if (asking !== undefined) return findRuleTerms({ ...input, approval }, asking, minimum, deps.trustNamespace);
 
   const isStated = typeof approval === 'object';

@@ -9,13 +9,17 @@ import { explainApprovalRuleViolation, explainLowConfidence, explainRoutingUpdat
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';
 import { explainMissingProof } from './requester.ts';
 
+const UNPROVEN = 'Nothing proves who requested this action, so it needs approval.';
+
 /** Returns the approval that an action needs by itself: none, a standing approval or a request. */
 export async function choosePath(proposed: NewAction, nowMs: number, deps: RequestDeps): Promise<ApprovalPath> {
   const { input, admitted, judged, mustAsk, isProven, mayUseStandingApproval, notCoveredBy } = proposed;
   const { action, approval, agent, run, declared, draftId } = input;
   const concern = findConcern(input, deps);
   const lacksProof = !isProven && !admitted.reversible;
-  if (!mustAsk && concern === undefined) {
+  // Anyone who reaches Temporal can waive an approval, or name an agent that has a standing one. An exact plan has votes.
+  const needsVote = !isProven && proposed.planTerms === undefined;
+  if (!mustAsk && !needsVote && concern === undefined) {
     const isWaived = approval === 'none' && !(lacksProof && proposed.needsProof === true);
     if (isWaived && judged?.verdict !== 'ask') {
       const ruleFault = await explainApprovalRuleViolation(action, 'none', deps);
@@ -31,7 +35,8 @@ export async function choosePath(proposed: NewAction, nowMs: number, deps: Reque
     if (mandate !== undefined) return { kind: 'covered', mandate };
   }
   if (lacksProof) return { kind: 'refused', reason: explainMissingProof(input), lacksProof };
-  return askAboutAction({ ...proposed, input: { ...input, ...omitUndefined({ concern }) } }, nowMs, deps);
+  const shown = concern ?? (needsVote && typeof approval === 'string' ? UNPROVEN : undefined);
+  return askAboutAction({ ...proposed, input: { ...input, ...omitUndefined({ concern: shown }) } }, nowMs, deps);
 }
 
 /** Returns why only a decision on this very action will do. */

@@ -140,6 +140,11 @@ export function explainMissingProof({ requester, action }: Pick<DispatchInput, '
   return `${action.kind} ${getReversibility(action.kind)?.isUnknown ? 'may be permanent' : 'cannot be undone'}, but nothing proves that ${requester} requested it. ${HOW_TO_PROVE} For another Temporal client, sign the start with: mandate prove start`;
 }
 
+/** Returns why an unproven action is refused that would otherwise need no approval. */
+export function explainMissingApprovers({ requester, action }: Pick<DispatchInput, 'requester' | 'action'>): string {
+  return `${action.kind} needs approval, because nothing proves that ${requester} requested it, but it has no approvers. ${HOW_TO_PROVE} For another Temporal client, sign the start with: mandate prove start`;
+}
+
 /** Returns why an unproven request for a standing approval or a promotion is refused. */
 export function explainUnprovenRightsRequest({ requester }: Pick<DispatchInput, 'requester'>): string {
   return `The request gives an agent more rights, but nothing proves that it is from ${requester}. ${HOW_TO_PROVE}`;

@@ -1,7 +1,8 @@
 import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
-import { readApproval } from '../../contract/run/pipeline.ts';
+import { createFault, type Fault } from '../../contract/issues.ts';
+import { readApproval, type AgentStage, type Pipeline } from '../../contract/run/pipeline.ts';
 import type { RunRecord } from './record.ts';
-import { listAllStages } from './stage-paths.ts';
+import { listAllStages, toPipelineSegments } from './stage-paths.ts';
 
 /**
  * Returns a warning if the run may propose an irreversible action, which would be refused because its requester is not
@@ -10,14 +11,29 @@ import { listAllStages } from './stage-paths.ts';
 export function warnOfUnprovenStart({ isRequesterProven, request }: RunRecord): string | undefined {
   if (isRequesterProven) return undefined;
   const actions = listAllStages(request.pipeline, 1).flatMap(({ stage }) =>
-    stage.kind === 'agent' ? stage.actions : [],
+    stage.kind === 'agent' ? listUnexcusedKinds(stage) : [],
   );
-  const needingApproval = actions.filter((rule) => readApproval(rule) !== 'none' || rule.mayFollowRules === true);
-  const refused = needingApproval.filter(({ kind }) => !isFullyReversible(kind));
+  const refused = actions.filter((kind) => !isFullyReversible(kind));
   if (refused.length === 0) return undefined;
-  const kinds = [...new Set(refused.map(({ kind }) => kind))].join(', ');
+  const kinds = [...new Set(refused)].join(', ');
   return (
-    `Mandate can't verify that ${request.requester} started this run. Its irreversible actions (${kinds}) will be refused, unless a standing approval covers them. ` +
+    `Mandate can't verify that ${request.requester} started this run. Its irreversible actions (${kinds}) will be refused. ` +
     'To allow them, start a new run with the input from: mandate prove start WORKFLOW_ID FILE'
+  );
+}
+
+/** `approval: none` only excuses the steps of an exact plan from their requester's proof. */
+function listUnexcusedKinds({ actions, plan }: AgentStage): string[] {
+  return actions
+    .filter((rule) => plan?.exact !== true || readApproval(rule) !== 'none' || rule.mayFollowRules === true)
+    .map(({ kind }) => kind);
+}
+
+/** Refuses the reads of an unproven start. Nobody approves a read, so anyone who reaches Temporal would get the data. */
+export function findUnprovenReads(pipeline: Pipeline): Fault[] {
+  const message =
+    'reads need a proof of who starts the run; set MANDATE_TOKEN to your personal token, use createMandate(client, { token }), or sign the input with: mandate prove start';
+  return listAllStages(pipeline, 1).flatMap(({ path, stage }) =>
+    stage.kind === 'agent' && stage.reads?.length ? createFault([...toPipelineSegments(path), 'reads'], message) : [],
   );
 }

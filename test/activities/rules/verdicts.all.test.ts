@@ -183,13 +183,18 @@ describe('a standing approval', () => {
     expect(await pay({ amount: 900, vendor: 'shady' })).toMatchObject({ status: 'rejected' });
   });
 
-  it("doesn't cover an unproven client's action that the rules send for approval later", async () => {
+  it("doesn't cover a client's own action that the rules send for approval later", async () => {
     const { desk, proceed, writeRules } = await openPayables({ kind: { undo: 'yes' } });
     await grantIn(
       desk.store,
       aMandate({}, { kinds: ['pay_invoice'], agents: ['clerk'], targets: [{ vendor: 'acme' }] }),
     );
     const request = anInvoice({ amount: 9 });
+    await desk.store.requesters.saveRequester({
+      workflowId: `action/${request.draftId}`,
+      request,
+      person: request.requester,
+    });
     await desk.propose(request, { trustNamespace: false });
     writeRules('approvers: [ana]');
 
