@@ -1,11 +1,11 @@
 import { MandateError } from '../error.ts';
-import type { Mandate } from '../mandate.ts';
+import type { Reader } from '../reader.ts';
 
 /**
  * Waits a few seconds for a worker to open a run whose start Temporal has accepted. Only throws if a worker has refused
  * it. After any other error the run still starts, and someone who was told of a failure would start a second one.
  */
-export async function awaitOpening(mandate: Pick<Mandate, 'show'>, runId: string): Promise<'opened' | 'queued'> {
+export async function awaitOpening(mandate: Pick<Reader, 'show'>, runId: string): Promise<'opened' | 'queued'> {
   try {
     await mandate.show(runId);
     return 'opened';
