@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Kysely, Transaction } from 'kysely';
 import type { Gap } from '../contract/global-stop.ts';
 import type { JsonObject } from '../contract/json.ts';
+import { holdRetries } from './call/hold-retries.ts';
 import type { Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
 import { appendFacts } from './ledger.ts';
@@ -117,6 +118,7 @@ function readLastEntry(db: Kysely<Tables>): Promise<{ time: string } | undefined
 
 async function insertLoss(tx: Transaction<Tables>, since: string, status: 'survived' | 'lost'): Promise<void> {
   await tx.insertInto('gaps').values({ id: randomUUID(), since, until: new Date().toISOString(), status }).execute();
+  await holdRetries(tx, since);
 }
 
 function readLoss(db: Kysely<Tables>): Promise<Tables['gaps'] | undefined> {

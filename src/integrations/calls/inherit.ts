@@ -27,6 +27,7 @@ export interface Predecessors {
  *   new action that is already approved. (To allow an MCP tool with any arguments is the job of `applyToolApproval`.)
  * - An approval that was never used, because an outage or a temporary failure ended its action without an effect.
  * - The hold after a restore, which lets no duplicate call run until an operator confirms that it has not run before.
+ *   A call that waited for a retry only passes it to that retry.
  *
  * Rejections need not be inherited, because they are looked up by the arguments for each new request.
  */
@@ -36,7 +37,7 @@ export function inherit(
   call: Call,
 ): CallRequest {
   if (before === undefined) return created;
-  const hold = omitUndefined({ restoredFrom: findHold(before) ?? (replaced && findHold(replaced)) });
+  const hold = omitUndefined({ restoredFrom: findHold(before) ?? replaced?.draft.restoredFrom });
   const isLeft = replaced !== undefined && leavesApproval(replaced, call, created.createdAtMs);
   const approved = sessionApproval ?? (isLeft ? replaced : undefined);
   if (approved?.question === undefined) return { ...created, draft: { ...created.draft, ...hold } };

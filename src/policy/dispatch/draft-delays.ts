@@ -99,7 +99,9 @@ export function awaitKey(changing: DraftLifecycle, error: string, nowMs: number)
 /** Defers a draft that may have happened after a restored backup, and asks operators once. */
 export function awaitConfirmation(changing: DraftLifecycle, restoredFrom: string, nowMs: number): void {
   const { id, kind } = changing.name;
-  const error = `The backup of ${restoredFrom} was restored, and this action may have happened after it. Check that, then add "happened", or "did-not-happen" to execute it, to: mandate reconcile ${id}`;
+  const isRetry = changing.draft.call?.replaces !== undefined;
+  const orWithdrawn = isRetry ? ' Its call may also have been withdrawn, and then you should let it expire.' : '';
+  const error = `The backup of ${restoredFrom} was restored, and this action may have happened after it.${orWithdrawn} Check that, then add "happened", or "did-not-happen" to execute it, to: mandate reconcile ${id}`;
   if (changing.draft.deferred?.reason !== error)
     changing.addNotification(
       'effect_unknown',
