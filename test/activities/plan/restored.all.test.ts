@@ -1,10 +1,19 @@
 import { describe, expect, it } from 'vitest';
+import { recordActionStart } from '../../../src/activities/recovery/record-action.ts';
 import { readAppliedPlans } from '../../../src/activities/run/read-plans.ts';
-import { holdDraft } from '../../../src/policy/dispatch/draft-state.ts';
+import { holdDraft, toRecoverableOutcome, type DraftState } from '../../../src/policy/dispatch/draft-state.ts';
+import type { Store } from '../../../src/store/open.ts';
 import { openGap } from '../../support/gap.ts';
 import { invoice, openPaymentRuns } from './payment-run.ts';
 
 const BACKUP_AT = '2020-01-01T00:00:00.000Z';
+
+function holdStep({ requests }: Store, id: string): Promise<DraftState> {
+  return requests.updateRequest({ id, call: 'restore', nowMs: Date.now() }, (stored) => {
+    const draft = holdDraft(stored!.state.draft!, BACKUP_AT);
+    return { state: { ...stored!.state, draft }, createCallerAnswer: () => draft };
+  });
+}
 
 it("doesn't call a plan unaccepted if the database lacks the decision that its workflow has ended with", async () => {
   const { plan } = await openPaymentRuns();
@@ -17,6 +26,30 @@ it("doesn't call a plan unaccepted if the database lacks the decision that its w
   expect(error).not.toMatch(/not accepted|terminated/);
 });
 
+it.each([
+  { outcome: undefined, effect: 'needs_reconciliation', status: 'unknown' },
+  { outcome: 'happened', effect: 'completed', status: 'done' },
+  { outcome: 'did_not_happen', effect: 'completed_with_error', status: 'failed' },
+])('a lost step whose claim is recovered agrees with its effect: $effect', async ({ outcome, effect, status }) => {
+  const { plan, desk, client } = await openPaymentRuns();
+  const { store } = desk;
+  const run = await plan([invoice(1)]);
+  await run.vote('lea');
+  const { draftId } = (await run.openStep())!;
+  const draft = await holdStep(store, draftId);
+  await desk.tell(draftId, 'cancel');
+  await run.openTurn('EXECUTE');
+
+  const action = toRecoverableOutcome({ ...draft, status: 'executing', claimedAt: new Date().toISOString() }, false);
+  const deps = { workflows: client.workflow, store, limits: desk.deps.limits };
+  await recordActionStart({ action, summary: 'Pay', version: 2 }, undefined, deps);
+  if (outcome !== undefined) await desk.reconcile(draftId, { by: 'olga', outcome });
+
+  const [applied] = (await readAppliedPlans(run.runId, store, Infinity))!;
+  expect((await desk.outcome(draftId)).status).toBe(effect);
+  expect(applied).toMatchObject({ stop: { cause: 'lost' }, steps: [{ status, action: { draftId, status: effect } }] });
+});
+
 describe('a step that a restore has held, and that is then rejected,', () => {
   async function rejectHeldStep(gap?: 'open' | 'closed') {
     const { plan, desk, proceed } = await openPaymentRuns();
@@ -24,10 +57,7 @@ describe('a step that a restore has held, and that is then rejected,', () => {
     const run = await plan([invoice(20_000)]);
     await run.vote('lea');
     const step = (await run.apply())!;
-    await store.requests.updateRequest({ id: step.draftId, call: 'restore', nowMs: Date.now() }, (stored) => ({
-      state: { ...stored!.state, draft: holdDraft(stored!.state.draft!, BACKUP_AT) },
-      createCallerAnswer: () => null,
-    }));
+    await holdStep(store, step.draftId);
     await desk.tell(step.draftId, 'reject', { by: 'fay', digest: step.digest, reason: 'Too much' });
     await proceed(step);
     if (gap !== undefined) await openGap(store);
