@@ -59,7 +59,7 @@ export interface ShownStatus extends Activity {
   };
   /** The agents with a key, and where their rules come from. */
   readonly agents: readonly { readonly agent: string; readonly rules: string; readonly problems?: readonly string[] }[];
-  /** The kinds in `rules.kinds`, and where their rules come from. */
+  /** The kinds that the rules judge, and where their rules come from. */
   readonly actions?: {
     readonly kinds: readonly string[];
     readonly rules: string;

@@ -7,7 +7,7 @@ type ShownSource = Omit<RuleSource, 'since' | 'revision'> & { readonly isGone: b
 export const SETTING_SOURCE = { owner: ALL_AGENTS, kind: 'setting' } as const;
 /** A server's file for agents that have none. */
 export const FALLBACK_SOURCE = { owner: ALL_AGENTS, kind: 'file' } as const;
-/** The workers' file for the kinds in `rules.kinds`. */
+/** The workers' file for actions. */
 export const ACTIONS_SOURCE = { owner: ACTIONS_OWNER, kind: 'file' } as const;
 
 export function findSource<Source extends Key>(sources: readonly Source[], { owner, kind }: Key): Source | undefined {
