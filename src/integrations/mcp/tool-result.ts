@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { tryParseJson, type Json, type JsonObject } from '../../contract/json.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
 import { isRecord } from '../../values/own-value.ts';
 import { isNestedTooDeeply, MAX_JSON_DEPTH } from '../../values/recordable-json.ts';
 import { parseExactly } from './json.ts';
@@ -28,7 +28,7 @@ export function explainUnparsable(answer: Packet): string | undefined {
 }
 
 export function explainTooDeep(answer: Packet): string | undefined {
-  return hasDeepData(answer.rpc) || isNestedTooDeeply(tryParseJson(readContent(answer))) ? TOO_DEEP : undefined;
+  return hasDeepData(answer.rpc) || isDeepJson(readContent(answer)) ? TOO_DEEP : undefined;
 }
 
 export function describeUnreadable(why: string): string {
@@ -37,6 +37,14 @@ export function describeUnreadable(why: string): string {
 
 function hasDeepData({ error, result }: Rpc): boolean {
   return isNestedTooDeeply([error?.data, result?.['structuredContent']]);
+}
+
+function isDeepJson(text: string): boolean {
+  try {
+    return isNestedTooDeeply(JSON.parse(text));
+  } catch {
+    return false;
+  }
 }
 
 function isPart(part: unknown): boolean {
