@@ -6,7 +6,7 @@ import { validateRunRequest } from '../../policy/run/admission.ts';
 import { createRunRecord, type RunRecord } from '../../policy/run/record.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import { OutputChecksumMismatch } from '../../store/run/outputs.ts';
-import { checkContinuation, inheritEarlierRun, type Continuation } from '../run/continuation.ts';
+import { inheritEarlierRun, recoverContinuation, type Continuation } from '../run/continuation.ts';
 import type { CompletedWorkflow, RecoveryDeps } from './recovery-deps.ts';
 import { readWorkflowStart, type WorkflowBeginning } from './workflow-history.ts';
 
@@ -52,8 +52,8 @@ async function readOpening(
   // The run checked its proof when it opened, and the proof is no part of its input.
   const { requesterProof: _proof, ...given } = (first.input ?? {}) as { readonly requesterProof?: unknown };
   const input = { ...given, requester };
-  // Only the earlier run has a continuation's pipeline. It ended first, and is therefore recovered first.
-  const continuation = await checkContinuation(input, store);
+  // A continuation needs its earlier run, which ended first, and is therefore recovered first.
+  const continuation = await recoverContinuation(input, first.continuedInput, store);
   const admitted = validateRunRequest(continuation?.request ?? input, runId);
   if (!admitted.ok) return undefined;
 

@@ -15,7 +15,7 @@ export interface RecordedBy {
 }
 
 /** The start of a workflow, read from its history. */
-export interface WorkflowBeginning extends RecordedBy {
+export interface WorkflowBeginning extends RecordedBy, Pick<RunProgress, 'continuedInput'> {
   /** For a run that was started by name, the request with the pipeline that the name stood for. */
   readonly input: unknown;
   readonly isNamed?: true;
@@ -51,13 +51,13 @@ export async function readStartRecordedBy(
 async function decodeStart(
   workflows: WorkflowClient,
   { input, startedMs, execution }: OpeningPayloads,
-  { ledger, expandedInput }: Opening,
+  { ledger, expandedInput, continuedInput }: Opening,
 ): Promise<WorkflowBeginning> {
   return {
     startedMs,
     execution,
     input: expandedInput ?? omitNullFields(await readPayload(workflows, input)),
-    ...omitUndefined({ ledger }),
+    ...omitUndefined({ ledger, continuedInput }),
     ...(expandedInput !== undefined && { isNamed: true }),
   };
 }
@@ -72,7 +72,7 @@ export async function readRecordedBy(
   return omitUndefined({ ledger });
 }
 
-type Opening = RecordedBy & Pick<RunProgress, 'expandedInput'>;
+type Opening = RecordedBy & Pick<RunProgress, 'expandedInput' | 'continuedInput'>;
 
 async function decodeOpening(workflows: WorkflowClient, result: Payload | undefined): Promise<Opening> {
   return (await readPayload(workflows, result)) ?? {};

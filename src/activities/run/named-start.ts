@@ -28,8 +28,7 @@ export async function requireStartable(given: NamedStart, runId: string, deps: D
   }
   const found = (await listStartable(data.requester, deps)).find(({ name }) => name === data.pipeline);
   const isOperator = mayStart(await readStarter(data.requester, deps), { starters: [] }, deps);
-  if (found === undefined && isOperator)
-    throw createInvalidRunError(`The configuration lists no pipeline named ${data.pipeline}. Check its "pipelines".`);
+  if (found === undefined && isOperator) throw createUnlistedError(data.pipeline);
   if (found === undefined) {
     const advice = 'Check the name, or ask an operator to add you to its starters.';
     throw createFailure('NotAllowed', `${data.requester} can't start a pipeline named ${data.pipeline}. ${advice}`);
@@ -57,14 +56,31 @@ export async function admitNamedStart(given: NamedStart, runId: string, deps: De
   const { name, file, pipeline, maxOpenRuns } = await requireStartable(given, runId, deps);
   const wrongId = validateNamedRunId(runId, name, await listNamedPipelines(deps));
   if (wrongId !== undefined) throw createInvalidRunError(wrongId);
-  if (pipeline === undefined) {
-    const advice = "Ask an operator, who can find the cause in the worker's log.";
-    throw createFailure('Unavailable', `The pipeline ${name} is disabled. ${advice}`);
-  }
+  if (pipeline === undefined) throw createDisabledError(name);
   // A concurrent start may have opened this very run, which mustn't count against itself.
   if ((await deps.store.runs.countOpen(name, runId)) >= maxOpenRuns) throw createFullError(name, maxOpenRuns);
   const { inputs = {}, requester } = given;
   return { request: { pipeline, inputs, requester, baseDirectory: path.dirname(file) }, maxOpenRuns };
+}
+
+/** Returns the request of a run that was started by name, with the pipeline that the name stands for today. */
+export async function updateNamedRequest(request: RunInput, store: Pick<Store, 'accessSettings'>): Promise<RunInput> {
+  const { name } = request.pipeline;
+  const found = (await listNamedPipelines({ store })).find((each) => each.name === name);
+  if (found === undefined) throw createUnlistedError(name);
+  const { pipeline, file } = found;
+  if (pipeline === undefined) throw createDisabledError(name);
+  const declared = Object.entries(request.inputs).filter(([input]) => Object.hasOwn(pipeline.inputs, input));
+  return { ...request, pipeline, inputs: Object.fromEntries(declared), baseDirectory: path.dirname(file) };
+}
+
+function createUnlistedError(name: string): Error {
+  return createInvalidRunError(`The configuration lists no pipeline named ${name}. Check its "pipelines".`);
+}
+
+function createDisabledError(name: string): Error {
+  const advice = "Ask an operator, who can find the cause in the worker's log.";
+  return createFailure('Unavailable', `The pipeline ${name} is disabled. ${advice}`);
 }
 
 export function createFullError(name: string, maxOpenRuns: number): Error {
@@ -72,7 +88,11 @@ export function createFullError(name: string, maxOpenRuns: number): Error {
   return createFailure('Unavailable', message);
 }
 
-async function listNamedPipelines({ store }: Deps): Promise<readonly NamedPipeline[]> {
+async function listNamedPipelines({
+  store,
+}: {
+  readonly store: Pick<Store, 'accessSettings'>;
+}): Promise<readonly NamedPipeline[]> {
   return (await store.accessSettings.getLimits())?.pipelines ?? [];
 }
 

@@ -4,6 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { runIdOf } from '../../contract/ids.ts';
 import { isNamedStart } from '../../contract/run/named-pipeline.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { isRecord } from '../../values/own-value.ts';
 import type {
   JudgedRunMessages,
   PassInput,
@@ -37,8 +38,12 @@ export function createRunActivities(deps: RunDeps): RunActivities {
       const runId = runIdOf(call.workflowId);
       const progress = await openRun(given, { runId, execution }, call, deps);
       // If a restore loses the run, only its history can say what the name stood for.
-      const expandedInput = isNamedStart(given) ? (await deps.store.runs.get(runId))?.request : undefined;
-      return { ...progress, ...omitUndefined({ warning: await findRunWarning(runId, deps), expandedInput }) };
+      const mayBeNamed = isNamedStart(given) || (isRecord(given) && 'of' in given);
+      const run = mayBeNamed ? await deps.store.runs.get(runId) : undefined;
+      const expandedInput = isNamedStart(given) ? run?.request : undefined;
+      const continuedInput = run?.continuesNamed && run.request;
+      const warning = await findRunWarning(runId, deps);
+      return { ...progress, ...omitUndefined({ warning, expandedInput, continuedInput }) };
     },
 
     async judgeRun(input) {

@@ -2,6 +2,7 @@ import type { Mandate, RunReport, RunState } from '../../client.ts';
 import { awaitOpening, explainQueuedRun } from '../../client/run/await-opening.ts';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import type { RunContinuation, RunInput } from '../../contract/run/run.ts';
+import { describePipelineChanges } from '../../policy/run/continuation.ts';
 import { toEscapedJson, escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import type { Decider } from '../approval/decider.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
@@ -65,6 +66,7 @@ export async function startRunWithoutFollowing(config: Config, order: NewRun): P
     const started = await startRun(session.mandate, order);
     if ((await awaitOpening(session.mandate, started.runId)) === 'queued')
       printToStderr(escapeControls(explainQueuedRun(started.runId)));
+    else if ('of' in order.request) await printPipelineChanges(session.mandate, started.runId);
     if (order.headline !== undefined) printToStderr(order.headline);
     printAnswer(
       order.json,
@@ -74,6 +76,12 @@ export async function startRunWithoutFollowing(config: Config, order: NewRun): P
   } finally {
     await session.close();
   }
+}
+
+async function printPipelineChanges(mandate: Mandate, runId: string): Promise<void> {
+  // The run has started, so its ID has to be printed even if it can't be read.
+  const run = await mandate.show(runId).catch(() => undefined);
+  if (run?.pipelineChanges !== undefined) printToStderr(escapeControls(describePipelineChanges(run.pipelineChanges)));
 }
 
 /** Returns the error for commands that need a permanent server. */

@@ -62,6 +62,7 @@ export function listActionWarnings(
     }
     // A retry doesn't make this harmless, because both may have run.
     if (status !== 'refused' && status !== 'dropped' && !isFinalStatus(status)) return UNFINISHED;
+    if (action.isLost === true && !corrected.has(action)) return UNFINISHED;
     if (action.isUnticked === true && ['refused', 'dropped', 'rejected'].includes(status)) return undefined;
     const byStatus = action.isDenied === true && flaw === undefined ? DENIED : ENDINGS[flaw ?? status];
     const usual = status === 'dropped' && action.allowedBy ? ALLOWED_DROPPED : byStatus;
@@ -77,9 +78,11 @@ export function listActionWarnings(
     return corrected.has(action) ? undefined : ending;
   };
 
-  return own.flatMap((action) => {
+  return own.flatMap((action): RunWarning | [] => {
     const ending = findEnding(action);
-    return ending === undefined ? [] : createWarning(stage, action, ending);
+    if (ending === undefined) return [];
+    const warning = createWarning(stage, action, ending);
+    return ending === UNFINISHED && corrected.has(action) ? { ...warning, isMadeUpFor: true } : warning;
   });
 }
 

@@ -1,3 +1,4 @@
+import { z } from 'zod';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { RunContinuation } from '../../contract/run/run.ts';
 import type { RunRecord } from './record.ts';
@@ -9,6 +10,18 @@ const Continues = RunContinuation.pick({ from: true, of: true });
 export function findContinuation(entries: readonly LedgerEntry[]): Pick<RunContinuation, 'from' | 'of'> | undefined {
   const started = entries.find(({ type }) => type === 'run.started');
   return Continues.safeParse(started?.body['continues']).data;
+}
+
+const Changes = z.array(z.string());
+
+/** Returns the fields of a named pipeline that had changed when these entries' run continued an earlier one. */
+export function findPipelineChanges(entries: readonly LedgerEntry[]): string[] | undefined {
+  const started = entries.find(({ type }) => type === 'run.started');
+  return Changes.safeParse(started?.body['pipelineChanges']).data;
+}
+
+export function describePipelineChanges(changes: readonly string[]): string {
+  return `The pipeline has changed since the earlier run: ${changes.join(', ')}.`;
 }
 
 /** Returns the names of the stages that a run has copied, if it starts at the stage `from`. */

@@ -30,6 +30,8 @@ export interface ProposedAction extends Attempt {
   readonly isAlreadyDone?: boolean;
   /** Set if the rules ended it. Its status is then the same as after a rejection. */
   readonly isDenied?: true;
+  /** Set for a step that may have run before a backup was restored. Its status only tells what happened since. */
+  readonly isLost?: true;
   /** The identical action that ran or may have run before its stage was restarted. */
   readonly repeats?: string | undefined;
 }
@@ -49,6 +51,7 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
     entries.map((entry) => [`${entry.type} ${asText(entry.body['draftId'] ?? entry.body['requestId'])}`, entry]),
   );
   const steps = listPlannedSteps(entries);
+  const lostStops = entries.filter(({ body }) => body['event'] === 'plan_stopped' && body['cause'] === 'lost');
 
   const findFlaw = (actionId: string, action: Action | undefined): ProposedAction['flaw'] => {
     const decisions = votes.get(actionId);
@@ -69,6 +72,7 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
     const stage = asText(body['stage']) ?? '';
     const isStep = created?.['step'] !== undefined;
     const step = steps.findLast((each) => isStep && each.stage === stage && each.positions.proposed < position);
+    const isLost = step !== undefined && lostStops.some((stop) => stop.body['planId'] === step.planId);
     return {
       run,
       stage,
@@ -86,6 +90,7 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
       ...(action && describeParts(action)),
       ...(effects.get(actionId)?.errorCause?.code === 'already_done' && { isAlreadyDone: true }),
       ...(effects.get(actionId)?.errorCause?.code === 'denied' && { isDenied: true }),
+      ...(isLost && status !== 'completed' && { isLost }),
     };
   };
 

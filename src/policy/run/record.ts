@@ -30,6 +30,8 @@ export interface RunRecord {
   readonly isNamed?: true;
   /** Set if it continues such a run, whose starter's inputs it keeps. */
   readonly continuesNamed?: true;
+  /** Whether a missed action fails its stage. A run keeps the behaviour that it started with. */
+  readonly failsOnMissedActions?: true;
   /** The values of the pipeline's variables, evaluated at the start of the run. */
   readonly variables: JsonObject;
   readonly label?: RunLabel;
@@ -110,7 +112,7 @@ export function createRunRecord(
 ): RunRecord {
   // The number of entries of a list is known only when its stage starts.
   const stages = listAllStages(request.pipeline, 0).map(createStageRecord);
-  const its = { ...name, request: { ...request, inputs }, variables };
+  const its = { ...name, request: { ...request, inputs }, variables, failsOnMissedActions: true as const };
   return { ...its, isRequesterProven: false, version: 0, status: 'running', startedAt, stages, refused: 0 };
 }
 
@@ -148,7 +150,7 @@ type ContinuationResult =
 
 /** Creates a run that continues an earlier one. The stages before `from` are copied with their results. */
 export function createRunContinuedFromStage(from: string, earlier: RunRecord, fresh: RunRecord): ContinuationResult {
-  const own = earlier.stages.filter(({ path }) => isTopLevelStage(path));
+  const own = fresh.stages.filter(({ path }) => isTopLevelStage(path));
   const first = own.find(({ name }) => name === from);
   if (first === undefined) {
     const names = own.map(({ name }) => name);

@@ -23,7 +23,7 @@ import {
 } from './record.ts';
 import { restartStageCommand } from './stage-end.ts';
 import { quoteIdForShell } from '../../values/plain-text.ts';
-import { applyRunActions, type RunActions } from './stage-actions.ts';
+import { applyRunActions, failOnMissedActions, type RunActions } from './stage-actions.ts';
 import { findRunEndCause, hasOnlyIdleAgents, NOTHING_EXECUTED } from './status-text.ts';
 
 type OrderResult = Pick<RunOrderAnswer, 'outcome' | 'message'>;
@@ -45,15 +45,17 @@ export class RunLifecycle {
   }
 
   /** `continues` names the earlier run whose first stages were copied. */
-  recordStart(continues?: { readonly from: string; readonly of: string }): void {
+  recordStart(continues?: { readonly from: string; readonly of: string; readonly changes?: string[] }): void {
     this.run = { ...this.run, ...omitUndefined({ label: createRunLabel(this.run) }) };
     const { request, workflowId, stages } = this.run;
     const { pipeline, requester, inputs } = request;
     const planned = stages.map(toPlannedStage);
     const started = { pipeline: pipeline.name, requester, inputs, workflowId, stages: planned };
+    const changes = continues?.changes?.length ? { pipelineChanges: continues.changes } : {};
     this.addFact('run.started', {
       ...started,
       ...(continues && { continues: { from: continues.from, of: continues.of } }),
+      ...changes,
     });
     for (const item of pipeline.items) this.addFact('item.opened', { item });
   }
@@ -76,7 +78,7 @@ export class RunLifecycle {
   }
 
   /** Records the end of a stage that ran in its own workflow. Ignores repeated reports. */
-  applyStageEnd(path: string, end: StageEnd): void {
+  applyStageEnd(path: string, end: StageEnd, actions?: RunActions): void {
     const stage = this.run.stages.find((each) => each.path === path);
     if (stage?.status !== 'running') return;
     const around = findFailedSurroundingStage(this.run, path);
@@ -86,7 +88,8 @@ export class RunLifecycle {
         error: `Stopped because stage ${around.name} failed.`,
       });
     }
-    this.endStageSkippingAfterFailure(stage, end);
+    const judged = actions === undefined ? end : failOnMissedActions(end, stage, this.run, actions);
+    this.endStageSkippingAfterFailure(stage, judged);
     if (end.status === 'failed' && end.run === 'cancelled') {
       this.beginStoppingRun({ as: 'cancelled', by: null, reason: `${stage.name}: ${end.error}` });
     }

@@ -1,4 +1,5 @@
 import type { RunState, RunView, StageResult } from '../../contract/run/run.ts';
+import { describePipelineChanges } from '../../policy/run/continuation.ts';
 import { isTopLevelStage } from '../../policy/run/stage-paths.ts';
 import type { RunStanding } from '../../policy/run/standing.ts';
 import { listInnermostFailedStages } from '../../policy/run/status-text.ts';
@@ -94,7 +95,7 @@ function RerunFromIncompleteStageForm({
   log: logButton,
 }: FailureProps & { readonly log: Html | undefined }): Html {
   const own = run.stages.filter(({ path }) => isTopLevelStage(path));
-  const index = own.findIndex(({ status }) => status !== 'completed');
+  const index = own.findIndex(({ name }) => name === run.restartStage);
   const first = own[index];
   if (first === undefined) return logButton ?? <></>;
   const earlier = own.slice(0, index).map(({ name }) => name);
@@ -110,7 +111,7 @@ function RerunFromIncompleteStageForm({
       <p class="small">
         {isTask
           ? 'This starts the same task from the beginning.'
-          : `This starts a new run at the “${first.name}” stage, with the same pipeline and inputs.`}
+          : `This starts a new run at the “${first.name}” stage, with the same inputs.`}
         {earlier.length > 0 && ` The new run reuses the results of the earlier stages (${earlier.join(', ')}).`}
         {run.effects.some(({ status }) => status === 'completed') &&
           ' Agents may repeat actions that already ran, so check for duplicates before you approve.'}
@@ -119,12 +120,19 @@ function RerunFromIncompleteStageForm({
   );
 }
 
+interface EarlierRunProps {
+  readonly earlierRunId: string;
+  readonly firstStage: string;
+  readonly changes: readonly string[] | undefined;
+}
+
 /** Shows which run this one continues. */
-export function EarlierRunLink({ earlierRunId, firstStage }: { earlierRunId: string; firstStage: string }): Html {
+export function EarlierRunLink({ earlierRunId, firstStage, changes }: EarlierRunProps): Html {
   return (
     <p class="small">
       This run continues <a href={runPath(earlierRunId)}>an earlier run</a>, starting at the “
       {escapeMisleadingCharacters(firstStage)}” stage.
+      {changes !== undefined && escapeMisleadingCharacters(` ${describePipelineChanges(changes)}`)}
     </p>
   );
 }

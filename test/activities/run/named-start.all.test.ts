@@ -1,4 +1,4 @@
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { RequestDeps } from '../../../src/activities/approval/request-deps.ts';
 import { requireOwnRun } from '../../../src/activities/run/judge-run.ts';
 import { openRun, requireCanStart } from '../../../src/activities/run/open-run.ts';
@@ -8,6 +8,7 @@ import type { NamedPipeline } from '../../../src/contract/run/named-pipeline.ts'
 import { ExpandedPipeline } from '../../../src/contract/run/short-pipeline.ts';
 import { newId } from '../../../src/lib/new-id.ts';
 import { createChannels } from '../../../src/notifications/channels.ts';
+import { findPipelineChanges } from '../../../src/policy/run/continuation.ts';
 import { prepareStageInput } from '../../../src/policy/run/step.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
@@ -157,6 +158,68 @@ describeOnEachDatabase('a start by name', (fresh) => {
 
     expect(await store.runs.get('again')).toMatchObject({ continuesNamed: true });
     expect(await store.runs.get('again')).not.toHaveProperty('isNamed');
+  });
+
+  describe('is continued', () => {
+    const check = (name: string, condition = 'variables.limit > 0.0') => ({ kind: 'gate', name, condition });
+    const [first, second, last] = [check('first'), check('second', 'true'), check('last', 'false')];
+    const job = (changes: object = {}): NamedPipeline => {
+      const written = { ...ERASURE, variables: { limit: 1, unused: 1 }, stages: [first, second, last], ...changes };
+      return { ...ENTRY, pipeline: ExpandedPipeline.parse(written) };
+    };
+    const again = (from = 'last', of = 'erasure-1', runId = 'again') => open('olga', { of, from }, runId);
+    const readChanges = async (run = 'again') => findPipelineChanges(await store.ledger.listEntries({ run }));
+
+    beforeEach(async () => {
+      await list(job());
+      await open('sam');
+    });
+
+    it('without a word of changes if there are none', async () => {
+      await again();
+
+      expect(await readChanges()).toBeUndefined();
+    });
+
+    it('with the current pipeline, also after another continuation', async () => {
+      await again();
+      const { customer } = ERASURE.inputs;
+      const stages = [first, second, check('last', 'true')];
+      await list(job({ inputs: { customer }, variables: { limit: 1, unused: 2 }, stages }));
+
+      expect((await again('last', 'again', 'third')).report).toMatchObject({ status: 'completed' });
+      expect(await readChanges('third')).toEqual(['inputs.note', 'variables.unused', 'stages.last.condition']);
+    });
+
+    it.each([
+      ['has changed', { stages: [check('first', 'true'), second, last] }, 'first'],
+      ['uses a changed variable', { variables: { limit: 2 } }, 'first'],
+      ['is new', { stages: [first, second, check('new'), last] }, 'new'],
+      ['is gone', { stages: [first, last] }, 'second'],
+    ])('only if no earlier stage %s', async (_, changes, stage) => {
+      await list(job(changes));
+
+      await expect(again()).rejects.toMatchObject({
+        type: 'InvalidInput',
+        message: expect.stringContaining(`"${stage}"`),
+      });
+      await expect(again('first')).resolves.toBeDefined();
+    });
+
+    it('from a stage that is new', async () => {
+      await list(job({ stages: [first, second, check('new'), last] }));
+
+      expect((await again('new')).report?.stages.map(({ name }) => name)).toEqual(['first', 'second', 'new', 'last']);
+    });
+
+    it.each([
+      [[ENTRY], 'Unavailable'],
+      [[], 'InvalidInput'],
+    ])('only while the pipeline is listed and valid (%#)', async (pipelines, type) => {
+      await list(...pipelines);
+
+      await expect(again()).rejects.toMatchObject({ type });
+    });
   });
 
   it("doesn't ask for a new ID during a global stop", async () => {

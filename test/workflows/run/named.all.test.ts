@@ -87,7 +87,7 @@ describeOnPostgresql('a named pipeline with proofs', (fresh) => {
     expect((await mandate.recorded(runId)).filter((type) => type === 'run.started')).toHaveLength(1);
   });
 
-  it("keeps a run's copy for its approvers and for --of, where the starter still can't approve", async () => {
+  it("keeps a run's copy for its approvers, and uses the current one for --of, where the starter can't approve", async () => {
     const waiting = await start();
     await waitForRequest(waiting);
 
@@ -97,9 +97,10 @@ describeOnPostgresql('a named pipeline with proofs', (fresh) => {
     expect(await decide('bob', waiting)).toMatchObject({ outcome: 'NotAnApprover' });
     expect(await decide('sam', waiting)).toMatchObject({ outcome: 'SelfApproval' });
     expect(await finish('ana', waiting)).toBe('completed');
-    const repeated = await as('olga').start({ of: waiting, from: 'if', requester: 'olga' });
+    await restartWith({ ...ERASURE, stages: [aGate({ approvers: [{ id: 'bob' }, { id: 'sam' }] })] });
+    const repeated = await as('olga').start({ of: waiting, from: 'ask', requester: 'olga' });
     expect(await decide('sam', repeated.runId)).toMatchObject({ outcome: 'SelfApproval' });
-    expect(await finish('ana', repeated.runId)).toBe('completed');
+    expect(await finish('bob', repeated.runId)).toBe('completed');
   });
 
   it('logs why an invalid file is disabled, and lets open runs finish', async () => {
@@ -181,6 +182,9 @@ describeOnSqlite('a restore after the file has gone', () => {
     const lost = await start(ENDS_AT_ONCE);
     await as('sam').result(lost);
     const before = await mandate.store.runs.get(lost);
+    await restartWith({ ...ERASURE, description: 'The next version.' });
+    const { runId: continued } = await as('olga').start({ of: lost, from: 'if', requester: 'olga' });
+    await as('olga').result(continued);
     const earlier = mandate;
     await earlier.rest();
     onTestFinished(() => earlier.stop());
@@ -195,6 +199,11 @@ describeOnSqlite('a restore after the file has gone', () => {
       await guardAgainstLoss(deps);
       return (await acceptLostWorkflows(deps)).find(({ id }) => id === `run/${lost}`);
     });
+    const rebuilt = await until('the lost continuation', async () => {
+      await guardAgainstLoss(deps);
+      await acceptLostWorkflows(deps);
+      return store.runs.get(continued);
+    });
     await closeGap(store);
     while ((await store.globalStops.getGlobalStop()) !== undefined) {
       const order = { orderId: randomUUID(), by: 'olga', reason: 'accepted', time: new Date().toISOString() };
@@ -204,6 +213,10 @@ describeOnSqlite('a restore after the file has gone', () => {
 
     expect(accepted.error).toBeUndefined();
     expect(await store.runs.get(lost)).toMatchObject({ status: 'completed', isNamed: true, request: before?.request });
+    expect(rebuilt).toMatchObject({
+      continuesNamed: true,
+      request: { pipeline: { description: 'The next version.' } },
+    });
     expect(await finish('ana', open)).toBe('completed');
   });
 });

@@ -3,7 +3,9 @@ import type { EarlierAction } from '../../../contract/agent/protocol.ts';
 import { agentWorkflowId, lostAgentId } from '../../../contract/ids.ts';
 import type { LedgerEntry } from '../../../contract/ledger.ts';
 import { findContinuation } from '../../../policy/run/continuation.ts';
-import { isInsideStage, isTopLevelStage } from '../../../policy/run/stage-paths.ts';
+import { findRestartStage } from '../../../policy/run/missed-actions.ts';
+import type { RunRecord } from '../../../policy/run/record.ts';
+import { endsBeforeStart } from '../../../policy/run/stage-paths.ts';
 import type { Store } from '../../../store/open.ts';
 import { PAGE, readPages } from '../../../store/operations/pages.ts';
 
@@ -44,20 +46,26 @@ export async function linkRecoveredActions(
 }
 
 async function listRestartedRuns(
-  { runId, path }: AgentRunInput,
+  { runId, stage }: AgentRunInput,
   store: Pick<Store, 'ledger' | 'runs'>,
 ): Promise<string[]> {
   let first: string | undefined;
   for (let run = await findContinuedRun(runId, store); run !== undefined; run = await findContinuedRun(run, store)) {
-    const stages = (await store.runs.get(run))?.stages ?? [];
-    const topLevel = stages.filter((each) => isTopLevelStage(each.path));
-    const own = topLevel.find((each) => each.path === path || isInsideStage(path, each.path));
-    // Only `--from` repeats a completed stage, and whoever uses it asks for the stage's effects again.
-    if (own?.status === 'completed') break;
+    const earlier = await store.runs.get(run);
+    // Only `--from` repeats such a stage, and whoever uses it asks for the stage's effects again.
+    if (earlier !== undefined && couldSkip(stage.name, earlier)) break;
     first = run;
   }
   const runs = first === undefined ? [] : await listWithRestarts(first, store);
   return runs.filter((run) => run !== runId);
+}
+
+/** Compares names, because a named pipeline's stages may have moved since that run. */
+function couldSkip(name: string, { request, stages }: RunRecord): boolean {
+  const restart = findRestartStage(request.pipeline, stages);
+  if (restart === undefined) return true;
+  const own = stages.find((each) => each.name === name);
+  return own !== undefined && endsBeforeStart(own.path, restart.path);
 }
 
 /** Someone who repeats `mandate run --of A` restarts A again, although the first restart may have had effects too. */
