@@ -24,6 +24,7 @@ import { findRejection } from '../approval/earlier-rejections.ts';
 import { mergeRestrictedClasses } from '../../policy/dispatch/non-delegable.ts';
 import type { ReadyAction } from '../../kinds/action-parser.ts';
 import { parseActionWithItsKind } from '../../kinds/table.ts';
+import { checkNamedKind } from '../run/removed-kind.ts';
 import { findRequiredAttestations } from './attestation-check.ts';
 import { readClaimFacts } from './claim-facts.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
@@ -37,7 +38,7 @@ export interface DraftToJudge extends SignedDraft {
   /** The standing approval that covers the draft, if people were not asked. */
   readonly mandate?: string | undefined;
   /** The run and stage whose agent proposed the draft. A standalone action has none. */
-  readonly proposer: Pick<AgentRecord['spec'], 'runId' | 'stage'> | undefined;
+  readonly proposer: Pick<AgentRecord['spec'], 'runId' | 'stage' | 'namedPipeline'> | undefined;
 }
 
 export interface ExecutableDraft {
@@ -103,6 +104,10 @@ async function runClaimChecks(
   if (!lifted.ok) return lifted;
   const obstacle = findObstacle(await readFacts(action, input, deps), Date.now());
   if (obstacle?.why === 'expired' || obstacle?.why === 'out_of_scope') return refuseObstacle(obstacle, draft, deps);
+  const { removal, unknown } = await checkNamedKind(draft.kind, input.proposer, deps);
+  if (removal !== undefined)
+    return { ok: false, refusal: { result: 'verify_failed', error: removal, errorCause: { code: 'out_of_scope' } } };
+  if (unknown !== undefined) return createRefusal('postponed', unknown);
   const impossible = await check(action);
   if (impossible !== undefined) return createRefusal('verify_failed', impossible);
   const rejected = await findRejection(draft.run, draft.digest, deps.store);

@@ -5,11 +5,12 @@ import type { Store } from '../../store/open.ts';
 import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { ArtifactStore } from '../../store/artifact-store.ts';
 import type { ExecutorSettings } from '../../kinds/kind.ts';
+import type { NamedPipelineDeps } from '../run/removed-kind.ts';
 import type { DraftKeys } from './draft-keys.ts';
 import type { FounderKeys } from './founder-keys.ts';
 
 /** The dependencies of the role `executor`, the only one with the draft keys and the credentials of providers. */
-export interface ExecutorDeps extends ApprovalRulesDeps {
+export interface ExecutorDeps extends ApprovalRulesDeps, NamedPipelineDeps {
   readonly store: Store;
   readonly actionRules?: ActionRules;
   readonly artifacts: ArtifactStore;

@@ -39,6 +39,8 @@ export const AgentRunInput = z.strictObject({
   requester: PrincipalId,
   /** Set if the run, or one that it continues, was started by name. Its starter may be no operator. */
   isNamed: z.literal(true).optional(),
+  /** With `isNamed`: the pipeline's name, under which the configuration has its current version. */
+  namedPipeline: Name.optional(),
   /** Set if the run was started with a start key, which can't answer questions. */
   isRequesterKey: z.literal(true).optional(),
   inputs: z.record(Name, JsonValue),

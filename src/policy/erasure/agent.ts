@@ -64,6 +64,7 @@ const SPEC: Erasure<AgentRunInput> = {
   stage: emptyAgentStage,
   requester: 'keep',
   isNamed: 'keep',
+  namedPipeline: 'keep',
   isRequesterKey: 'keep',
   inputs: () => ({}),
   artifacts: 'keep',
