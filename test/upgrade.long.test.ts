@@ -199,7 +199,7 @@ it('a second plan that waits under 0.8.0 runs its ticked steps once, and the rep
   await run.decide('approve', { edits: { skip: [2] } });
   (await run.next()).finish();
 
-  expect(await run.result()).toMatchObject({ status: 'completed' });
+  expect(await run.result()).toMatchObject({ status: 'failed', warnings: [{ code: 'action_failed' }] });
   expect(await run.effects()).toEqual([
     "Revoke Jonas's access to Slack",
     "Revoke Jonas's access to Jira",

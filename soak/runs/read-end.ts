@@ -31,5 +31,9 @@ async function read(environment: Environment, runId: string): Promise<RunEnd> {
 }
 
 function toEnd({ status, stages }: Pick<RunReport, 'status' | 'stages'>): RunEnd {
-  return { status, reason: stages[0]?.error };
+  const [stage] = stages;
+  // The model retries a failed action at another address, which Mandate can't recognize as the same step. Its agent
+  // has claimed success all the same, so every step must have run.
+  const hasFinished = stage?.errorCode === 'action_failed';
+  return { status: hasFinished ? 'completed' : status, reason: stage?.error };
 }

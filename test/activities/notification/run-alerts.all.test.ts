@@ -44,8 +44,8 @@ it("names a job's steps by their titles, and links to them", async () => {
   await world.client.reconcile(draftId, { by: 'gus', outcome: 'happened' });
   (await run.next()).finish('A private answer.');
 
-  const { subject, text = '' } = await waitForMail('Action failed');
-  expect(subject).toBe('[Mandate] Action failed: Offboard Jonas, who leaves on Friday.');
+  const { subject, text = '' } = await waitForMail('Failed: Offboard');
+  expect(subject).toBe('[Mandate] Failed: Offboard Jonas, who leaves on Friday.');
   expect(text.split('\n\n')[1]?.split('\n')).toEqual([
     'Not done:',
     "- Step 3 of plan 1: Revoke Jonas's access to Broken: Failed (The system is read-only)",

@@ -29,6 +29,9 @@ function start(...stages: Parameters<typeof aRunRequest>[0]): Promise<Run> {
   return world.start({ request: aRunRequest(stages) });
 }
 
+/** Lets the run go on, whatever has become of the actions. */
+const CHECK = { kind: 'gate' as const, name: 'check', condition: 'size(stages.work.actions) >= 0' };
+
 async function work(run: Run, ...calls: ReturnType<typeof tool>[]): Promise<void> {
   let prompt = await run.next();
   for (const call of calls) prompt = await prompt.step(repeat(call));
@@ -59,7 +62,7 @@ describe.concurrent("a run's warnings", () => {
     ['a withheld target that was corrected', [scale('web-417'), scale('shop')], []],
     ['a withheld action, then an unrelated one', [scale('web-417'), scale('shop', 3)], ['action_withheld']],
   ])('after %s', async (_, calls, codes) => {
-    const run = await world.start();
+    const run = await start(stage('work'), CHECK);
     await work(run, ...calls);
 
     expect(await readCodes(run)).toEqual(codes);
@@ -67,7 +70,7 @@ describe.concurrent("a run's warnings", () => {
   });
 
   it('name a failed action wherever the run is shown', async () => {
-    const run = await world.start();
+    const run = await start(stage('work'), CHECK);
     await work(run, scale('shop', TOO_MANY));
     const report = await world.client.result(run.id);
     const actionId = report.effects[0]?.draftId;
@@ -89,7 +92,7 @@ describe.concurrent("a run's warnings", () => {
   });
 
   it('include an action that expired', async () => {
-    const run = await world.start({ approval: { ...ANA, timeoutSeconds: 1 } });
+    const run = await start(stage('work', { ...ANA, timeoutSeconds: 1 }), CHECK);
     await work(run, scale('shop'));
 
     expect(await readCodes(run)).toEqual(['action_not_run']);
@@ -129,7 +132,7 @@ describe.concurrent("a run's warnings", () => {
   });
 
   it('carry over to a continued run, until a later stage does the action', async () => {
-    const first = await start(stage('work'), stage('again'));
+    const first = await start(stage('work'), CHECK, stage('again'));
     await work(first, scale('shop', TOO_MANY));
     await work(first, scale('blog'));
     await first.result();
@@ -146,7 +149,7 @@ describe.concurrent("a run's warnings", () => {
   });
 
   it('cover a stage that ended in 0.6.0', async () => {
-    const run = await start(stage('work'), aGate());
+    const run = await start(stage('work'), CHECK, aGate());
     await work(run, scale('shop', TOO_MANY));
     await run.request();
     await world.mandate.store.runs.upsert({ id: run.id, seen: Infinity, call: 'old', nowMs: Date.now() }, (stored) => {

@@ -162,8 +162,8 @@ describe.concurrent('a finished run', () => {
     await run.decide('approve');
 
     const [shown, ...printed] = await finishAndShow(run);
-    expect(shown).toContain('Action failed');
-    for (const view of printed) expect(view).toContain('completed with a failed action');
+    expect(shown).toContain('Failed in the “work” stage');
+    for (const view of printed) expect(view).toMatch(/failed.*Not done.*Broken/s);
     expect((await readHtml(`/runs/${run.id}`)).match(/class="danger">[^<]*/g)).toEqual([
       expect.stringContaining('read-only'),
     ]);
