@@ -1,14 +1,16 @@
 import { existsSync } from 'node:fs';
-import { ACTIONS_OWNER, type ConfiguredKinds } from '../contract/rules.ts';
+import { ACTIONS_OWNER, ALL_AGENTS, type ConfiguredKinds, type RuleSource } from '../contract/rules.ts';
 import { findMissedKinds, listJudgedKinds } from '../judge/kind-rules.ts';
 import type { LoadedRules } from '../judge/loaded-rules.ts';
-import { chooseSource } from '../policy/rule-source.ts';
+import { ACTIONS_SOURCE, findAppliedSource, findSource } from '../policy/rule-source.ts';
 import type { Store } from '../store/open.ts';
 import { isEmptyRulesFile, loadRulesFile, loadRulesText, RULES_FILE } from './file.ts';
 
 interface OwnFile {
   readonly file: string;
   readonly needsFile: boolean;
+  /** The project's file, if MANDATE_RULES names another. */
+  readonly replacedFile: string | undefined;
 }
 
 /**
@@ -20,31 +22,44 @@ export function createKindLister(
   kinds: ConfiguredKinds,
   own?: OwnFile,
 ): () => Promise<readonly string[]> {
-  let last: { readonly version: string; readonly judged: readonly string[] } | undefined;
+  const known = new Map<string, readonly string[]>();
 
   function listIn(loaded: LoadedRules): readonly string[] {
     const { version } = loaded;
-    if (last !== undefined && last.version === version) return last.judged;
+    const before = version === undefined ? undefined : known.get(version);
+    if (before !== undefined) return before;
     // These only reach the rules to be refused.
     const missed = findMissedKinds(loaded.rules, kinds).map(({ kind }) => kind);
-    const judged = [...new Set([...listJudgedKinds(loaded, kinds), ...missed])];
-    if (version !== undefined) last = { version, judged };
+    const judged = [...listJudgedKinds(loaded, kinds), ...missed];
+    if (version !== undefined) known.set(version, judged);
     return judged;
+  }
+
+  async function listInStored(source: RuleSource | undefined): Promise<readonly string[]> {
+    const version = source?.version ?? undefined;
+    if (version === undefined) return [];
+    return known.get(version) ?? listIn(loadRulesText(RULES_FILE, await rules.getText(version)));
+  }
+
+  async function listInFile(file: string | undefined, stored?: RuleSource): Promise<readonly string[]> {
+    const loaded = file !== undefined && existsSync(file) ? loadRulesFile(file) : undefined;
+    // The kinds of a file that is missing or has been emptied stay under the rules, which then reject them.
+    return loaded === undefined || isEmptyRulesFile(loaded) ? listInStored(stored) : listIn(loaded);
   }
 
   return async () => {
     if (kinds.unlisted.length === 0) return [];
-    const source = chooseSource(await rules.listSources(ACTIONS_OWNER), ACTIONS_OWNER);
-    const file = source?.kind === 'applied' ? undefined : (own?.file ?? source?.file ?? undefined);
-    if (file !== undefined && existsSync(file)) {
-      const loaded = loadRulesFile(file);
-      if (!isEmptyRulesFile(loaded)) return listIn(loaded);
-    } else if (file !== undefined && own?.needsFile) return kinds.implied ?? [];
+    if (own?.needsFile && kinds.implied !== undefined && !existsSync(own.file)) return kinds.implied;
 
-    // The kinds of a file that is missing or has been emptied stay under the rules, which then reject them.
-    const version = source?.version ?? undefined;
-    if (version === undefined) return [];
-    return last?.version === version ? last.judged : listIn(loadRulesText(RULES_FILE, await rules.getText(version)));
+    const sources = await rules.listSources(ACTIONS_OWNER);
+    const stored = findSource(sources, ACTIONS_SOURCE);
+    // Rules for tools that replace the project's file mustn't free the kinds which it restricts.
+    const lists = [
+      await listInStored(findAppliedSource(sources, ALL_AGENTS)),
+      await listInFile(own?.file ?? stored?.file ?? undefined, stored),
+      await listInFile(own?.replacedFile),
+    ];
+    return [...new Set(lists.flat())];
   };
 }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { applyRules } from '../../../src/activities/order/apply-rules.ts';
 import { ACTIONS_OWNER } from '../../../src/contract/rules.ts';
-import { createActionRules, followActionRules } from '../../../src/rules/action-rules.ts';
+import { createActionRules, followActionRules, isJudged } from '../../../src/rules/action-rules.ts';
 import { recordRules } from '../../../src/worker/record-rules.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { openPayables, PAYABLES_RULES } from '../../support/payables.ts';
@@ -32,6 +32,44 @@ async function openSources() {
       applyRules({ order: 'apply', by: 'olga', ...fields } as Parameters<typeof applyRules>[0], desk.store),
   };
 }
+
+describe('without rules.kinds, a kind that the rules have named', () => {
+  const CONFIGURED = { ruled: [], unlisted: KINDS, implied: KINDS };
+  const FOR_TOOLS = 'ask: [{ tool: refund }]';
+
+  async function openDefault() {
+    const sources = await openSources();
+    const { store } = sources.desk;
+    async function start(file: string, setting?: string) {
+      const worker = createActionRules(store, { kinds: [], file }, setting, CONFIGURED);
+      await worker.announce();
+      sources.desk.configure({ actionRules: worker });
+    }
+    const readError = async () => (await sources.pay({ amount: 9 }, { approval: 'none' })).error;
+    return { ...sources, start, readError, executor: followActionRules(store, [], CONFIGURED) };
+  }
+
+  it('stays refused by a worker that starts in a folder without the file', async () => {
+    const { desk, write, start, readError, executor } = await openDefault();
+    const file = write('first');
+    await start(file);
+    rmSync(file);
+    await start(join(desk.folder, 'elsewhere.yaml'));
+
+    expect(await readError()).toContain('missing');
+    expect(await isJudged(executor, 'pay_invoice', false)).toBe(true);
+  });
+
+  it.each(['applied', 'setting'])('stays under the rules if %s rules for tools replace the file', async (how) => {
+    const { desk, write, start, apply, readError } = await openDefault();
+    const setting = join(desk.folder, 'tools.yaml');
+    writeFileSync(setting, FOR_TOOLS);
+    await start(write('project'), how === 'setting' ? setting : undefined);
+    if (how === 'applied') await apply({ text: FOR_TOOLS });
+
+    expect(await readError()).toContain('the rules name no approvers');
+  });
+});
 
 describe('which rules govern actions', () => {
   it('prefers applied rules to MANDATE_RULES, and that to rules.file', async () => {
