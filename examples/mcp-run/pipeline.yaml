@@ -3,7 +3,6 @@ title: File the new invoices
 workflow: agent
 objective: Move each invoice in the folder inbox to a folder beside it, which has its supplier's name in lower case.
 reads: [files]
-recheck: true # repeats the reads after an approval, and asks the agent if they have changed
 actions: [files/move_file, files/create_directory]
 approvers: ['{{run.requester}}'] # you; on a team's server, name a colleague
 approval: { rule: { requesterMayDecide: true } }

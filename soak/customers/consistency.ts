@@ -18,7 +18,9 @@ export function checkCustomers({ runs, calls }: CustomerFacts): Fault[] {
     const earlier = calls.slice(0, index);
     const own = earlier.filter((each) => each.by === by);
     if (!by.startsWith(`${customer} `)) add('session', `acted on the customer ${customer}`);
-    if (own.some((each) => each.session !== session)) add('session', 'ran in another session than the calls before it');
+    // A recheck repeats the reads in a new session. One that lacks the reads before it has the wrong customer.
+    if (tool !== 'show' && own.some((each) => each.session !== session))
+      add('session', 'ran in another session than the calls before it');
     if (earlier.some((each) => each.session === session && each.by !== by)) add('session', 'ran in a shared session');
     if (tool !== 'show' && own.some((each) => each.tool === tool)) add('double', 'ran twice');
   }

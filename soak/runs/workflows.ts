@@ -1,6 +1,6 @@
 // The user's agent. It never judges an outcome and never fails, so only Mandate can keep a run from succeeding.
 import { uuid4 } from '@temporalio/workflow';
-import { actionTools, propose, read, type Action, type Turn } from 'mandate/turn';
+import { actionTools, keepPlan, propose, read, type Action, type Turn } from 'mandate/turn';
 import { oncall as runToolLoop } from '../../test/workflows/workflow-agent/fixtures/workflows.ts';
 
 export function oncall(turn: Turn): Promise<unknown> {
@@ -19,7 +19,11 @@ export async function clerk(turn: Turn): Promise<string> {
 }
 
 /** Reads the customer in its objective, and plans "open, close" until a plan has closed them. */
-export async function closer({ objective, earlier }: Turn): Promise<string> {
+export async function closer({ objective, earlier, rechecksPlan }: Turn): Promise<string> {
+  if (rechecksPlan) {
+    await keepPlan('The account is still to be closed.');
+    return 'Kept.';
+  }
   const [server, name = ''] = objective.split(' ');
   if (earlier.some(({ action, status }) => action.kind === `${server}/close` && status === 'completed')) return 'Done.';
   // With digits, the word would look like an invented ID.

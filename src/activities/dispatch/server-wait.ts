@@ -6,16 +6,21 @@ import type { ExecutionFailure } from '../../kinds/define-kind.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import { awaitResume, awaitServer, endServerWait } from '../../policy/dispatch/draft-delays.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
+import { deferForRecheck, isGuardedStep, isRecheckDue } from '../../policy/plan/first-step.ts';
 import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change.ts';
 import { sleepUntil, type ActivityLink } from './activity-link.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import { refuseStopped } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
+import { hasAged, wakeForRecheck } from './recheck-at-claim.ts';
 import { ACTION_CANCELLED, describeRetryStop, findInterruption, findLateStart, NotJudged } from './retry-obstacle.ts';
 
 // As for a missing worker.
 const ALERT_AFTER_MS = 180_000;
 const CHECK_EVERY_MS = 5_000;
+const RECHECK_LOOK_MS = 1_000;
+const MAX_RECHECK_GAP_MS = 15 * 60_000;
+const PLAN_STOPPED = "its plan didn't pass the recheck";
 
 interface Wait {
   readonly claimed: ClaimedDraft;
@@ -42,7 +47,7 @@ export async function waitForServer<Attempt extends object>(
   const { draft, action } = wait.claimed;
   const reason = sanitizeError(failed);
   let shownReason = reason;
-  let untilMs = Date.now() + Math.max(delayMs, holdSeconds * 1_000);
+  let untilMs = Date.now() + Math.max(delayMs, holdSeconds * 1_000, getRecheckGapMs(wait));
   // Other actions have to wait too, even if this process dies.
   if (holdSeconds > 0) {
     const until = new Date(Date.now() + holdSeconds * 1_000).toISOString();
@@ -51,7 +56,7 @@ export async function waitForServer<Attempt extends object>(
       .catch(() => undefined);
   }
   for (let wasRefused = false; ;) {
-    const end = await sleepWhileHeld(untilMs, shownReason, wait);
+    const end = (await sleepWhileHeld(untilMs, shownReason, wait)) ?? (await awaitFreshReads(wait));
     if (end !== undefined) return end;
     await change(wait, endServerWait);
     const next = await prepare().catch((error: unknown) => {
@@ -61,7 +66,41 @@ export async function waitForServer<Attempt extends object>(
     // A pause or a failed query may only have lasted a moment, so a refusal has to come twice in a row.
     if (typeof next === 'object' || (next !== undefined && wasRefused)) return next;
     wasRefused = next !== undefined;
-    untilMs = Date.now() + CHECK_EVERY_MS;
+    untilMs = Date.now() + Math.max(CHECK_EVERY_MS, getRecheckGapMs(wait));
+  }
+}
+
+/** Each offer of a plan's first step costs a recheck, and perhaps a turn, so they get rarer as the wait goes on. */
+function getRecheckGapMs({ claimed: { claimedMs, isFirstStep } }: Wait): number {
+  return isFirstStep ? Math.round(Math.min((Date.now() - claimedMs) / 4, MAX_RECHECK_GAP_MS)) : 0;
+}
+
+/** Holds a plan's first step until a new recheck has passed. Returns early, with the reason, if the action has to end. */
+async function awaitFreshReads(wait: Wait): Promise<string | undefined> {
+  const { claimed, deps, link } = wait;
+  if (!claimed.isFirstStep) return undefined;
+  const { id, kind } = claimed.draft;
+  let outdated: string | undefined;
+
+  const look = async (): Promise<'passed' | 'due' | 'stopped'> => {
+    const agent = await deps.store.agents.findProposingAgent(id);
+    const recheck = agent?.planProgress?.recheck;
+    if (agent === undefined || recheck === undefined || !isGuardedStep(agent, id)) return 'stopped';
+    outdated ??= recheck.id;
+    if (!isRecheckDue(agent, outdated) && !(await hasAged(agent, kind, deps.store))) return 'passed';
+    if (recheck.status !== 'passed') return 'due';
+    outdated = recheck.id;
+    await change(wait, (changing) => deferForRecheck(changing, recheck.id, Date.now() + RECHECK_LOOK_MS));
+    await wakeForRecheck({ agent, outdated });
+    return 'due';
+  };
+  for (;;) {
+    const found = await look().catch(() => 'due');
+    if (found !== 'due') return found === 'stopped' ? PLAN_STOPPED : undefined;
+    await sleepUntil(Date.now() + RECHECK_LOOK_MS, link);
+    const end = findInterruption(link) ?? findLateStart(claimed, Date.now(), 0);
+    if (end !== undefined) return end;
+    if (await link.isCancelRequested().catch(() => false)) return ACTION_CANCELLED;
   }
 }
 

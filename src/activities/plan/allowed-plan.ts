@@ -53,7 +53,7 @@ export async function judgeList(
     (await findRunCause(agent, deps)) ?? findEarlierCause(agent) ?? (await findEarlierRequest(agent, store));
   if (cause !== undefined) return { ...list, steps, needsPerson: toPlanNeed(cause) };
   if (steps.some(({ step }) => step.needsPerson !== undefined)) return { ...list, steps };
-  return { ...list, allowed: hasRecheck(agent) ? await dateReads(id, agent, first.step.action.kind, store) : {} };
+  return { ...list, allowed: hasRecheck(agent) ? await dateReads(id, agent, list, first.step.action.kind, store) : {} };
 }
 
 async function findRunCause({ spec }: AgentRecord, deps: RequestDeps): Promise<PlanNeed['code'] | undefined> {
@@ -73,11 +73,16 @@ async function findEarlierRequest({ spec }: AgentRecord, { ledger }: Store): Pro
 async function dateReads(
   id: string,
   agent: AgentRecord,
+  { readSet }: StepList,
   kind: string,
   store: Store,
 ): Promise<NonNullable<StepList['allowed']>> {
-  const times = (await store.keptReads.listInTurn(toReadingTurn(id, agent))).map(({ timeMs }) => timeMs);
+  const own = (await store.keptReads.listUpToTurn(toReadingTurn(id, agent))).map(({ timeMs }) => timeMs);
+  const { reads = [] } = (readSet && (await store.keptReads.findSet(readSet))) ?? {};
+  const inherited = reads.map(({ timeMs }) => timeMs).filter((timeMs) => !own.includes(timeMs));
   const pause = await findLastPause(agent, kind, store);
-  if (times.some((timeMs) => timeMs <= pause.changedAtMs)) return {};
-  return { freshReads: { sinceMs: times.length === 0 ? Date.now() : Math.max(...times), lastPause: pause.mark } };
+  if ([...own, ...inherited].some((timeMs) => timeMs <= pause.changedAtMs)) return {};
+  // A new read makes those of an earlier plan no fresher.
+  const sinceMs = Math.min(own.length === 0 ? Date.now() : Math.max(...own), ...inherited);
+  return { freshReads: { sinceMs, lastPause: pause.mark } };
 }

@@ -52,20 +52,41 @@ export async function awaitRecheck(
   store: Store,
 ): Promise<BeforeStep> {
   if (!hasRecheck(agent) || agent.planProgress?.lastDone !== 0) return 'nothing';
-  const before = await findNext(id, agent, current, store);
-  if (typeof before === 'string') return before;
-  // An attempt that has timed out may still be running.
-  return (changing) => (isAtSamePoint(changing.agent, agent, current) ? before(changing) : undefined);
-}
-
-async function findNext(id: string, agent: AgentRecord, current: CurrentStep, store: Store): Promise<BeforeStep> {
-  const { recheck } = agent.planProgress ?? {};
-  const nowMs = Date.now();
   // After a restore, the step may have run. It can't have started without its recheck.
   if (await hasActionStarted(current.actionId, store)) {
-    if (recheck?.status === 'passed') return 'nothing';
-    return (changing) => setRecheck(changing, { id: newId(), status: 'passed', sinceMs: nowMs });
+    if (agent.planProgress.recheck?.status === 'passed') return 'nothing';
+    const passed = { id: newId(), status: 'passed', sinceMs: Date.now() } as const;
+    return ifAtSamePoint(agent, current, (changing) => setRecheck(changing, passed));
   }
+  return continueRecheck(id, agent, current, store);
+}
+
+/** `outdated` is the recheck that a proposed step has found too old. Fails, and is retried, while the plan has to wait. */
+export async function continueRecheck(
+  id: string,
+  agent: AgentRecord,
+  current: CurrentStep,
+  store: Store,
+  outdated?: string,
+): Promise<BeforeStep> {
+  const before = await findNext(id, agent, current, store, outdated);
+  return typeof before === 'string' ? before : ifAtSamePoint(agent, current, before);
+}
+
+/** An attempt that has timed out may still be running. */
+export function ifAtSamePoint(agent: AgentRecord, current: CurrentStep, change: Change): Change {
+  return (changing) => (isAtSamePoint(changing.agent, agent, current) ? change(changing) : undefined);
+}
+
+async function findNext(
+  id: string,
+  agent: AgentRecord,
+  current: CurrentStep,
+  store: Store,
+  outdated: string | undefined,
+): Promise<BeforeStep> {
+  const { recheck } = agent.planProgress ?? {};
+  const nowMs = Date.now();
   if (await hasLostTurn(id, agent)) return (changing) => failWorkflowTurn(changing, AHEAD_OF_DATABASE);
 
   // People pause because something is changing.
@@ -77,7 +98,7 @@ async function findNext(id: string, agent: AgentRecord, current: CurrentStep, st
   if (recheck?.status === 'reading') return awaitReads(id, agent, current, recheck, store);
   // A whole pause may fit into the agent's turn.
   const { mark: lastPause } = await findLastPause(agent, current.step.action.kind, store);
-  const isCurrent = recheck?.status !== 'outdated' && recheck?.lastPause === lastPause;
+  const isCurrent = recheck?.status !== 'outdated' && recheck?.id !== outdated && recheck?.lastPause === lastPause;
   if (recheck === undefined || !isCurrent || isTooOld(recheck, nowMs))
     return (changing) => startReading(changing, { id: newId(), sinceMs: nowMs, lastPause });
   // The next attempt stops the plan.
@@ -89,7 +110,7 @@ async function findNext(id: string, agent: AgentRecord, current: CurrentStep, st
 function isAtSamePoint(now: AgentRecord, before: AgentRecord, current: CurrentStep): boolean {
   return (
     findCurrentStep(now)?.actionId === current.actionId &&
-    !isStepProposed(current, now) &&
+    isStepProposed(current, now) === isStepProposed(current, before) &&
     now.workflowTurn?.number === before.workflowTurn?.number &&
     now.planProgress?.recheck?.id === before.planProgress?.recheck?.id &&
     now.planProgress?.recheck?.status === before.planProgress?.recheck?.status

@@ -25,8 +25,9 @@ export async function keepRead(
   store: Store,
 ): Promise<void> {
   await store.keptReads.addToTurn(toReadingTurn(id, agent), eventKey, read);
-  // A read that outlasts its turn, for example after a cancellation, has missed the deletion of the others.
-  if (!isTurnOpen(await requireAgentRecord(id, store), turnNumber)) await forgetTurnReads(id, agent, store);
+  // A read that outlasts its turn, for example after a cancellation, never reaches the agent.
+  if (!isTurnOpen(await requireAgentRecord(id, store), turnNumber))
+    await store.keptReads.removeFromTurn(toReadingTurn(id, agent), eventKey);
 }
 
 /** Stores the reads on which a turn's list rests, under the ID that its request will get. Safe to repeat. */
@@ -38,7 +39,8 @@ export async function savePlanReads(
   if (!hasReads(agent)) return {};
   const turn = toReadingTurn(id, agent);
   const inherited = await findInheritedReads(agent, store);
-  const reads = fitIntoPlan([...(inherited?.reads ?? []), ...(await store.keptReads.listInTurn(turn))]);
+  const all = [...(inherited?.reads ?? []), ...(await store.keptReads.listUpToTurn(turn))];
+  const reads = fitIntoPlan(all.toSorted((a, b) => a.timeMs - b.timeMs));
   // If this turn's list is dropped, the next one gets the same request ID.
   const readSet = { requestId: agent.requestId, name: `turn/${turn.turn}` };
   const summary = { set: readSet.name, count: reads.length, areRepeated: hasRecheck(agent) };
@@ -47,17 +49,28 @@ export async function savePlanReads(
   return { reads: summary, readSet };
 }
 
-/** Call this after the turn has been closed, or its agent. */
+/** Call this after the turn has been closed. The list that follows a question rests on the reads that led to it. */
+export async function closeTurnReads(id: string, agent: AgentRecord, store: ReadStore): Promise<void> {
+  const { spec, asking } = agent;
+  const awaitsAnswer = spec.rechecksByDefault === true && asking !== undefined && asking.about !== 'plan';
+  if (!awaitsAnswer) await forgetTurnReads(id, agent, store);
+}
+
+/** Call this after the agent has been closed. */
 export async function forgetTurnReads(id: string, agent: AgentRecord, { keptReads }: ReadStore): Promise<void> {
   if (hasReads(agent)) await keptReads.clearTurn(toReadingTurn(id, agent));
 }
 
-/** The agent can copy the steps of a list that hasn't run without reading again, so they still rest on its reads. */
+/**
+ * The agent can copy steps from its last list, or take them from its explanation, without reading again. So they rest
+ * on that list's reads, as the agent last saw them. Only the agent can tell which differences are the list's own work.
+ */
 export async function findInheritedReads(agent: AgentRecord, store: ReadStore): Promise<ReadSet | undefined> {
   const sentBack = findUnapprovedList(agent);
   if (sentBack !== undefined) return findSet(sentBack.readSet, store);
-  const { planProgress } = agent;
-  if (planProgress === undefined || countDoneInPlan(planProgress) > 0) return undefined;
+  const { spec, planProgress } = agent;
+  if (planProgress === undefined) return undefined;
+  if (spec.rechecksByDefault !== true && countDoneInPlan(planProgress) > 0) return undefined;
   const shown = locateShownChanges(agent);
   if (shown !== undefined) return findSet(shown, store);
   const known = await findSet(locateKnownReads(agent), store);

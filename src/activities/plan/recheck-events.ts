@@ -10,6 +10,7 @@ import { isRecord } from '../../values/own-value.ts';
 import type { WorkflowEvent } from '../agent/workflow/read-event.ts';
 import type { IdentifiedSender } from '../agent/workflow/sender.ts';
 import { TOO_LATE } from './record-step.ts';
+import { withdrawOpenStep } from './withdraw-step.ts';
 
 const HARMLESS: readonly unknown[] = ['keep_plan', 'usage', 'heartbeat', 'output', 'confidence', 'error'];
 
@@ -36,14 +37,15 @@ export async function withdrawForEvent(
   { given, event }: { readonly given: unknown; readonly event: WorkflowEvent | undefined },
   { id, turnNumber, eventKey }: IdentifiedSender,
   before: AgentRecord,
-  { agents }: Pick<Store, 'agents'>,
+  store: Pick<Store, 'agents' | 'requests'>,
 ): Promise<Answered | undefined> {
   if (!isRechecking(before) || !(event ? goesAgainstPlan(event) : mayGoAgainstPlan(given))) return undefined;
   const isRefused = event?.type === 'proposal' && !mayReplan(before);
-  const agent = await agents.update(id, (changing) => {
+  const agent = await store.agents.update(id, (changing) => {
     if (isTurnOpen(changing.agent, turnNumber)) withdrawApprovedPlan(changing);
     if (isRefused) claimEvent(changing, turnNumber, eventKey);
   });
+  await withdrawOpenStep(agent, store);
   return isRefused ? { answer: isTurnOpen(agent, turnNumber) ? NO_PLAN_LEFT : TOO_LATE, agent } : undefined;
 }
 

@@ -11,7 +11,7 @@ import { findCurrentStep, stopPlan } from '../../policy/plan/progress.ts';
 import { isReadingDue, passUnchanged, recordDifferences } from '../../policy/plan/recheck.ts';
 import { noteObstacle } from '../../policy/plan/recheck-wait.ts';
 import type { Differences } from '../../policy/plan/state.ts';
-import { describeChanges } from '../../policy/read-diff/describe-changes.ts';
+import { describeChanges, isChangeShown } from '../../policy/read-diff/describe-changes.ts';
 import type { ToolReadDeps } from '../agent/workflow/reads.ts';
 import { runWithHeartbeats } from '../heartbeats.ts';
 import { locateKnownReads } from './plan-reads.ts';
@@ -66,9 +66,12 @@ async function repeatReads(
 
   // Each attempt has its own set, so that the record names the one that its counts describe.
   const set = `recheck/${newId()}`;
-  // If a read was refused, the agent still relies on its earlier answer.
-  const reads = fitIntoPlan(pairs.map(([before, now]) => (now.outcome === 'refused' ? before : now)));
   const changes = await describeChanges(changed, setImmediate);
+  // If a read was refused, or its difference didn't fit, the agent still relies on its earlier answer.
+  const unseen = new Set(changes.flatMap((change, index) => (isChangeShown(change) ? [] : changed[index]?.[1])));
+  const reads = fitIntoPlan(
+    pairs.map(([before, now]) => (now.outcome === 'refused' || unseen.has(now) ? before : now)),
+  );
   await keptReads.saveSet({ requestId: current.planId, name: set }, agent.spec.runId, { reads, changes });
   const found = { set, reads: pairs.length, ...summarize(changed.map(([, now]) => now)) };
   return save((changing) => recordDifferences(changing, found, Date.now()));

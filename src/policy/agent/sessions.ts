@@ -121,9 +121,11 @@ export function findSessionUse(
   executor: string,
 ): 'none' | 'open' | 'remaining actions' {
   if (agent === undefined || isAgentClosed(agent) || selectSessions(agent, owner)?.executor !== executor) return 'none';
+  const isTurnClosed = agent.workflowTurn !== undefined && agent.workflowTurn.clock === undefined;
+  // A turn about changed reads is open while its plan has a step to run.
+  if (!isTurnClosed && owner === nameOwner(agent, undefined)) return 'open';
   const step = findCurrentStep(agent);
   if (owner !== nameOwner(agent, step)) return 'none';
-  const isTurnClosed = agent.workflowTurn !== undefined && agent.workflowTurn.clock === undefined;
   return step === undefined && isTurnClosed ? 'remaining actions' : 'open';
 }
 

@@ -39,7 +39,7 @@ export interface StatusCause {
 /** An approval ends a request, but not an action. */
 export function actionLabel(status: DraftStatus, cause: StatusCause = {}): string {
   const { errorCause, deferred, allowedBy } = cause;
-  if (deferred?.awaits === 'rules') return 'Waiting to be checked';
+  if (deferred?.awaits === 'rules' || deferred?.awaits === 'recheck') return 'Waiting to be checked';
   if (deferred?.awaits === 'key') return 'Waiting for another action';
   if (errorCause?.code === 'denied') return 'Denied';
   if (errorCause?.code === 'key_used' || errorCause?.code === 'key_held') return STATUS_LABELS.verify_failed;

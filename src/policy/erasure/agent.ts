@@ -66,6 +66,7 @@ const SPEC: Erasure<AgentRunInput> = {
   isNamed: 'keep',
   namedPipeline: 'keep',
   isRequesterKey: 'keep',
+  rechecksByDefault: 'keep',
   inputs: () => ({}),
   artifacts: 'keep',
   names: () => ({}),

@@ -24,6 +24,7 @@ const DRAFT: Erasure<DraftState> = {
   mandate: 'keep',
   step: ({ planId, number }) => ({ planId, number, title: REMOVED }),
   planApproval: (approval) => eraseFields(approval, PLAN_APPROVAL),
+  outdatedRecheck: 'keep',
   notCoveredBy: 'keep',
   result: 'keep',
   receipt: 'keep',

@@ -3,7 +3,8 @@ import { toModelCall, toModelName } from '../../contract/agent/model-names.ts';
 import type { AgentRecord } from '../agent/record.ts';
 import { describeApprovedPlans, numberLines, type PlanHistory } from './history-prompt.ts';
 import { explainListing, quoteExplanation } from './prompt.ts';
-import { mayReplan } from './replan.ts';
+import { countDoneSteps, mayReplan } from './replan.ts';
+import type { PlanProgress } from './state.ts';
 import { ALLOWED_BY_RULES } from '../approval/closed-text.ts';
 
 // These texts follow the rules in `model-messages.ts`.
@@ -15,12 +16,14 @@ const DECIDE = [
   "If you only reply, the plan doesn't run either.",
 ].join('\n- ');
 
+const OWN_CHANGES =
+  'Some of these reads are older than the steps that your earlier plans have done, which are listed above with their results. A difference that one of those steps explains is no reason to withdraw the plan.';
+
 /** The actions are quoted in full, because the model may have to write them again. */
 export function askForRecheck(kinds: readonly string[], agent: AgentRecord, history: PlanHistory): string {
   const { stepList, planProgress, plan = {} } = agent;
   const steps = (stepList?.steps ?? []).map(({ step }, index) => {
-    const mark = planProgress?.skip.includes(index + 1) ? "Removed by the approver, so it won't run: " : '';
-    return `${mark}${JSON.stringify(toModelCall(step.action))}`;
+    return `${markStep(planProgress, index + 1)}${JSON.stringify(toModelCall(step.action))}`;
   });
   const since = planProgress?.recheck?.kept === undefined ? 'you made the plan' : 'you last checked and kept it';
   return [
@@ -31,6 +34,7 @@ export function askForRecheck(kinds: readonly string[], agent: AgentRecord, hist
     ].join('\n'),
     ...quoteExplanation(plan, 'this plan'),
     quoteChanges(`Time has passed since ${since}, so your reads were repeated.`, history.changes ?? []),
+    ...(countDoneSteps(agent) > 0 ? [OWN_CHANGES] : []),
     DECIDE,
     mayReplan(agent) ? askForReplacement(kinds, agent) : NO_REPLACEMENT,
   ].join('\n\n');
@@ -42,6 +46,11 @@ export function remindOfRecheck({ planProgress }: AgentRecord, { changes }: Plan
   if (changes === undefined && reason !== undefined)
     return `You checked the latest plan against your repeated reads before it ran. You kept it, and wrote:\n${reason}`;
   return changes && quoteChanges('Your reads were repeated before the withdrawn plan could run.', changes);
+}
+
+function markStep(progress: PlanProgress | undefined, number: number): string {
+  if (progress?.skip.includes(number)) return "Removed by the approver, so it won't run: ";
+  return progress?.passedOver?.includes(number) ? "Already done outside this plan, so it won't run: " : '';
 }
 
 function describeEarlierPlans(history: PlanHistory): string[] {

@@ -9,13 +9,15 @@
 // step 1 be proposed, so whatever fails or gets lost, the plan doesn't run unchecked. A withdrawal stops the plan at
 // once, and nothing starts a stopped plan again.
 //
+// If step 1 has to wait after it was proposed, all of this happens again before it starts (first-step.ts).
+//
 // A plan that the rules allow hasn't waited for anyone, so it begins at `passed`, as of the agent's last read.
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { AgentLifecycle } from '../agent/agent-lifecycle.ts';
 import { isAgentWorking, type AgentRecord } from '../agent/record.ts';
 import { applyStall } from '../agent/stall.ts';
-import { findCurrentStep, stopPlan } from './progress.ts';
+import { findCurrentStep, isStepProposed, stopPlan } from './progress.ts';
 import {
   describeChanged,
   describeKept,
@@ -28,7 +30,8 @@ import type { Differences, Recheck } from './state.ts';
 const VALID_MS = 5 * 60_000;
 
 export function hasRecheck({ spec }: AgentRecord): boolean {
-  return spec.stage.plan?.recheck === true;
+  const { plan, reads = [] } = spec.stage;
+  return plan?.recheck ?? (spec.rechecksByDefault === true && plan?.replan === true && reads.length > 0);
 }
 
 /** Later steps need none, because the plan's own steps change what was read. */
@@ -66,7 +69,9 @@ export function setRecheck(changing: AgentLifecycle, recheck: Recheck): void {
 export function startReading(changing: AgentLifecycle, start: Pick<Recheck, 'id' | 'sinceMs' | 'lastPause'>): void {
   const { stepList, planProgress } = changing.agent;
   const { kept, slowTurns } = planProgress?.recheck ?? {};
-  setRecheck(changing, { ...start, status: 'reading', ...omitUndefined({ kept, slowTurns }) });
+  const current = findCurrentStep(changing.agent);
+  const openStep = current && isStepProposed(current, changing.agent) ? current.actionId : undefined;
+  setRecheck(changing, { ...start, status: 'reading', ...omitUndefined({ kept, slowTurns, openStep }) });
   applyStall(changing, undefined);
   const reads = stepList?.reads?.count ?? 0;
   if (reads === 0) passUnchanged(changing, reads, start.sinceMs);

@@ -52,6 +52,11 @@ export async function describeChanges(pairs: readonly ReadPair[], pause: () => P
   return entries.map(({ tool, input, text }) => ({ tool, ...(input && { input }), text }));
 }
 
+/** Returns false if there was no room for any of a change. */
+export function isChangeShown({ text }: ReadChange): boolean {
+  return text !== NOT_SHOWN;
+}
+
 /** A read's share is only known at the end, and keeping every parsed result until then would take too much memory. */
 async function writeVersions(before: KeptRead, now: KeptRead, pause: () => Promise<void>): Promise<string[]> {
   const write = createComparisonWriter(await compareReads(before, now, pause));

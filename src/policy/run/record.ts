@@ -32,6 +32,8 @@ export interface RunRecord {
   readonly continuesNamed?: true;
   /** Whether a missed action fails its stage. A run keeps the behaviour that it started with. */
   readonly failsOnMissedActions?: true;
+  /** Missing in runs of 0.9.0 and earlier, which keep their way of rechecking plans. */
+  readonly rechecksByDefault?: true;
   /** The values of the pipeline's variables, evaluated at the start of the run. */
   readonly variables: JsonObject;
   readonly label?: RunLabel;
@@ -113,7 +115,16 @@ export function createRunRecord(
   // The number of entries of a list is known only when its stage starts.
   const stages = listAllStages(request.pipeline, 0).map(createStageRecord);
   const its = { ...name, request: { ...request, inputs }, variables, failsOnMissedActions: true as const };
-  return { ...its, isRequesterProven: false, version: 0, status: 'running', startedAt, stages, refused: 0 };
+  return {
+    ...its,
+    rechecksByDefault: true,
+    isRequesterProven: false,
+    version: 0,
+    status: 'running',
+    startedAt,
+    stages,
+    refused: 0,
+  };
 }
 
 export function createStageRecord({ path, stage }: PlacedStage): StageRecord {

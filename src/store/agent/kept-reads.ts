@@ -36,20 +36,30 @@ export function createKeptReads(database: Database) {
       });
     },
 
-    /** Oldest first. */
-    async listInTurn({ run, agentId, turn }: ReadingTurn): Promise<KeptRead[]> {
+    async removeFromTurn({ run, agentId, turn }: ReadingTurn, eventKey: string): Promise<void> {
+      await database.write((tx) =>
+        tx
+          .deleteFrom('turn_reads')
+          .where((eb) => eb.and({ run, agentId, turn, eventKey }))
+          .execute(),
+      );
+    },
+
+    /** Includes the reads of earlier turns that haven't been cleared. Oldest first. */
+    async listUpToTurn({ run, agentId, turn }: ReadingTurn): Promise<KeptRead[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('turn_reads')
           .select('content')
-          .where((eb) => eb.and({ run, agentId, turn }))
+          .where((eb) => eb.and({ run, agentId }))
+          .where('turn', '<=', turn)
           .orderBy('timeMs')
           .execute(),
       );
       return rows.map(({ content }) => JSON.parse(content) as KeptRead);
     },
 
-    /** Deletes the reads of this turn, and any that arrived after the end of an earlier one. */
+    /** Deletes the reads of this turn, and of all earlier ones. */
     async clearTurn({ run, agentId, turn }: ReadingTurn): Promise<void> {
       await database.write((tx) =>
         tx

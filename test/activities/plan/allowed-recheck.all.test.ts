@@ -103,6 +103,21 @@ it('a plan that has waited for a person is rechecked as usual', async () => {
   expect(await introduce(run)).toContain('Mandate repeats it before step 1');
 });
 
+it("a new read doesn't make those of an earlier plan fresh", async () => {
+  const run = await readChangingPage();
+  await run.list(1);
+  await run.nextTurn();
+
+  const turn = await withClockAhead(LATE_MS, async () => {
+    await run.read('bolt');
+    await run.add(invoice(2, { vendor: 'other' }));
+    await run.submit();
+    return run.nextTurn();
+  });
+
+  expect([turn?.rechecksPlan, run.bank.paid]).toEqual([true, [1]]);
+});
+
 describe('after a recheck', () => {
   it('that kept the plan, the next one may be allowed too', async () => {
     const run = await reachRecheckTurn();

@@ -45,7 +45,7 @@ const EXAMPLES = [
   [aLook(['keep'], { delay: 'slow' }), aLook([], { hasChanged: false })],
   [aLook(['clear', 'keep'])],
   [aLook(['keep'], { end: 'fails' })],
-  [aLook([], { end: 'is silent' })],
+  [aLook([], { end: 'is silent' }), aLook([], { end: 'is silent' })],
 ].map((looks): [Job] => [{ looks, crashes: CRASHES }]);
 
 /** Returns a function that runs a job and checks the guarantee, and the cases that the jobs have met. */

@@ -33,10 +33,10 @@ describe('an approved plan', () => {
     expect(await auditDatabase(run.store)).toMatchObject({ ok: true });
   });
 
-  it("doesn't notice other data, or a change after its first step was proposed", async () => {
+  it("doesn't notice other data, or a change after its first step has run", async () => {
     const run = await approveRechecked();
     run.books.pages.set('unread', 'status: disputed');
-    await run.openTurn('EXECUTE');
+    await run.proceed((await run.openStep())!);
     run.books.pages.set('acme', 'status: disputed');
 
     await withClockAhead(10 * MINUTE, run.nextTurn);
@@ -84,7 +84,7 @@ describe('an approved plan', () => {
     expect(bank.paid).toEqual([2]);
   });
 
-  it("doesn't rest on the reads of a plan that has run", async () => {
+  it('rests on the reads of a plan that has run, as well as on its own', async () => {
     const run = await approveRechecked();
     await run.nextTurn();
     await run.read('bolt');
@@ -92,7 +92,48 @@ describe('an approved plan', () => {
     await run.vote('lea');
     await run.nextTurn();
 
-    expect(run.books.calls).toEqual(['acme', 'bolt']);
+    expect(run.books.calls).toEqual(['acme', 'acme', 'bolt']);
+  });
+
+  it('is rechecked again if no executor took its first step for a while', async () => {
+    const run = await approveRechecked();
+    const step = (await run.openStep())!;
+    run.books.pages.set('acme', 'status: disputed');
+
+    await withClockAhead(MINUTE, () => run.proceed(step));
+
+    expect(await run.nextTurn()).toMatchObject({ rechecksPlan: true });
+    expect(run.bank.paid).toEqual([]);
+  });
+
+  it('is rechecked again if its first step has waited for the rules', async () => {
+    const run = await approveRechecked();
+    await run.openTurn('EXECUTE');
+    run.writeRules('allow: 5');
+    const step = (await run.openStep())!;
+    run.writeRules(PAYABLES_RULES);
+    run.books.pages.set('acme', 'status: disputed');
+
+    await withClockAhead(5_000, () => run.proceed(step));
+
+    expect(await run.nextTurn()).toMatchObject({ rechecksPlan: true });
+    expect(run.bank.paid).toEqual([]);
+  });
+
+  it("keeps the agent's answer to a read whose difference didn't fit into the turn", async () => {
+    const { start, books } = await openRechecks();
+    const run = await start();
+    const pages = Array.from({ length: 200 }, (_, index) => `${index} ${'page '.repeat(30)}`);
+    for (const page of pages) await run.read(page);
+    await run.list(1);
+    await run.vote('lea');
+    for (const page of pages) books.pages.set(page, `status: ${'disputed '.repeat(30)}`);
+    await run.nextTurn();
+    await run.list(2);
+
+    const texts = (await run.readEvidence())?.reads.map(({ text }) => text);
+    expect(texts).toContain('status: open');
+    expect(texts).toContainEqual(expect.stringContaining('disputed'));
   });
 
   it("isn't approved for longer because of its recheck", async () => {
@@ -102,6 +143,46 @@ describe('an approved plan', () => {
 
     expect(await run.listEvents('plan_rechecked')).toMatchObject([{ outcome: 'same' }]);
     expect([waiting?.status, run.bank.paid]).toEqual(['pending', []]);
+  });
+});
+
+describe('a run that started on 0.9.0', () => {
+  async function approveOld(plan: object) {
+    const { start, ...runs } = await openRechecks();
+    const run = await start(plan, { isOldRun: true });
+    await run.read('acme');
+    await run.list(1);
+    await run.vote('lea');
+    return { ...runs, ...run };
+  }
+
+  it("isn't rechecked unless its pipeline says so", async () => {
+    const run = await approveOld({});
+    run.books.pages.set('acme', 'status: disputed');
+    await run.nextTurn();
+
+    expect([run.bank.paid, run.books.calls]).toEqual([[1], []]);
+  });
+
+  it('is only rechecked before its first step is proposed, and for its own reads', async () => {
+    const run = await approveOld({ recheck: true });
+    expect(await run.openTurn('EXECUTE')).not.toHaveProperty('mayRecheck');
+    run.books.pages.set('acme', 'status: disputed');
+    await withClockAhead(10 * MINUTE, run.nextTurn);
+    await run.list(2);
+    await run.vote('lea');
+    await run.nextTurn();
+
+    expect([run.bank.paid, run.books.calls]).toEqual([[1, 2], ['acme']]);
+  });
+
+  it.each([null, ' \n'])('fails if its agent returns %j about the differences', async (outcome) => {
+    const run = await approveOld({ recheck: true });
+    run.books.pages.set('acme', 'status: disputed');
+    await run.nextTurn();
+
+    expect((await run.endTurn({ outcome })).error).toMatch(/^EXECUTE failed/);
+    expect(run.bank.paid).toEqual([]);
   });
 });
 

@@ -43,7 +43,7 @@ function createBooks() {
   return { pages, calls, show, session, servers: { joinShared: async () => session } as unknown as ToolServers };
 }
 
-/** Payment runs with `recheck`. An executor repeats the reads as soon as it's asked, unless `executor.isUp` is false. */
+/** Payment runs with reads. An executor repeats the reads as soon as it's asked, unless `executor.isUp` is false. */
 export async function openRechecks(location?: StoreLocation) {
   // Without a key, nothing else would prevent a second payment.
   const runs = await openPaymentRuns({ kind: { key: undefined }, ...(location && { location }) });
@@ -75,9 +75,10 @@ export async function openRechecks(location?: StoreLocation) {
     await executor.repeat(order);
   }) as never);
 
-  async function start(more: object = {}) {
-    const plan = { agent: true, exact: true, replan: true, recheck: true, approval: by('lea'), ...more };
-    const run = await runs.start({ stage: { plan, reads: ['books'] } });
+  async function start(more: object = {}, { isOldRun = false } = {}) {
+    const plan = { agent: true, exact: true, replan: true, approval: by('lea'), ...more };
+    const input = isOldRun ? {} : { rechecksByDefault: true };
+    const run = await runs.start({ stage: { plan, reads: ['books'] }, input });
 
     /** Stores a read of the open turn, as an executor does. */
     async function read(page: string, more: JsonObject = {}) {

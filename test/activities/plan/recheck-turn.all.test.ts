@@ -95,8 +95,6 @@ describe('the turn about changed reads', () => {
   it.each([
     ['fails', [], { error: 'The model is down' }],
     ['fails after keep_plan', [KEEP], { error: 'The model is down' }],
-    ['returns nothing', [], { outcome: null }],
-    ['returns a blank', [], { outcome: ' \n' }],
   ])('fails the stage if it %s', async (_name, events, end) => {
     const run = await reachRecheckTurn();
     for (const event of events) await run.send(event);

@@ -158,11 +158,20 @@ export const WORKFLOW_AGENTS: Record<string, Path> = {
     return [{ workflowId: run.agent.workflowId }, await run.findEvent(1, 0)];
   }),
   'workflow-agent-recheck': withWorker(async ({ mandate }) => {
-    const plan = { agent: true, exact: true, replan: true, recheck: true, approval: ANA } as const;
+    const plan = { agent: true, exact: true, replan: true, approval: ANA } as const;
     const run = await start(mandate, 'keepChanged', { plan, reads: ['bank'] }, 120);
     await run.approve();
     await run.agent.result();
     return [{ workflowId: run.agent.workflowId }, await run.findEvent(2, 0)];
+  }),
+  'workflow-agent-late-recheck': withWorker(async ({ mandate }) => {
+    const plan = { agent: true, exact: true, replan: true, approval: ANA } as const;
+    const actions = [{ kind: 'ledger_done', approval: { approvers: [{ id: 'ben' }] } }];
+    const run = await start(mandate, 'keepChanged', { plan, reads: ['bank'], actions }, 120);
+    await run.approve();
+    await castVote(createMandate(mandate.client), await run.waitForRequest(), { by: 'ben', verdict: 'approve' });
+    await run.agent.result();
+    return [{ workflowId: run.agent.workflowId }];
   }),
   'workflow-agent-started-by-name': withWorker(async ({ mandate }) => {
     const library = createMandate(mandate.client);

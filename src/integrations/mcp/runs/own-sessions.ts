@@ -75,10 +75,13 @@ export class OwnSessions {
   private add(key: string, server: RunServer, owner: SessionOwner): HeldSession | ToolObstacle {
     const isSameAgent = (other: HeldSession): boolean => other.owner.agentId === owner.agentId;
     const own = [...this.held.values()].filter(isSameAgent);
-    for (const other of own) if (other.key === key || other.owner.name !== owner.name) this.retire(other);
+    // A claimed step that waits for its server keeps its session during the recheck, because the next step needs it.
+    const isReplaced = (other: HeldSession): boolean =>
+      other.owner.name !== owner.name && !(other.owner.kind === 'plan' && other.users > 0);
+    for (const other of own) if (other.key === key || isReplaced(other)) this.retire(other);
 
     // If those that hold a session had to wait too, two of them could block each other.
-    const holdsOne = own.some((other) => other.owner.name === owner.name);
+    const holdsOne = own.some((other) => !isReplaced(other));
     if (!holdsOne && this.held.size >= this.limit) {
       const reason = `The executor can't open a session with the MCP server ${server.name}, because it already holds its limit of ${this.limit} (MANDATE_MAX_MCP_SESSIONS).`;
       return { cause: 'busy', reason, isFull: true };

@@ -34,10 +34,11 @@ export class CrmWorld extends World {
   startRun({
     hasPlan = true,
     approval = 'rules',
-  }: { hasPlan?: boolean; approval?: 'rules' | typeof ANA } = {}): Promise<Run> {
+    recheck,
+  }: { hasPlan?: boolean; recheck?: false; approval?: 'rules' | typeof ANA } = {}): Promise<Run> {
     const tools = ['open', 'close', 'select', 'reserve'];
     const actions = this.servers.flatMap((server) => tools.map((name) => ({ kind: `${server}/${name}`, approval })));
-    const plan = { agent: true as const, exact: true, replan: true, approval: ANA };
+    const plan = { agent: true as const, exact: true, replan: true, approval: ANA, recheck };
     return this.start({ stage: { actions, reads: this.servers, ...(hasPlan && { plan }) } });
   }
 

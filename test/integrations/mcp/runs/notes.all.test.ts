@@ -47,7 +47,7 @@ const call = (name: string, input: object, note: string) =>
   tool(`bank__${name}`, { ...input, note_for_approver: note });
 
 function startPlanning(): Promise<Run> {
-  const plan = { agent: true, exact: true, replan: true, recheck: true, approval: ANA } as const;
+  const plan = { agent: true, exact: true, replan: true, approval: ANA } as const;
   const actions = ['pay', 'book', 'execute_sql'].map((name) => ({ kind: `bank/${name}`, approval: 'rules' as const }));
   return world.start({ stage: { plan, reads: ['bank'], actions } });
 }

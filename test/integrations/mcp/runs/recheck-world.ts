@@ -44,7 +44,7 @@ export class RecheckWorld extends World {
   }
 
   startRun(id = 'oncall'): Promise<Run> {
-    const plan = { agent: true, exact: true, replan: true, recheck: true, approval: ANA } as const;
+    const plan = { agent: true, exact: true, replan: true, approval: ANA } as const;
     return this.start({
       agent: { id },
       stage: { plan, reads: Object.keys(SERVERS), actions: [{ kind: 'bank/pay', approval: 'rules' }] },

@@ -91,7 +91,8 @@ describe.concurrent.each(['crm', 'web'])('the server %s, which remembers its cus
     await run.decide('approve');
     await finish(run);
 
-    expect(world.describeCalls(by)).toEqual([`show ${by}`, `show ${by}`, 'close default']);
+    const reads = [`show ${by}`, `show ${by}`];
+    expect(world.describeCalls(by)).toEqual([...reads, ...reads, 'close default']);
     expect(opened.turn.prompt).toContain('No session on crm, web, api carries over');
   });
 

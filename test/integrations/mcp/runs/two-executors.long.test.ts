@@ -47,7 +47,8 @@ async function startChild(options: Partial<Pick<ChildOptions, 'roles' | 'holdAt'
 
 /** They take turns between the local and the remote server. */
 async function addCustomers(count: number, gate?: string): Promise<Customer[]> {
-  const runs = await Promise.all(Array.from({ length: count }, () => world.startRun()));
+  // A recheck would repeat the calls that these tests count.
+  const runs = await Promise.all(Array.from({ length: count }, () => world.startRun({ recheck: false })));
   const added = runs.map((run, index) => new Customer(world, run, SERVERS[index % 2]!, gate));
   customers.push(...added);
   return added;
