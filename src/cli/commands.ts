@@ -33,6 +33,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     'ask-again': async () => (await import('./approval/ask-again.ts')).addAllowAnotherRequestCommand,
     'take-back': async () => (await import('./approval/take-back.ts')).addTakeBackCommand,
     reconcile: async () => (await import('./dispatch/reconcile.ts')).addReconcileCommand,
+    correct: async () => (await import('./dispatch/correct.ts')).addCorrectCommand,
     prove: async () => (await import('./approval/prove.ts')).addProveCommands,
   },
   Control: {

@@ -61,6 +61,7 @@ export const LedgerEntryType = z.enum([
   'effect.unknown',
   'effect.reconciled',
   'effect.late_truth',
+  'effect.corrected',
   'executor.stopped',
   'executor.started',
   'executor.missing',

@@ -76,6 +76,19 @@ export const ORDERS = {
   },
 
   /**
+   * Records that a completed action didn't happen after all. `receipt` is the action's `receiptDigest`. The running plans
+   * of its run stop, and the next action with its key or its values needs approval.
+   */
+  correct: {
+    path: '/requests/{requestId}/correct',
+    what: "record that a completed action didn't happen after all",
+    fields: { requestId: Id, receipt: Id, reason: Title },
+    signed: { order: 'correct' },
+    answer: Answer.meta({ id: 'CorrectionAnswer' }),
+    waits: true,
+  },
+
+  /**
    * Revokes or reinstates an agent in all runs. When this returns, a revoked agent can start nothing more. Its running
    * work ends shortly after, and effects that have started run to their real outcome.
    */

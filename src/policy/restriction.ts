@@ -10,6 +10,7 @@ export type RestrictionSubject =
   | { readonly kind: 'runEnd'; readonly run: string; readonly as: 'revoked' | 'cancelled' }
   | { readonly kind: 'agent' | 'promotion'; readonly agent: string }
   | { readonly kind: 'agentInRun'; readonly agent: string; readonly run: string; readonly stage: string }
+  | { readonly kind: 'correction'; readonly id: string; readonly run: string }
   | { readonly kind: 'rules'; readonly owner: string }
   | { readonly kind: 'standingApproval' | 'token'; readonly id: string }
   | { readonly kind: 'person' | 'keyHolder' | 'email'; readonly id: string }
@@ -55,6 +56,8 @@ export function describeRestriction({ subject, rules }: RecordedRestriction): st
       return `the promotion of agent ${subject.agent} has ended`;
     case 'agentInRun':
       return `agent ${subject.agent} is revoked in run ${subject.run}`;
+    case 'correction':
+      return `action ${subject.id} did not happen`;
     case 'rules': {
       const what = rules === undefined ? 'no rules are' : `rules ${shortenVersion(rules.version)} are`;
       return `${what} applied for ${subject.owner === ALL_AGENTS ? 'all agents' : subject.owner}`;

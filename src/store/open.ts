@@ -7,6 +7,7 @@ import { createAgentLogs } from './agent/logs.ts';
 import { createDuplicateCalls } from './call/duplicate-calls.ts';
 import { createAttestations } from './dispatch/attestations.ts';
 import { createCallAttemptLog } from './dispatch/calls.ts';
+import { createCorrections } from './dispatch/corrections.ts';
 import { createEffectClaimQueries } from './dispatch/claims.ts';
 import { createIdenticalActions } from './dispatch/identical-actions.ts';
 import { createDatabase, type Connection, type Database } from './database/database.ts';
@@ -126,6 +127,7 @@ function createStore(
     searchLedger: createLedgerSearch(database),
     claims: createEffectClaimQueries(database),
     identicalActions: createIdenticalActions(database, ledger),
+    corrections: createCorrections(database, notifications),
     attestations: createAttestations(database),
     standingApprovals: createStandingApprovals(database),
     outputs: createOutputs(database),

@@ -65,7 +65,7 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
         const within: Database = { ...withoutCopies(database), read: (work) => work(tx), write: (work) => work(tx) };
         await saveDetectedLoss(within, tx);
         await stopEverythingAfterRestore(within, notices);
-        for (const restriction of restrictions) await restoreRestriction(within, tx, restriction);
+        for (const restriction of restrictions) await restoreRestriction(within, tx, restriction, notices);
       }),
 
     /**

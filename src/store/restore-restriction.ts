@@ -12,9 +12,11 @@ import { createPrincipals, toEmailDigest } from './approval/principals.ts';
 import { createTokens } from './approval/tokens.ts';
 import type { Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
+import { restoreCorrection } from './dispatch/corrections.ts';
 import { RESTRICTIONS_RUN } from './gaps.ts';
 import { appendFacts } from './ledger.ts';
 import { createAddresses } from './notification/addresses.ts';
+import type { Notifications } from './notification/notifications.ts';
 import { createGlobalStops } from './run/global-stop.ts';
 import { createPauses } from './run/pauses.ts';
 import { createRuns } from './run/runs.ts';
@@ -25,8 +27,9 @@ export async function restoreRestriction(
   database: Database,
   tx: Transaction<Tables>,
   restriction: RecordedRestriction,
+  notices: Notifications,
 ): Promise<void> {
-  if (!(await restrictAgain(database, tx, restriction))) return;
+  if (!(await restrictAgain(database, tx, restriction, notices))) return;
   const { by, reason, time: madeAt } = restriction;
   const body = { restriction: describeRestriction(restriction), by, madeAt, ...omitUndefined({ reason }) };
   const [entryId, time] = [`${RESTRICTIONS_RUN}/${randomUUID()}`, new Date().toISOString()];
@@ -40,6 +43,7 @@ async function restrictAgain(
   database: Database,
   tx: Transaction<Tables>,
   restriction: RecordedRestriction,
+  notices: Notifications,
 ): Promise<boolean> {
   const { subject, reason = NO_REASON, time, rules } = restriction;
   const order = { orderId: `restored/${randomUUID()}`, by: restriction.by ?? 'mandate', reason, time };
@@ -78,6 +82,9 @@ async function restrictAgain(
       await appendFacts(database, tx, [{ entryId: order.orderId, run, agent, type: 'agent.revoked', time, body }]);
       return true;
     }
+    case 'correction':
+      await restoreCorrection(database, notices, subject, restriction);
+      return true;
     case 'rules': {
       const [stored, key] = [createRules(database), { owner: subject.owner, kind: 'applied' } as const];
       if (rules === undefined) return (await stored.remove(key, restriction)) !== undefined;

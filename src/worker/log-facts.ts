@@ -30,6 +30,8 @@ function describeFact({ type, body }: LedgerEntry): string | undefined {
     case 'effect.reconciled':
     case 'effect.late_truth':
       return body['status'] === 'completed' ? 'effect completed' : 'effect failed';
+    case 'effect.corrected':
+      return 'completed effect corrected by an operator';
     case 'effect.unknown':
       return 'outcome of an effect is unknown; list unknown outcomes with: mandate inbox --unknown';
     default:

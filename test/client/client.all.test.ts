@@ -30,6 +30,10 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   request: [['gone'], 'UnknownRequest'],
   decide: [['gone', DECISION], 'UnknownRequest'],
   takeBack: [[{ requestId: 'gone', by: 'ada' }], { outcome: 'Invalid', message: expect.stringContaining('not found') }],
+  correct: [
+    [{ requestId: 'gone', receipt: '0', reason: 'it bounced', by: 'ada' }],
+    { outcome: 'Invalid', message: expect.stringContaining('not found') },
+  ],
   askAgain: [
     ['gone', { by: 'ada' }],
     { outcome: 'Invalid', message: expect.stringContaining('Request "gone" not found') },

@@ -130,6 +130,9 @@ describe('the API for the owner of a token', () => {
     expect(await decide('reject', ask.requestId)).toMatchObject({ outcome: 'AlreadyDecided' });
     expect(await call('requestResult', ask)).toMatchObject({ status: 'approved' });
     expect(await call('takeBack', ask, { proof: 'mp1.x' })).toMatchObject({ outcome: 'Invalid' });
+    expect(await call('correct', ask, { receipt: '0', reason: 'no', proof: 'mp1.x' })).toMatchObject({
+      outcome: 'Invalid',
+    });
     expect(await call('askAgain', ask, { proof: 'mp1.x' })).toMatchObject({ outcome: 'Invalid' });
 
     const { runId } = await call('start', {}, aRunRequest([aGate(), anAgentStage()]));

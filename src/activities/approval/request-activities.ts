@@ -22,6 +22,8 @@ import { confirmHeldDraft } from '../dispatch/held-draft.ts';
 import { showOnRun } from './show-on-run.ts';
 import { omitNullFields } from '../../values/omit-null-fields.ts';
 import { explainExtraArguments } from '../../contract/message-arguments.ts';
+import { adviseOnSettled } from '../../policy/dispatch/settled-advice.ts';
+import { digestReceipt, isCorrectable } from '../../policy/dispatch/correction.ts';
 
 export interface OpenInput {
   readonly kind: 'approval' | 'action';
@@ -115,11 +117,12 @@ async function reconcileAction(
   const name = draftIdentity(existing.state.draft);
   const digest = currentDigest(existing.state.draft);
   const action = currentAction(existing.state.draft);
+  const receiptDigest = isCorrectable(existing.state.draft) ? digestReceipt(existing.state.draft) : undefined;
   const answer = await deps.store.proofs.answerOnce<ReconcileAnswer>(verified.genuine, id, async () => {
     // If this call is repeated after it settled the outcome, it continues and gets its first answer.
     const isHeld = restoredFrom !== undefined && status === 'approved';
     if (status !== 'needs_reconciliation' && !isHeld && existing.lastCall !== call.call) {
-      const message = `Action ${id} has no unknown outcome: its status is ${status}. List unknown outcomes with: mandate inbox --unknown`;
+      const message = `Action ${id} has no unknown outcome: its status is ${status}. ${adviseOnSettled(id, receiptDigest)}`;
       return { outcome: isFinalStatus(status) ? 'AlreadySettled' : 'NotUnknown', status, message };
     }
     if (!verified.ok) {

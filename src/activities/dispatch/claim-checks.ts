@@ -57,6 +57,7 @@ export interface DraftRefusal {
     | 'revoked'
     | 'run_ended'
     | 'replaced'
+    | 'plan_stopped'
     | 'not_covered'
     | 'postponed'
     | 'paused'

@@ -31,6 +31,7 @@ export function applyRefusal(
     case 'revoked':
     case 'run_ended':
     case 'replaced':
+    case 'plan_stopped':
       return draft.endWithoutExecution('cancelled', { error, errorCause });
     case 'rejected':
       return draft.endWithoutExecution('rejected', { error, errorCause });

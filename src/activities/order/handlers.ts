@@ -3,6 +3,7 @@ import type { OrderName } from '../../contract/orders.ts';
 import { signalToContinue } from '../run/continue-run.ts';
 import { applyRules } from './apply-rules.ts';
 import { askAgain } from './ask-again.ts';
+import { correct } from './correct.ts';
 import type { OrderHandler } from './handler.ts';
 import { changePause, orderAll } from './pause.ts';
 import { orderAgent } from './revoke.ts';
@@ -20,6 +21,7 @@ export const HANDLERS: { readonly [Name in OrderName]: OrderHandler<Name> } = {
     },
     forApprovers: true,
   },
+  correct: { apply: correct },
   orderAgent: { apply: orderAgent },
   // Only a worker can wake the runs after a stop.
   orderAll: { apply: orderAll, isDirect: ({ order }) => order === 'stop' },

@@ -33,7 +33,10 @@ export async function tryRecordingWorkflowEnd(
   const beginning = await readWorkflowStart(deps.workflows, workflowId, runId);
   const completed = { ...beginning, workflowId, result, endedMs: closeTime.getTime() };
   if (type === 'governedRun') return tryRecordingRunEnd(completed, deps);
-  return type === 'action' ? tryRecordingActionEnd(completed, deps) : tryRecordingApprovalEnd(completed, deps);
+  if (type !== 'action') return tryRecordingApprovalEnd(completed, deps);
+  const isRecorded = await tryRecordingActionEnd(completed, deps);
+  await deps.store.corrections.correctRecovered(requestIdOf(workflowId));
+  return isRecorded;
 }
 
 async function tryRecordingApprovalEnd(workflow: CompletedWorkflow, { store, limits }: RecoveryDeps): Promise<boolean> {

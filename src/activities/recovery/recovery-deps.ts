@@ -6,7 +6,7 @@ import type { WorkflowBeginning } from './workflow-history.ts';
 
 export interface RecoveryDeps {
   readonly workflows: WorkflowClient;
-  readonly store: Pick<Store, 'requests'> & ContinuationStore;
+  readonly store: Pick<Store, 'corrections' | 'requests'> & ContinuationStore;
   readonly limits: LimitTerms;
 }
 

@@ -79,6 +79,8 @@ function resultRows(action: DispatchOutcome): Rows {
     ],
     ['answer', hasLink || Object.keys(rest).length === 0 ? undefined : valuesText(rest)],
     ['link', hasLink ? escapeControls(url) : undefined],
+    ['receipt', action.receiptDigest],
+    ['wrong receipt', action.correctedReceipt && valuesText(action.correctedReceipt)],
   ];
 }
 

@@ -48,6 +48,9 @@ const ActionErrorCode = z.enum([
   'unattested',
   // After the approval, the agent's trust tier or the scope of its stage excludes the action.
   'out_of_scope',
+  // An operator has found that this completed action didn't happen, or that an earlier one of its plan's run didn't.
+  'corrected',
+  'earlier_corrected',
   // Nothing depends on the text. Other errors of a tool or a kind have this code.
   'other',
 ]);

@@ -15,6 +15,7 @@ export function compareOutcome(check: RowCheck, reported: RequestOutcome, reques
 
 function findRecordedOutcome(request: RecordedRequest): RequestOutcome {
   if (!request.hasAction) return 'none';
+  if (request.last('effect.corrected') !== undefined) return 'failed';
   const latest = request.last('effect.claimed', 'effect.unknown', 'effect.settled', 'effect.reconciled', 'draft.ended');
   switch (latest?.type) {
     case undefined:

@@ -7,6 +7,7 @@ import { asText } from '../../values/own-value.ts';
 import { nameAction } from '../request-row.ts';
 import { compareAnswer, isPartlyLost, type RecordedWithSource } from './compare-answer.ts';
 import { compareContent } from './compare-content.ts';
+import { compareCorrection } from './compare-correction.ts';
 import { compareOutcome } from './compare-outcome.ts';
 import { compareStep } from './compare-step.ts';
 import type { RowComparison, ReportedRequest } from './comparison.ts';
@@ -30,6 +31,7 @@ export function compareRow(check: RowCheck, reported: ReportedRequest, recorded:
   compareApprovers(comparison);
   compareAnswer(check, row, recorded, isErased);
   compareOutcome(check, row.outcome, request);
+  compareCorrection(comparison);
   compareRule(comparison);
   compareContent(comparison);
   compareStep(comparison);

@@ -43,6 +43,7 @@ const DRAFT: Erasure<DraftState> = {
   restoredFrom: 'keep',
   confirmedGapUntil: 'keep',
   isKeyConfirmed: 'keep',
+  correction: (correction) => ({ ...correction, reason: REMOVED }),
   key: 'keep',
   gists: 'keep',
   parsedDigest: 'keep',
@@ -110,6 +111,7 @@ export function emptyDraft(draft: DraftState): DraftState {
     ...eraseFields(draft, DRAFT),
     // The error of a rejection quotes the reason of an approver or a rule.
     ...(draft.status === 'rejected' && REMOVED_ERROR),
+    ...(draft.correction && { error: REMOVED }),
     ...(draft.request.action.kind === TOOL_CALL && emptyOutcome(draft)),
   };
 }

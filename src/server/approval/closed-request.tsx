@@ -16,6 +16,7 @@ import type { Html } from '../frame/icon.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
 import { UnknownDetails } from '../run/unknown-details.tsx';
 import { PlanStopNotice } from '../run/plan-progress.tsx';
+import { CorrectionSection } from './correction.tsx';
 import { TakeBackForm } from './decide-form.tsx';
 import { requestPath } from './request-summary.ts';
 import { Result, StepReceipt } from './result.tsx';
@@ -44,6 +45,7 @@ export function ClosedRequest({ item, state, viewer, progress, unused, continuat
       </p>
       {unknown !== undefined && <UnknownDetails unknown={unknown} viewer={viewer} />}
       <StepReceipt state={state} />
+      <CorrectionSection state={state} viewer={viewer} />
       {progress !== undefined && progress.steps.length > 0 && !isWithdrawn(progress) && (
         <p class={progress.steps.some(({ status }) => status === 'unknown') ? 'danger' : undefined}>
           Steps: {summarizeSteps(progress)}

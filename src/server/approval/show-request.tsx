@@ -155,7 +155,8 @@ export async function showRequest(
 ): Promise<Response> {
   const { store, artifacts } = options;
   const found = await findApprovalRequest(store, id, context.get('viewer').clock);
-  if (found === undefined) return (await showStepPage(context, store, id)) ?? showRequestNotFound(context);
+  if (found === undefined)
+    return (await showStepPage(context, store, id, { notice, status })) ?? showRequestNotFound(context);
   const viewer = context.get('viewer');
   const { state, item } = found;
   const sessionId = readCodingAgentCall(item)?.session;

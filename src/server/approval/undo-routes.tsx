@@ -1,4 +1,4 @@
-import { runOrderWithNotice } from '../frame/message.tsx';
+import { INCOMPLETE, runOrderWithNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import type { Page, ServerOptions } from '../routes.ts';
 import { showRequest } from './show-request.tsx';
@@ -22,8 +22,30 @@ const ASK_AGAIN: Messages = {
   NotAnApprover: 'Someone else has rejected this, and only they can let the agent ask again.',
 };
 
-/** Adds the forms that undo an approval or a rejection. */
+const CORRECT: Messages = {
+  accepted: "Recorded that this didn't happen.",
+  Recorded: 'Saved. The correction applies once Mandate has processed it.',
+  unchanged: 'This was already corrected.',
+};
+
+/** Adds the forms that undo an approval, a rejection or a wrong outcome. */
 export function addUndoRoutes(app: Page, options: ServerOptions): void {
+  app.post('/requests/:id/correct', async (context) => {
+    const requestId = context.req.param('id');
+    const { receipt, reason } = await context.req.parseBody();
+    if (typeof receipt !== 'string' || typeof reason !== 'string')
+      return showRequest(context, options, requestId, INCOMPLETE);
+    const reply = await runOrderWithNotice(async () => {
+      const { outcome, message } = await ordersOf(context.get('session'), options).correct({
+        requestId,
+        receipt,
+        reason,
+      });
+      return { outcome, message: CORRECT[outcome] ?? message };
+    });
+    return showRequest(context, options, requestId, reply);
+  });
+
   for (const [path, order, messages] of [
     ['take-back', 'takeBack', TAKE_BACK],
     ['ask-again', 'askAgain', ASK_AGAIN],

@@ -56,9 +56,9 @@ function Rows({
 }: ActionsProps & { items: readonly MissedItem<DispatchOutcome>[] }): Html {
   const rows = items.map((item) => {
     if ('effect' in item) {
-      const { draftId, kind, requestId, receipt } = item.effect;
+      const { draftId, kind, receipt } = item.effect;
       const title = titles.get(draftId) ?? nameToolInWords(kind);
-      return { title, requestId, receipt, result: toActionResult(getDraftOutcome(item.effect)) };
+      return { title, requestId: draftId, receipt, result: toActionResult(getDraftOutcome(item.effect)) };
     }
     const { plan, step } = item;
     const result = explainStep(step, plan, plans);

@@ -1,0 +1,22 @@
+import type { ActionRequest } from '../../policy/approval/request-state.ts';
+import { prependWarning } from '../../policy/approval/warnings.ts';
+import { warnOfCorrected } from '../../policy/dispatch/corrected-repeat.ts';
+import type { ApprovalPath } from './request-deps.ts';
+
+/** Returns the path that `choose` finds. Repeating a corrected action needs a request that shows the correction. */
+export async function askAboutCorrected(
+  corrected: readonly ActionRequest[],
+  choose: (mustAsk: boolean) => Promise<ApprovalPath>,
+): Promise<ApprovalPath> {
+  const path = await choose(corrected.length > 0);
+  if (corrected.length === 0) return path;
+  if (path.kind === 'refused' && path.errorCause === undefined) {
+    const cause =
+      "It repeats an action that an operator has corrected, so it needs approval, which can't be requested.";
+    return { ...path, reason: `${cause} ${path.reason}` };
+  }
+  if (path.kind !== 'asked') return path;
+  const ids = corrected.map(({ requestId }) => requestId);
+  const warning = { code: 'similar_action', text: warnOfCorrected(corrected), ids } as const;
+  return { ...path, question: prependWarning(path.question, warning) };
+}

@@ -1,0 +1,15 @@
+import { REMOVED } from '../retention.ts';
+import type { RowComparison } from './comparison.ts';
+
+/** Approvers of a repeat read the correction from the action's row, so it has to be the one in the ledger. */
+export function compareCorrection({ check, state, request, isErased }: RowComparison): void {
+  const stored = state.draft?.correction;
+  const entry = request.last('effect.corrected')?.body;
+  const recorded = entry && {
+    by: entry.by,
+    reason: isErased ? REMOVED : entry.reason,
+    time: entry.correctedAt,
+    receipt: entry.receipt,
+  };
+  check.expectSame('correction', stored, recorded);
+}

@@ -1,0 +1,49 @@
+// An operator's correction can be wrong, and it frees the action's key. So the next action with that key or those values
+// needs an approver, who sees both the receipt and the correction.
+
+import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import type { ActionRequest } from '../approval/request-state.ts';
+import { summarizeResult } from '../review/result-line.ts';
+import { currentDigest, type DraftState } from './draft-state.ts';
+import { identifyValues } from './identical.ts';
+
+export interface ActionValues {
+  readonly digest: string;
+  readonly key?: string | undefined;
+  readonly parsedDigest?: string | undefined;
+  readonly adjustments?: Adjustments | undefined;
+}
+
+const MAX_NAMED = 3;
+
+export function toActionValues(draft: DraftState): ActionValues {
+  const { key, parsedDigest, adjustments } = draft;
+  return { digest: currentDigest(draft), key, parsedDigest, adjustments };
+}
+
+export function listCorrectionKeys({ digest, key, parsedDigest }: ActionValues): string[] {
+  return [...new Set([digest, key, parsedDigest])].filter((each) => each !== undefined);
+}
+
+/** Returns the corrected actions that an action would repeat. With another run's inputs, it's another action. */
+export function selectRepeated(own: ActionValues, corrected: readonly ActionRequest[]): ActionRequest[] {
+  const { digests, inputs } = identifyValues(own.digest, own.parsedDigest, own.adjustments);
+  return corrected.filter(({ draft }) => {
+    if (own.key !== undefined && own.key === draft.key) return true;
+    const other = identifyValues(currentDigest(draft), draft.parsedDigest, draft.adjustments);
+    const hasSameInputs = inputs === null || other.inputs === null || inputs === other.inputs;
+    return hasSameInputs && digests.some((digest) => other.digests.includes(digest));
+  });
+}
+
+/** This is for approvers. Agents don't read it, because the corrected action may belong to someone else's run. */
+export function warnOfCorrected(corrected: readonly ActionRequest[]): string {
+  const sentences = corrected.slice(0, MAX_NAMED).flatMap(({ requestId, draft: { correction } }) => {
+    if (correction === undefined) return [];
+    const { line } = summarizeResult(correction.receipt);
+    const receipt = line === '' ? 'an empty receipt' : `the receipt “${line}”`;
+    return `This was already recorded as done, with ${receipt} (action ${requestId}). ${correction.by} then found that it didn't happen: ${ensureEndPunctuation(correction.reason)}`;
+  });
+  return `${sentences.join(' ')} If that finding is wrong and you approve, it happens twice.`;
+}
