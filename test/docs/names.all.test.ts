@@ -17,8 +17,9 @@ const MANUAL = readdirSync(new URL('docs', ROOT), { recursive: true, encoding: '
 
 it('has every command and option that the manual shows', async () => {
   const program = await createProgram(() => true);
-  const code = MANUAL.match(/```.*?```|`[^`]+`/gs)!.join('\n');
-  const lines = Array.from(code.matchAll(/(?:`|^(?:\$ )?)mandate ([a-z][^`\n|#;&"']*)/gm), ([, line = '']) => line);
+  const blocks = MANUAL.match(/^```.*?^```/gms)!.join('\n');
+  const shown = [...MANUAL.matchAll(/`mandate [^`\n]+/g), ...blocks.matchAll(/^(?:\$ )?mandate .+/gm)];
+  const lines = shown.flatMap(([text]) => /mandate ([a-z][^|#;&"']*)/.exec(text)?.[1] ?? []);
 
   expect(lines.length).toBeGreaterThan(300);
   expect(lines.filter((line) => !hasCommand(program, line.split(' -- ')[0]!.split(' ')))).toEqual([]);
