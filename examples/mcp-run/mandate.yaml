@@ -7,5 +7,5 @@ mcp: # after a change here, run: npm run pin
     command: [mcp-server-filesystem, invoices]
     stateless: true # it remembers nothing between calls, so all runs can share one process
     read: [list_directory, read_text_file] # the agent calls these without approval
-    actions: [move_file, create_directory] # these only run as steps of an approved plan
+    actions: [move_file, { tool: create_directory, repeatable: true }] # these only run in an approved plan
     nothingHappened: ['^(Error: )?(ENOENT|Parent directory does not exist)'] # any other error waits for an operator
