@@ -128,6 +128,8 @@ export async function createTask(
           id: `${adapter}-${path.basename(world.root).slice(-6).toLowerCase()}`,
           adapter,
           objective: 'Fix the total of the cart.',
+          // Most tests also run on machines that have no sandbox.
+          sandbox: false,
           ...settings,
         },
         repository: { path: world.folder, branch: BRANCH },

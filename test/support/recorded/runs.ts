@@ -163,7 +163,13 @@ export const RUNS: Record<string, Path> = {
     const works = `echo round >> rounds; ${says({ type: 'result', is_error: false, result: 'Count the rounds' })}`;
     const script = `[ "$0" = --version ] && exit; if [ -e rounds ]; then ${works}; else touch rounds; ${limited}; ${refused}; fi`;
     const stage = anAgentStage([], {
-      agent: { id: 'coder', adapter: 'claude', command: ['sh', '-c', script], objective: 'Count the rounds.' },
+      agent: {
+        id: 'coder',
+        adapter: 'claude',
+        command: ['sh', '-c', script],
+        sandbox: false,
+        objective: 'Count the rounds.',
+      },
       repository: { path: createShop(folder).checkout },
       verify: [{ name: 'twice', command: ['sh', '-c', '[ "$(wc -l < rounds)" -eq 2 ]'] }],
     });
