@@ -1,6 +1,7 @@
+import { readRedirectedScope } from '../../agent-runtime/redirected-scope.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
-import { findScopeViolation, pickLowerTier, type TierRules } from '../../policy/agent/tier.ts';
+import { findRedirectViolation, findScopeViolation, pickLowerTier, type TierRules } from '../../policy/agent/tier.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { withAddedValues, withRunInputs } from '../../policy/dispatch/adjustments.ts';
 import type { ClaimFacts } from '../../policy/dispatch/obstacle.ts';
@@ -31,7 +32,9 @@ export async function readClaimFacts(approved: ApprovedAction, deps: Deps): Prom
   const tier = isHookCall(action) ? undefined : pickLowerTier((await store.trust.get(agent)).tier, stage?.agent.tier);
   // A default in the target, such as `environment: production`, counts like a proposed value.
   const completed = withRunInputs(withAddedValues(action, adjustments?.added), adjustments);
-  const scopeViolation = tier && findScopeViolation(tierRules, tier, stage?.scope, completed)?.[1];
+  const redirected = tier && stage && (await readRedirectedScope(approved.run, stage.name, store));
+  const outside = tier && findScopeViolation(tierRules, tier, stage?.scope, completed);
+  const scopeViolation = (outside ?? findRedirectViolation(redirected?.targets, completed))?.[1];
   return mandate === undefined
     ? { expiresAtMs, scopeViolation, ruleViolation: await explainApprovalRuleViolation(action, asked, deps) }
     : { expiresAtMs, scopeViolation, coverage: await checkDraftCoverage(store, mandate, approved) };

@@ -19,13 +19,17 @@ export function addRedirectAgentCommand(program: Command): void {
     .argument('<run>', 'ID of the run, from: mandate runs')
     .option('--objective <text>', 'give the agent this objective (default: unchanged)')
     .option('--adjust <text>', 'ask the agent for these changes to its current work (default: none)')
-    .option('--scope <text>', "describe the limits of the agent's work (default: unchanged)")
+    .option(
+      '--scope <pattern>',
+      'allow only actions whose target matches field=pattern[,field=pattern]; repeat it to allow more (default: unchanged)',
+      (pattern: string, earlier?: string) => (earlier === undefined ? pattern : `${earlier}\n${pattern}`),
+    )
     .option('--stage <name>', 'redirect the agent of this stage (default: the running stage)');
   addOrderOptions(command)
     .option('--json', 'print one JSON document: {runId, outcome, status, message, goesOn}')
     .addHelpText(
       'after',
-      `\nThe agent's current turn stops, and a new one starts with the changes. An agent that isn't repeatable receives them with\nthe answer to its next proposal.\n\nExample:\n  mandate redirect 5062745219882361 --objective "Translate the manual into Dutch" --scope "docs/ only"\n\n${NOTES}`,
+      `\nThe agent's current turn stops, and a new one starts with the changes. An agent that isn't repeatable receives them with\nthe answer to its next proposal.\n\nExample:\n  mandate redirect 5062745219882361 --objective "Translate the manual into Dutch" --scope "repo=acme/manual"\n\n${NOTES}`,
     )
     .action(async (given: string, { as, json = false, adjust, reason, objective, scope, stage }: RedirectOptions) => {
       const plan = omitUndefined({ objective, adjustments: adjust, scope });

@@ -4,6 +4,7 @@ import { KnownId } from '../approval/principal.ts';
 import { summarizeIssues } from '../issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { Text, Title } from '../text.ts';
+import { INVALID_SCOPE, parseRedirectScope } from './redirect-scope.ts';
 import { RunStatus } from './run.ts';
 import { explainUndecodable } from '../undecodable.ts';
 import { omitNullFields } from '../../values/omit-null-fields.ts';
@@ -26,8 +27,8 @@ const Redirection = z.strictObject({
   objective: LongText.exactOptional(),
   /** What to do differently. */
   adjustments: LongText.exactOptional(),
-  /** Limits to respect. */
-  scope: LongText.exactOptional(),
+  /** The targets that the agent's actions may have from now on: one `field=pattern[,field=pattern]` on each line. */
+  scope: LongText.refine((text) => parseRedirectScope(text) !== undefined, INVALID_SCOPE).exactOptional(),
   /** The agent's stage. Optional if only one agent is working. */
   stage: Text.min(1).max(200).exactOptional(),
 });

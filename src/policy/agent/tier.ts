@@ -103,7 +103,15 @@ export function findScopeViolation(
   scope: readonly TargetPattern[] | undefined,
   action: Action,
 ): ScopeViolation | undefined {
-  return findTierViolation(rules, tier, action) ?? findStageScopeViolation(scope, action);
+  return findTierViolation(rules, tier, action) ?? findTargetViolation(scope, action, "the stage's scope");
+}
+
+/** Returns why the scope that an operator has set with `redirect` excludes an action. */
+export function findRedirectViolation(
+  scope: readonly TargetPattern[] | undefined,
+  action: Action,
+): ScopeViolation | undefined {
+  return findTargetViolation(scope, action, 'the scope that an operator has set');
 }
 
 function findTierViolation(
@@ -149,13 +157,14 @@ function findTierViolation(
   ];
 }
 
-function findStageScopeViolation(
+function findTargetViolation(
   scope: readonly TargetPattern[] | undefined,
   { target }: Action,
+  name: string,
 ): ScopeViolation | undefined {
   if (scope === undefined || scope.some((patterns) => matchesTarget(patterns, target))) return undefined;
   const allowed = truncate(JSON.stringify(scope), 300);
-  return ['SCOPE_VIOLATION', `The action's target is outside the stage's scope. Allowed targets: ${allowed}`];
+  return ['SCOPE_VIOLATION', `The action's target is outside ${name}. Allowed targets: ${allowed}`];
 }
 
 /** Returns the first pool or environment of the target that is not allowed. */

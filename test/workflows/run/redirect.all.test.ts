@@ -47,7 +47,7 @@ it('ends the turn of a redirected agent, and starts the next one with its new ob
   await untilAtWork(runId, 'work');
 
   const order = { order: 'redirect' as const, by: 'olga', reason: 'the plan has changed' };
-  const answer = await client.operate(runId, { ...order, objective: 'Close two.', scope: 'items only' });
+  const answer = await client.operate(runId, { ...order, objective: 'Close two.', scope: 'item=two' });
   const { status } = await client.result(runId);
 
   expect(answer).toMatchObject({
@@ -56,7 +56,7 @@ it('ends the turn of a redirected agent, and starts the next one with its new ob
   });
   expect(status).toBe('completed');
   expect(await outputsOf(runId, 'work')).toMatchObject({
-    objective: 'Close two.\n\nScope: items only',
+    objective: 'Close two.\n\nScope: item=two',
     // It has the number of the proposal in the turn before, but another action.
     answer: { proposal: 'p1', outcome: 'completed' },
   });
@@ -64,9 +64,45 @@ it('ends the turn of a redirected agent, and starts the next one with its new ob
   const [entry] = await mandate.store.ledger.listEntries({ run: runId, type: 'plan.clarified' });
   expect(entry).toMatchObject({
     agent: 'work-1',
-    body: { by: ['olga'], reason: 'the plan has changed', objective: 'Close two.', scope: 'items only' },
+    body: { by: ['olga'], reason: 'the plan has changed', objective: 'Close two.', scope: 'item=two' },
   });
 });
+
+it("doesn't run an approved action outside a redirect's scope, and asks nobody about later ones", async () => {
+  const actions = [{ kind: 'ledger_done' as const, approval: { approvers: [{ id: 'ana' }] } }];
+  const close = (item: string) => [
+    aProposal({ id: item, action: { kind: 'ledger_done', target: { item }, payload: {} } }),
+    'answer',
+  ];
+  const stage = { ...aStage('scoped', false, [...['one', 'two', 'three'].flatMap(close), DONE]), actions };
+  const { runId } = await client.start(aRunRequest([stage], { items: ['one', 'two', 'three'] }));
+  const first = await untilAsked(runId);
+  await client.operate(runId, { order: 'redirect', by: 'olga', scope: 'item=th*\nitem=four' });
+  await client.operate(runId, { order: 'redirect', by: 'olga', adjustments: 'Hurry.' });
+  await castVote(client, first, { by: 'ana', verdict: 'approve' });
+  const next = await until('a request', async () =>
+    (await client.inbox({ run: runId })).find(({ requestId }) => requestId !== first),
+  );
+  await castVote(client, next.requestId, { by: 'ana', verdict: 'approve' });
+  const { effects, violations } = await client.result(runId);
+
+  expect(effects).toMatchObject([{ errorCause: { code: 'out_of_scope' } }, { status: 'completed' }]);
+  expect(violations).toMatchObject([{ type: 'SCOPE_VIOLATION' }]);
+  const closed = await mandate.store.ledger.listEntries({ run: runId, type: 'item.closed' });
+  expect(closed).toMatchObject([{ body: { item: 'three' } }]);
+});
+
+it.each(['docs/ only', 'only where item=one', 'item=one,item=two', 'item='])(
+  'refuses the scope "%s"',
+  async (scope) => {
+    const ordering = client.operate('any', { order: 'redirect', by: 'olga', scope });
+
+    await expect(ordering).rejects.toMatchObject({
+      type: 'InvalidInput',
+      message: expect.stringContaining('--adjust'),
+    });
+  },
+);
 
 it('tells an agent that may not start twice with the answer to its next proposal', async () => {
   const actions = [{ kind: 'ledger_done' as const, approval: { approvers: [{ id: 'ana' }] } }];
