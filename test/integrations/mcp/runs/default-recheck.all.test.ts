@@ -193,7 +193,8 @@ describe.concurrent('a step that is listed again without a read', () => {
     expect(prompt.turn.prompt).toContain(`erase ${first} 0 done`);
     (await prompt.step(keepPlan())).finish();
 
-    await expectCompletion(run, 4);
+    (await run.nextInTurn(4)).finish();
+    await run.result();
     expect([listCalls(third).at(-1), await countDecisions(run)]).toEqual(['erase', 2]);
   });
 
