@@ -3,15 +3,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ActivityNotFoundError, type Client } from '@temporalio/client';
 import { ApplicationFailure, type Payload } from '@temporalio/common';
 import { NOT_REPEATABLE } from '../activities/agent/end-agent.ts';
+import type { UnstartedAgent } from '../activities/agent/unstarted-agents.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { readPayload } from '../lib/read-payload.ts';
-import { listWorkflows } from '../lib/read-workflows.ts';
+import { listWorkflows, toDate } from '../lib/read-workflows.ts';
 import { needsAgentsRole } from '../policy/agent/workflow-turn.ts';
 import type { Store } from '../store/open.ts';
 
 // Running agents send a heartbeat every second.
 const SILENT_MS = 5_000;
 const AT_WORK = 'WorkflowType = "agentRun" AND ExecutionStatus = "Running"';
+// PENDING_ACTIVITY_STATE_SCHEDULED
+const SCHEDULED = 1;
 // PENDING_ACTIVITY_STATE_STARTED and _CANCEL_REQUESTED
 const STARTED: readonly number[] = [2, 3];
 /** How often workers look at the heartbeats of agents within `heartbeatSeconds`. */
@@ -30,8 +33,13 @@ interface AgentActivity {
 /**
  * Returns a check that fails the activities of agents whose machine has sent no heartbeat since {@link LOOKS} checks.
  * It counts checks instead of seconds, so that time in which this machine slept or the server was away does not count.
+ * Each check gives `onUnstarted` the agents whose activity no worker has taken.
  */
-export function createSilenceWatch(client: Client, { agents }: Pick<Store, 'agents'>): () => Promise<void> {
+export function createSilenceWatch(
+  client: Client,
+  { agents }: Pick<Store, 'agents'>,
+  onUnstarted?: (unstarted: readonly UnstartedAgent[]) => Promise<void>,
+): () => Promise<void> {
   let silentLooks = new Map<string, number>();
   // A workflow agent without checks sends no heartbeats, and can wait for weeks. Its record is only read once.
   let beatsByRun = new Map<string, boolean | undefined>();
@@ -47,7 +55,7 @@ export function createSilenceWatch(client: Client, { agents }: Pick<Store, 'agen
   return async () => {
     const before = silentLooks;
     silentLooks = new Map();
-    const working = await listAgentActivities(client, await listBeating());
+    const { started: working, unstarted } = await listAgentActivities(client, await listBeating());
     silentLooks = new Map(working.map(({ lastBeat }) => [lastBeat, (before.get(lastBeat) ?? -1) + 1]));
     for (const { activity, lastBeat, details } of working) {
       if ((silentLooks.get(lastBeat) ?? 0) < LOOKS) continue;
@@ -55,6 +63,7 @@ export function createSilenceWatch(client: Client, { agents }: Pick<Store, 'agen
       const message = "Mandate's worker stopped responding. Check that Mandate is running.";
       await failActivity(client, activity, ApplicationFailure.retryable(message, 'AgentFailed', last ?? {}));
     }
+    await onUnstarted?.(unstarted);
   };
 }
 
@@ -70,7 +79,7 @@ async function sendsHeartbeats(id: string, agents: Store['agents']): Promise<boo
  */
 export async function failOrphanedActivities(client: Client, signal: AbortSignal): Promise<void> {
   const listLocal = async (): Promise<AgentActivity[]> =>
-    (await listAgentActivities(client, await listRunningAgents(client))).filter(({ worker }) =>
+    (await listAgentActivities(client, await listRunningAgents(client))).started.filter(({ worker }) =>
       isFormerProcess(worker),
     );
   const silent = new Set((await listLocal()).map(({ lastBeat }) => lastBeat));
@@ -99,15 +108,22 @@ async function listRunningAgents({ workflow }: Client): Promise<Execution[]> {
   return executions;
 }
 
-/** Returns the started activities of the role `agents`. */
-async function listAgentActivities({ workflow }: Client, executions: readonly Execution[]): Promise<AgentActivity[]> {
+/** Returns the pending activities of the role `agents`. */
+async function listAgentActivities(
+  { workflow }: Client,
+  executions: readonly Execution[],
+): Promise<{ started: AgentActivity[]; unstarted: UnstartedAgent[] }> {
   const started: AgentActivity[] = [];
+  const unstarted: UnstartedAgent[] = [];
   const { namespace } = workflow.options;
   for (const execution of executions) {
     const { pendingActivities } = await workflow.workflowService.describeWorkflowExecution({ namespace, execution });
     for (const pending of pendingActivities) {
       const { activityId, activityOptions, attempt, state, lastWorkerIdentity, lastHeartbeatTime } = pending;
-      if (!STARTED.includes(Number(state)) || activityOptions?.taskQueue?.name !== TASK_QUEUES.agents) continue;
+      if (activityOptions?.taskQueue?.name !== TASK_QUEUES.agents) continue;
+      if (Number(state) === SCHEDULED && pending.scheduledTime)
+        unstarted.push({ id: execution.workflowId, sinceMs: toDate(pending.scheduledTime).getTime() });
+      if (!STARTED.includes(Number(state))) continue;
       started.push({
         activity: { ...execution, activityId: activityId ?? '' },
         worker: lastWorkerIdentity ?? '',
@@ -116,7 +132,7 @@ async function listAgentActivities({ workflow }: Client, executions: readonly Ex
       });
     }
   }
-  return started;
+  return { started, unstarted };
 }
 
 /** Returns whether a worker's process on this machine has ended. This process may have received its ID. */

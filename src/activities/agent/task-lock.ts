@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
+import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
+import { setProgramWait } from '../../policy/agent/program.ts';
 import { isAgentClosed, type AgentRecord } from '../../policy/agent/record.ts';
 import type { Store } from '../../store/open.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
@@ -63,17 +65,20 @@ async function awaitLock(
   lock: Lock,
   { store }: TaskDeps,
   { signal, hasWaited, setWaiting }: AgentWork,
-  { phase }: AgentRecord,
+  { phase, program }: AgentRecord,
 ): Promise<void> {
   const retrying: RetryIfUnavailable = (step) => retryWhileUnavailable(() => !signal.aborted, step);
+  let isShown = program?.wait?.code === 'task_locked';
+  const update = (change: (changing: AgentLifecycle) => void): Promise<unknown> =>
+    retrying(() => store.agents.update(lock.holder, change));
   for (let isTold = hasWaited; ; isTold = true) {
     if (await retrying(() => store.locks.hasExpired(lock))) await sleep(GRACE_MS);
     const holder = await retrying(() => store.locks.acquire(lock));
     if (holder === lock.holder) break;
-    if (!isTold) {
-      const about = { task: lock.task, holder };
-      await retrying(() => store.agents.update(lock.holder, (changing) => changing.addFact('agent.waits', about)));
-    }
+    if (!isTold) await update((changing) => changing.addFact('agent.waits', { task: lock.task, holder }));
+    if (!isShown)
+      await update((changing) => void (changing.agent = setProgramWait(changing.agent, { code: 'task_locked' })));
+    isShown = true;
     setWaiting(true);
     // Waiting here would block the worker for the agents that this one waits for. A turn, however, must not be retried.
     if (phase === 'BOOTSTRAP') {
@@ -83,6 +88,7 @@ async function awaitLock(
     await sleep(ASK_EVERY_MS, undefined, { signal }).catch(() => undefined);
     signal.throwIfAborted();
   }
+  if (isShown) await update((changing) => void (changing.agent = setProgramWait(changing.agent, undefined)));
   setWaiting(false);
 }
 

@@ -19,6 +19,10 @@ export function markWaitingForOutcome(agent: AgentRecord, draftId: string): Agen
   return { ...agent, program: { isStarted, waitsFor: [...waitsFor, draftId] } };
 }
 
+export function setProgramWait(agent: AgentRecord, wait: ProgramState['wait']): AgentRecord {
+  return { ...agent, program: { ...(agent.program ?? UNSTARTED_PROGRAM), wait } };
+}
+
 /** Records that the program received an outcome. */
 export function markOutcomeReceived(agent: AgentRecord, draftId: string): AgentRecord {
   const { program } = agent;

@@ -2,6 +2,7 @@ import type { ReadRefusal } from '../../contract/agent/reads.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
+import { endReadWait } from './read-wait.ts';
 import { changeTurn, claimEvent, isTurnOpen, TURN_ENDED, updateTurnClock } from './workflow-turn.ts';
 
 // Each read adds an entry to the ledger, even if it's refused.
@@ -25,6 +26,7 @@ export function recordRead(
 ): string | undefined {
   claimEvent(changing, turnNumber, eventKey);
   if (!isTurnOpen(changing.agent, turnNumber)) return TURN_ENDED;
+  endReadWait(changing, read.tool);
 
   const { phase, workflowTurn } = changing.agent;
   const { reads = [] } = workflowTurn ?? {};

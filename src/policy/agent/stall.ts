@@ -3,7 +3,7 @@ import type { Stall, WorkflowTurn } from './record.ts';
 import { changeTurn } from './workflow-turn.ts';
 
 // Long enough for a worker's restart, or a model's rate limit.
-const ALERT_AFTER_MINUTES = 3;
+export const ALERT_AFTER_MINUTES = 3;
 
 // Alerts reach phones and shared channels, so they don't quote the error. Waiting for an approver is no outage.
 const ALERT_CAUSES: Partial<Record<Stall['code'], string>> = {
@@ -11,6 +11,12 @@ const ALERT_CAUSES: Partial<Record<Stall['code'], string>> = {
   task_failing: 'it keeps failing on its worker',
   activity_failing: "one of its activities has failed, and hasn't succeeded since",
   recheck_waiting: "the agent's reads haven't been repeated yet",
+  no_session: 'no executor has room for another MCP session',
+};
+
+const SUSPECTS: Partial<Record<Stall['code'], string>> = {
+  recheck_waiting: 'your executor and its MCP servers',
+  no_session: 'MANDATE_MAX_MCP_SESSIONS',
 };
 
 /** Records that the workflow is stuck, or that it no longer is. */
@@ -39,10 +45,8 @@ export function trackOutage(changing: AgentLifecycle, nowMs: number): void {
     return;
   }
   changing.agent = changeTurn(changing.agent, { outage: { ...turn.outage, isAlerted: true } });
-  const [subject, suspects] =
-    turn.stall === 'recheck_waiting'
-      ? ['A plan', 'your executor and its MCP servers']
-      : [`The workflow ${spec.stage.agent.workflow}`, 'your worker'];
+  const subject = turn.stall === 'recheck_waiting' ? 'A plan' : `The workflow ${spec.stage.agent.workflow}`;
+  const suspects = SUSPECTS[turn.stall] ?? 'your worker';
   const message = `${subject} has been held up for ${ALERT_AFTER_MINUTES} minutes, because ${ALERT_CAUSES[turn.stall]}. Check ${suspects}, and open the run for details.`;
   changing.addFact('agent.event', { phase, event: 'still_stalled', code: turn.stall, message });
 }

@@ -75,10 +75,10 @@ function alertOfMissingWorker(changing: DraftLifecycle, error: string): void {
   changing.addNotification('worker_missing', id, named.join(`${kind} ${id}`), { kind, error }, { named });
 }
 
-/** Defers a draft that can't be checked right now. A step holds up its whole plan, so operators are alerted once. */
+/** Defers a draft that can't be checked right now. If it holds up a run, operators are alerted once. */
 export function awaitCheck(changing: DraftLifecycle, deferral: Deferral, nowMs: number): void {
-  const { step, deferred } = changing.draft;
-  if (step === undefined) return deferExecution(changing, deferral, nowMs);
+  const { step, deferred, request } = changing.draft;
+  if (step === undefined && request.stage === undefined) return deferExecution(changing, deferral, nowMs);
   const wasUnchecked = deferred?.awaits === 'rules' || deferred?.result === 'nothing_started';
   if (!wasUnchecked) changing.draft = { ...changing.draft, waits: 0 };
   deferExecution(changing, deferral, nowMs);
@@ -86,6 +86,7 @@ export function awaitCheck(changing: DraftLifecycle, deferral: Deferral, nowMs: 
 
   const { id, kind } = changing.name;
   const { error } = deferral;
+  if (step === undefined) return alertOfMissingWorker(changing, error);
   const message = `A plan is waiting at step ${step.number} (${kind} ${id}), which can't be checked. ${error}`;
   changing.addNotification('plan_waiting', id, message, { kind, error, planId: step.planId, step: step.number });
 }

@@ -30,7 +30,7 @@ const MAX_WARNINGS = 200;
 /** `waiting` selects the open runs that `getRunStanding` doesn't call running. */
 function createFilters({ kind }: Database): Readonly<Record<RunFilter, RawBuilder<boolean>>> {
   const isDelayed = sql`exists (select 1 from requests where requests.run = runs.id and requests.ended = 0
-    and requests.status = 'approved' and ${readStateField(kind, ['draft', 'deferred', 'result'])} is not null)`;
+    and requests.status in ('approved', 'executing') and ${readStateField(kind, ['draft', 'deferred', 'result'])} is not null)`;
   const isStalled = sql`exists (select 1 from agents where agents.run = runs.id and ${IS_STALLED})`;
   const isHeldUp = sql`(${WAITS} or ${IS_PAUSED} or ${isDelayed} or ${isStalled})`;
   return {

@@ -1,6 +1,6 @@
 import { sql, type Kysely, type RawBuilder } from 'kysely';
 import type { RunWait } from '../../contract/run/run.ts';
-import type { AgentRecord } from '../../policy/agent/record.ts';
+import type { AgentRecord, Stall } from '../../policy/agent/record.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findWait } from '../../policy/run/waits.ts';
 import { ownValue } from '../../values/own-value.ts';
@@ -10,13 +10,28 @@ import type { Tables } from '../database/tables.ts';
 const MAX_WAITS = 200;
 
 /** The stalls that hold up a run, with their causes. */
-const STALLS = { no_worker: 'agent_worker', recheck_waiting: 'recheck', recheck_paused: 'frozen' } as const;
+const STALLS: Readonly<Record<Stall['code'], RunWait['cause']>> = {
+  no_worker: 'agent_worker',
+  task_failing: 'agent_retry',
+  activity_failing: 'agent_retry',
+  plugin_waiting: 'tool_call',
+  recheck_waiting: 'recheck',
+  recheck_paused: 'frozen',
+  read_paused: 'frozen',
+  no_session: 'session',
+};
+const PROGRAM_WAITS = { task_locked: 'task', no_agents_worker: 'agent_worker' } as const;
 
-const hasStall = (code: string): RawBuilder<boolean> => sql`agents.state like ${sql.lit(`%"stall":"${code}"%`)}`;
+const MARKS = [
+  ...Object.keys(STALLS).map((code) => `"stall":"${code}"`),
+  ...Object.keys(PROGRAM_WAITS).map((code) => `"wait":{"code":"${code}"`),
+  '"resumeAt":"',
+];
+const hasMark = (mark: string): RawBuilder<boolean> => sql`agents.state like ${sql.lit(`%${mark}%`)}`;
 
-/** Selects the open agents that have such a stall. */
+/** Selects the open agents that wait for something other than a request or an action. */
 export const IS_STALLED = sql<boolean>`agents.status not in ('COMPLETED', 'FAILED', 'REVOKED')
-  and (${sql.join(Object.keys(STALLS).map(hasStall), sql` or `)})`;
+  and (${sql.join(MARKS.map(hasMark), sql` or `)})`;
 
 /** Returns what each of these runs waits for, oldest first, with one wait for each stage and cause. */
 export async function readRunWaits(db: Kysely<Tables>, runs: readonly string[]): Promise<Map<string, RunWait[]>> {
@@ -50,7 +65,9 @@ export async function readRunWaits(db: Kysely<Tables>, runs: readonly string[]):
   return byRun;
 }
 
-function findStallWait(stage: string, { workflowTurn }: AgentRecord): RunWait | undefined {
-  const cause = ownValue(STALLS, workflowTurn?.stall ?? '');
+function findStallWait(stage: string, { workflowTurn, program, resumeAt }: AgentRecord): RunWait | undefined {
+  const limit = resumeAt === undefined ? undefined : 'usage_limit';
+  const cause =
+    ownValue(STALLS, workflowTurn?.stall ?? '') ?? ownValue(PROGRAM_WAITS, program?.wait?.code ?? '') ?? limit;
   return cause && { cause, stage };
 }

@@ -1,3 +1,4 @@
+import { recordUnstartedAgents } from '../../activities/agent/unstarted-agents.ts';
 import { recordStalls } from '../../activities/agent/workflow/stalls.ts';
 import { describeLoadedKinds } from '../../config/warnings.ts';
 import { escapeControls } from '../../values/plain-text.ts';
@@ -81,7 +82,7 @@ export function startWorkerTasks(
     ),
     ...sayRulesWarnings(options),
     runInBackground(
-      createSilenceWatch(client, store),
+      createSilenceWatch(client, store, (unstarted) => recordUnstartedAgents(unstarted, store)),
       createWarningLogger('cannot check agent heartbeats; retrying'),
       (config.heartbeatSeconds * 1_000) / LOOKS,
     ),

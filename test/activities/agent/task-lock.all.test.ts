@@ -34,6 +34,7 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
     );
     await expect(attempt(true)).rejects.toMatchObject({ category: 'BENIGN', nextRetryDelay: 2_000 });
     expect(waited).toEqual([true, true]);
+    expect((await store.agents.get(ID))?.program?.wait).toEqual({ code: 'task_locked' });
     await database.execute(EXPIRE);
     const next = await attempt(true);
 
@@ -52,6 +53,7 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
     }));
 
     expect(next).toEqual({ do: 'finish' });
+    expect((await store.agents.get(ID))?.program?.wait).toBeUndefined();
   });
 
   it("keeps the task beyond the lock's duration while it works", async () => {

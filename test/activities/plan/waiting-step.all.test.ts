@@ -42,6 +42,18 @@ async function approvePayments({ downInPlanning, terms }: { downInPlanning?: Par
   return { ...runs, run, setDown, readStop, listAlerts };
 }
 
+it("alerts operators once if a run's action outside a plan can't be checked", async () => {
+  const { run, setDown, desk } = await approvePayments();
+  await run.apply();
+  const action = await run.propose(invoice(904, { vendor: 'other' }));
+  await desk.tell(action.draftId, 'approve', { by: 'lea', digest: action.digest });
+  setDown('rules');
+  for (let minutes = 0; minutes < 24; minutes += 2)
+    await withClockAhead(minutes * 60_000, () => desk.goOn(action.draftId));
+
+  expect(desk.notices(run.runId).filter((notice) => notice.class === 'worker_missing')).toHaveLength(1);
+});
+
 describe.each(['context', 'rules', 'inspect', 'check'] as const)('while %s is unavailable, a step', (part) => {
   it("waits, and then runs under the plan's votes", async () => {
     const { run, setDown, proceed, bank, desk } = await approvePayments();

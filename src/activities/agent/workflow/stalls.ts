@@ -6,6 +6,7 @@ import { countQueuePollers } from '../../../lib/pollers.ts';
 import { readPayload } from '../../../lib/read-payload.ts';
 import { describeWorkflow, toDate, type DescribedWorkflow } from '../../../lib/read-workflows.ts';
 import { isWorkflowOpen } from '../../../lib/workflow-status.ts';
+import { findReadStall } from '../../../policy/agent/read-wait.ts';
 import type { Stall } from '../../../policy/agent/record.ts';
 import { applyStall, needsOutageUpdate, trackOutage } from '../../../policy/agent/stall.ts';
 import { findUnclosedTurn } from '../../../policy/agent/workflow-turn.ts';
@@ -33,10 +34,12 @@ export async function recordStalls(
   for (const { id, turn } of await agents.listWatchedTurns()) {
     await sleep(BETWEEN_TURNS_MS, undefined, { signal });
     const stall = await findStall(workflows, turnWorkflowId(id, turn.number));
-    if (stall?.code === turn.stall && !needsOutageUpdate(turn, Date.now())) continue;
+    if ((stall ?? findReadStall(turn, Date.now()))?.code === turn.stall && !needsOutageUpdate(turn, Date.now()))
+      continue;
     await agents.update(id, (changing) => {
-      if (findUnclosedTurn(changing.agent, turn.number) === undefined) return;
-      applyStall(changing, stall);
+      const current = findUnclosedTurn(changing.agent, turn.number);
+      if (current === undefined) return;
+      applyStall(changing, stall ?? findReadStall(current, Date.now()));
       trackOutage(changing, Date.now());
     });
   }

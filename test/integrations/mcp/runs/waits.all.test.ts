@@ -2,6 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkWaitingActions } from '../../../../src/cli/setup/doctor-waits.ts';
+import { changeTurn } from '../../../../src/policy/agent/workflow-turn.ts';
 import { until } from '../../../support/until.ts';
 import type { Run } from '../../../workflows/workflow-agent/world.ts';
 import { act, CrmWorld, show, someone } from './crm-world.ts';
@@ -41,6 +42,7 @@ async function expectCompletion(run: Run): Promise<void> {
   expect(await run.result()).toMatchObject({ status: 'completed', warnings: [] });
 }
 
+const findWait = async (run: Run) => (await world.mandate.store.runs.getState(run.id))?.waits?.[0];
 const diagnose = async () => (await checkWaitingActions(world.mandate.config)).map(({ detail }) => detail);
 
 describe('an approved step', () => {
@@ -133,6 +135,8 @@ describe('an approved step', () => {
     await until('the alert', async () =>
       (await run.entries('notification.sent')).find((each) => each['class'] === 'worker_missing'),
     );
+    const waiting = await world.mandate.store.runs.listRuns({ limit: 50, only: 'waiting' });
+    expect(waiting.map(({ runId }) => runId)).toContain(run.id);
     await world.client.operate(run.id, { order: 'revoke', by: 'olga' });
     await run.action('completed_with_error');
 
@@ -149,6 +153,21 @@ describe('an approved step', () => {
 
     expect(JSON.stringify(results)).toContain('would expire before the next one');
   });
+});
+
+it('a read shows that it waits for the pause of its tool', async () => {
+  const { pauses } = world.mandate.store;
+  const target = { scope: 'tool', tool: 'web/show' } as const;
+  const order = { by: 'olga', reason: 'a drill', time: new Date().toISOString() };
+  const run = await world.startRun();
+  await pauses.pause(target, order);
+  const shown = (await run.next()).step(show('web', { by: someone() }));
+
+  expect(await until('the wait', () => findWait(run))).toEqual({ cause: 'frozen', stage: 'work' });
+  await pauses.resume(target, order);
+  const prompt = await shown;
+  expect(await findWait(run)).toBeUndefined();
+  prompt.finish();
 });
 
 describe('at the limit of its executor', () => {
@@ -172,6 +191,33 @@ describe('at the limit of its executor', () => {
     (await shown).finish();
     await Promise.all([holder, waiting].map(expectCompletion));
     expect(world.describeCalls(reader)).toEqual(['show default']);
+  });
+
+  it('a read shows what it waits for, and alerts operators once after 3 minutes', async () => {
+    const [by, reader] = [someone(), someone()];
+    const [gate, proceed] = world.createGate();
+    const holder = await approve(act('crm/open', { by, until: gate }));
+    await world.waitForCall(by);
+    const reading = await world.startRun();
+    const shown = (await reading.next()).step(show('crm', { by: reader }));
+
+    expect(await until('the wait', () => findWait(reading))).toEqual({ cause: 'session', stage: 'work' });
+    await until(
+      'the outage',
+      async () => (await world.mandate.store.agents.get(reading.agentId))?.workflowTurn?.outage,
+    );
+    await world.mandate.store.agents.update(reading.agentId, (changing) => {
+      changing.agent = changeTurn(changing.agent, { outage: { sinceMs: Date.now() - 180_000, isAlerted: false } });
+    });
+    const listAlerts = async () =>
+      (await reading.entries('notification.sent')).filter((each) => each['class'] === 'agent_stalled');
+    await until('the alert', async () => (await listAlerts()).length > 0);
+    proceed();
+    const prompt = await shown;
+
+    expect([await findWait(reading), (await listAlerts()).length]).toEqual([undefined, 1]);
+    prompt.finish();
+    await expectCompletion(holder);
   });
 
   it("a plan that holds a session doesn't wait for the key of one that needs it", async () => {
