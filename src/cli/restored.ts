@@ -2,6 +2,7 @@ import { Option, type Command } from 'commander';
 import { z } from 'zod';
 import { acceptLostWorkflows, type AcceptedWorkflow } from '../worker/accept-lost.ts';
 import { guardAgainstLoss } from '../activities/recovery/compare.ts';
+import { omitClaimsOfWorkflows } from '../activities/recovery/lost-calls.ts';
 import { readRestoredRestrictions, type RestoredRestrictions } from '../activities/recovery/restored-restrictions.ts';
 import { readConfig } from '../config/config.ts';
 import type { Gap } from '../contract/global-stop.ts';
@@ -94,10 +95,11 @@ async function reportLostResults(options: Options): Promise<void> {
       await guardAgainstLoss({ workflows, store });
       const { hardening } = (await store.accessSettings.getLimits()) ?? config;
       const limits = { limits: hardening, perAgent: hardening?.perAgent };
+      const lost: AcceptedWorkflow[] = await (accept
+        ? acceptLostWorkflows({ workflows, store, limits })
+        : store.recovery.listUnacceptedLostWorkflows());
       return {
-        found: await (accept
-          ? acceptLostWorkflows({ workflows, store, limits })
-          : store.recovery.listUnacceptedLostWorkflows()),
+        found: omitClaimsOfWorkflows(lost),
         restrictions: await readRestoredRestrictions(store),
         closedGap: closeGap ? await store.gaps.close({ by, reason }) : undefined,
         gap: await store.gaps.get(),

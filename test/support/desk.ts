@@ -149,6 +149,7 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
         { ...deps, ...how.deps },
         {
           report: how.report ?? (() => Promise.resolve()),
+          checkAwaited: how.report ?? (() => Promise.resolve()),
           copyClaim: how.copyClaim ?? (() => Promise.resolve(true)),
           giveUp: () => Promise.resolve(),
           shuttingDown: how.shuttingDown ?? new AbortController().signal,

@@ -5,10 +5,9 @@
 //    commit on, it's `executing`, and no call can claim it again. A crash now leaves an unknown outcome, even though
 //    the effect hasn't started, because no other process can tell.
 // 2. Report the claim's version to Temporal, in a heartbeat that it has to acknowledge. The database can lose the claim
-//    in a restore, so a second system has to know before the world changes. If other actions depend on the claim,
-//    through a key, a budget or a check for duplicates, Temporal also gets a copy of it under an ID that can only be
-//    used once. If that ID is taken, the action was claimed before a restore, so it doesn't start, and its outcome is
-//    unknown.
+//    in a restore, so a second system has to know before the world changes. A reset of the workflow erases that, so
+//    Temporal also gets a copy of the claim, under an ID that can only be used once. If that ID is taken, the action was
+//    claimed before a restore, so it doesn't start, and its outcome is unknown.
 // 3. Check the clock. A process that was suspended may wake up after an operator has answered "did not happen", so the
 //    effect has to begin within ten seconds of the claim. It takes Temporal twenty to give up on a silent executor.
 // 4. Run the effect (attempts.ts). It's only repeated if the kind itself reports a temporary failure, which means that
@@ -47,7 +46,7 @@ export async function executeDraft(
   // With the action's ID, a second call for it could release the subjects of the one that is running.
   const deps = { ...givenDeps, subjectHolder: randomUUID() };
   try {
-    const claimed = await claimDraft(id, knownVersion, call, deps, link.report);
+    const claimed = await claimDraft(id, knownVersion, call, deps, link.checkAwaited);
     if ('next' in claimed) return claimed;
     const last = await executeInTime(claimed, deps, link).finally(() => claimed.session?.leave());
     return await recordOutcomeWithRetries(claimed, last, call, deps);
@@ -61,7 +60,7 @@ async function executeInTime(claimed: ClaimedDraft, deps: ExecutorDeps, link: Ac
   const beginByMs = claimedMs + BEGIN_WITHIN_MS;
   const answer = await retryUntil(beginByMs, async () => {
     await link.report(version);
-    return copy === undefined || (await link.copyClaim(copy, deps.store)) ? 'confirmed' : 'claimed before';
+    return (await link.copyClaim(copy, deps.store)) ? 'confirmed' : 'claimed before';
   });
   if (answer === 'claimed before')
     throw createUnknownOutcomeError(`Action ${draft.id} may have run before the database was restored.`, version);

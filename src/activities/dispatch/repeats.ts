@@ -64,5 +64,8 @@ function identify(
 ): IdentifiedAction | undefined {
   if (ready.key !== undefined || ready.isRepeatable) return undefined;
   const read = ready.readInput();
-  return { actionId: id, ...identifyValues(digest, read.ok ? digestParsed(kind, read.value) : undefined, adjustments) };
+  return {
+    actionId: id,
+    ...identifyValues(digest, read.ok ? digestParsed(kind, read.value) : undefined, { adjustments }),
+  };
 }

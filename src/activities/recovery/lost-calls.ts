@@ -1,6 +1,6 @@
 import { Client, type ActivityExecutionInfo, type WorkflowClient } from '@temporalio/client';
 import { TOOL_CALL } from '../../contract/call/call.ts';
-import { callActivityId } from '../../contract/ids.ts';
+import { actionWorkflowId, callActivityId } from '../../contract/ids.ts';
 import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
 
@@ -34,6 +34,13 @@ export async function findLostCalls(
   }
   await checkPage();
   return { lost, lastMs };
+}
+
+/** An action that has ended is lost twice, as a workflow and as a claim. Returns it once, as the workflow. */
+export function omitClaimsOfWorkflows<Lost extends LostWorkflow>(lost: readonly Lost[]): Lost[] {
+  const ids = new Set(lost.map(({ id }) => id));
+  const toWorkflowId = (copyId: string): string => actionWorkflowId(copyId.split('/').slice(2).join('/'));
+  return lost.filter(({ id, type }) => type !== 'toolCall' || !ids.has(toWorkflowId(id)));
 }
 
 export function toClient({ connection, options }: WorkflowClient): Client {

@@ -16,6 +16,9 @@ const StoredCharge = z.object({
 export const ActionUsage = z.object({
   key: z.string().exactOptional(),
   gists: z.array(z.string()).readonly().exactOptional(),
+  parsedDigest: z.string().exactOptional(),
+  /** Of the run's inputs that the kind adds. Only a recovered action stores it, because it lacks those inputs. */
+  inputsDigest: z.string().exactOptional(),
   /** Until the claim, these are the proposed action's. They count if it turns out to have run before a restore. */
   charges: z.array(StoredCharge).readonly().exactOptional(),
   claimedAt: z.iso.datetime().exactOptional(),

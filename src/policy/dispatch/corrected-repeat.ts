@@ -28,10 +28,10 @@ export function listCorrectionKeys({ digest, key, parsedDigest }: ActionValues):
 
 /** Returns the corrected actions that an action would repeat. With another run's inputs, it's another action. */
 export function selectRepeated(own: ActionValues, corrected: readonly ActionRequest[]): ActionRequest[] {
-  const { digests, inputs } = identifyValues(own.digest, own.parsedDigest, own.adjustments);
+  const { digests, inputs } = identifyValues(own.digest, own.parsedDigest, own);
   return corrected.filter(({ draft }) => {
     if (own.key !== undefined && own.key === draft.key) return true;
-    const other = identifyValues(currentDigest(draft), draft.parsedDigest, draft.adjustments);
+    const other = identifyValues(currentDigest(draft), draft.parsedDigest, draft);
     const hasSameInputs = inputs === null || other.inputs === null || inputs === other.inputs;
     return hasSameInputs && digests.some((digest) => other.digests.includes(digest));
   });

@@ -5,20 +5,19 @@
 // Being told of an action that still waits for a decision isn't enough, because people approve one of the two and expect
 // the other to be rejected.
 
-import { digestOf } from '../../contract/canonical.ts';
-import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { AgentRecord } from '../agent/record.ts';
 import type { ActionRequest, RequestState } from '../approval/request-state.ts';
 import { listRequestWarnings } from '../approval/warnings.ts';
 import type { ListedStep } from '../plan/state.ts';
 import { STARTED_STATUSES, wasApprovedDespite } from './action-key.ts';
+import { digestInputs, type AddedInputs } from './draft-state.ts';
 
 /** Two actions are identical if they share a digest, and their kind adds the same inputs of the run to both. */
 export interface ActionValuesId {
   /** Of the action as it was proposed, and of what its kind's schemas make of it. */
   readonly digests: readonly string[];
-  /** Null if they're unknown, as for an action that a restore has recovered. That matches any inputs. */
+  /** Null if they're unknown, as for a built-in kind. That matches any inputs. */
   readonly inputs: string | null;
 }
 
@@ -31,14 +30,10 @@ export interface IdenticalAction {
   readonly status: DraftStatus;
 }
 
-export function identifyValues(
-  digest: string,
-  parsedDigest: string | undefined,
-  adjustments: Adjustments | undefined,
-): ActionValuesId {
+export function identifyValues(digest: string, parsedDigest: string | undefined, added: AddedInputs): ActionValuesId {
   return {
     digests: parsedDigest === undefined ? [digest] : [digest, parsedDigest],
-    inputs: adjustments === undefined ? null : digestOf(adjustments.inputs ?? {}),
+    inputs: digestInputs(added) ?? null,
   };
 }
 

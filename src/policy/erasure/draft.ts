@@ -47,6 +47,7 @@ const DRAFT: Erasure<DraftState> = {
   key: 'keep',
   gists: 'keep',
   parsedDigest: 'keep',
+  inputsDigest: 'keep',
   acceptedRepeats: 'keep',
   charges: 'drop',
   claimedAt: 'keep',

@@ -53,8 +53,7 @@ export function createWorkflowTurnQueries(database: Database) {
     listPastActions: (ids: readonly string[]): Promise<PastAction[]> =>
       database.read(async (db) => (await readPastActions(db, await readDraftIds(db, ids))).reverse()),
 
-    restoreLostProposals: (run: string, chain: readonly string[]): Promise<void> =>
-      database.write((tx) => restoreLostProposals(tx, run, chain)),
+    restoreLostProposals: (run: string): Promise<void> => database.write((tx) => restoreLostProposals(tx, run)),
 
     /** Replaces the actions that an accepted proposal may duplicate. */
     async saveDuplicates(accepted: AcceptedAnswer, duplicateOf: readonly string[]): Promise<void> {
@@ -64,20 +63,26 @@ export function createWorkflowTurnQueries(database: Database) {
       );
     },
 
+    /** Returns the IDs of the agents that were last seen waiting for a worker with the role `agents`. */
+    async listAwaitingWorker(): Promise<string[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('agents')
+          .select('id')
+          .where('run', 'in', selectOpenRuns(db))
+          .where('state', 'like', '%"wait":{"code":"no_agents_worker"%')
+          .execute(),
+      );
+      return rows.map(({ id }) => id);
+    },
+
     /** Returns the turns whose clock is running, and those that were stuck when they were last checked. */
     async listWatchedTurns(): Promise<{ readonly id: string; readonly turn: WorkflowTurn }[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('agents')
           .select(['id', readStateField(database.kind, ['workflowTurn']).as('turn')])
-          .where(
-            'run',
-            'in',
-            db
-              .selectFrom('runs')
-              .select('id')
-              .where(sql<boolean>`ended_at is null`),
-          )
+          .where('run', 'in', selectOpenRuns(db))
           .where('status', '=', 'RUNNING')
           .execute(),
       );
@@ -86,6 +91,13 @@ export function createWorkflowTurnQueries(database: Database) {
         .filter(({ turn: { clock, stall } }) => clock !== undefined && ('deadlineMs' in clock || stall !== undefined));
     },
   };
+}
+
+function selectOpenRuns(db: Kysely<Tables>) {
+  return db
+    .selectFrom('runs')
+    .select('id')
+    .where(sql<boolean>`ended_at is null`);
 }
 
 async function readDraftIds(db: Kysely<Tables>, agentIds: readonly string[]): Promise<string[]> {

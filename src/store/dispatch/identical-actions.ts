@@ -130,7 +130,7 @@ export async function removeListedSteps(tx: Transaction<Tables>, agentId: string
 
 function identifyIndexed(draft: DraftState | undefined): ActionValuesId | undefined {
   if (draft === undefined || draft.key !== undefined || !mayTakeEffect(draft.status)) return undefined;
-  return identifyValues(currentDigest(draft), draft.parsedDigest, draft.adjustments);
+  return identifyValues(currentDigest(draft), draft.parsedDigest, draft);
 }
 
 interface Match<Found> {

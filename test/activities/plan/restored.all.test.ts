@@ -1,9 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { recordActionStart } from '../../../src/activities/recovery/record-action.ts';
 import { readAppliedPlans } from '../../../src/activities/run/read-plans.ts';
-import { holdDraft, toRecoverableOutcome, type DraftState } from '../../../src/policy/dispatch/draft-state.ts';
+import { DispatchInput } from '../../../src/contract/dispatch/dispatch.ts';
+import { ActionCopy } from '../../../src/contract/dispatch/usage.ts';
+import {
+  createDraft,
+  holdDraft,
+  toRecoverableOutcome,
+  type DraftState,
+} from '../../../src/policy/dispatch/draft-state.ts';
+import { identifyValues } from '../../../src/policy/dispatch/identical.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { openGap } from '../../support/gap.ts';
+import { anInvoice } from '../../support/payables.ts';
 import { invoice, openPaymentRuns } from './payment-run.ts';
 
 const BACKUP_AT = '2020-01-01T00:00:00.000Z';
@@ -48,6 +57,30 @@ it.each([
   const [applied] = (await readAppliedPlans(run.runId, store, Infinity))!;
   expect((await desk.outcome(draftId)).status).toBe(effect);
   expect(applied).toMatchObject({ stop: { cause: 'lost' }, steps: [{ status, action: { draftId, status: effect } }] });
+});
+
+it('a recovered action is identical to those with its parsed values and its inputs', async () => {
+  const { start, desk, client } = await openPaymentRuns();
+  const { store } = desk;
+  const agent = await (await start()).readAgent();
+  const forCustomer = (customer: string) => ({ added: {}, dropped: [], inputs: { customer } });
+  const lost: DraftState = {
+    ...createDraft(DispatchInput.parse(anInvoice({ amount: 1 })), Date.now()),
+    status: 'executing',
+    claimedAt: new Date().toISOString(),
+    parsedDigest: 'parsed',
+    adjustments: forCustomer('ada'),
+  };
+  const copy = ActionCopy.parse({ action: toRecoverableOutcome(lost, false), summary: 'Pay', version: 2 });
+
+  await recordActionStart(copy, undefined, { workflows: client.workflow, store, limits: desk.deps.limits });
+
+  const others = ['ada', 'bob'].map((customer) => ({
+    actionId: customer,
+    ...identifyValues('spelt differently', 'parsed', { adjustments: forCustomer(customer) }),
+  }));
+  const identical = Object.fromEntries(await store.identicalActions.map(others, agent));
+  expect(identical).toMatchObject({ ada: [{ actionId: lost.request.draftId }], bob: [] });
 });
 
 describe('a step that a restore has held, and that is then rejected,', () => {

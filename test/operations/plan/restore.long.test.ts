@@ -261,14 +261,13 @@ describe('a plan that continues after a restore', () => {
     const effects = await run.effects();
     await world.mandate.rest();
     await restore(backup, hasGap, [approvalWorkflowId(planId), ...done.map(actionWorkflowId)]);
-    // The sweep does this with a workflow whose request is lost.
-    await world.mandate.client.workflow.getHandle(actionWorkflowId(draftId)).cancel();
     await world.mandate.work(['worker', 'executor']);
+    expect((await run.state(draftId))?.draft?.status).toBe('needs_reconciliation');
+    await world.client.reconcile(draftId, { by: 'olga', outcome: 'happened' });
     await finish(run);
 
-    expect(await run.entries('agent.event')).toContainEqual(
-      expect.objectContaining({ event: 'plan_stopped', step: 4 }),
-    );
+    const { plans } = await world.client.report(run.id);
+    expect(plans?.[0]?.steps.map(({ status }) => status)).toEqual(['done', 'skipped', 'done', 'done']);
     expect(await run.effects()).toEqual(effects);
   });
 });

@@ -4,6 +4,7 @@ import Sqlite from 'libsql';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { acceptLostWorkflows, type AcceptedWorkflow } from '../../../src/worker/accept-lost.ts';
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
+import { omitClaimsOfWorkflows } from '../../../src/activities/recovery/lost-calls.ts';
 import { createMandate } from '../../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
@@ -73,14 +74,13 @@ describe('a database that is set back after an effect', () => {
       const outcome = await handle.result();
 
       (when === 'before its request' ? before : after).restore();
-      await until(
-        'it being missed',
-        async () => (await mandate.store.recovery.listUnacceptedLostWorkflows()).length > 0,
+      await until('it being missed', async () =>
+        (await mandate.store.recovery.listUnacceptedLostWorkflows()).some(({ id }) => id === handle.workflowId),
       );
       expect(await mandate.store.globalStops.getGlobalStop()).toMatchObject({ by: 'mandate' });
       const accepted = await startAgain();
 
-      expect(accepted.map(({ id }) => id)).toEqual([handle.workflowId]);
+      expect(omitClaimsOfWorkflows(accepted).map(({ id }) => id)).toEqual([handle.workflowId]);
       expect(await outcomeOf(handle)).toMatchObject({ status: 'completed', receipt: outcome.receipt });
       expect(await noticesAbout(request.draftId)).toEqual(['database_set_back']);
       expect(receiver.count(request.draftId)).toBe(1);
@@ -110,6 +110,7 @@ it.each([
   const draftId = await proposed();
   const database = new Sqlite(path.join(mandate.folder, 'mandate.db'), { timeout: 5_000 });
   database.exec(`delete from proposals; delete from requests where id = '${draftId}'; delete from effect_claims`);
+  database.exec(`delete from action_digests where request_id = '${draftId}'`);
   database.exec('delete from mandate_uses; update mandates set uses = 0');
   database.close();
   await until('it being missed', async () => (await mandate.store.recovery.listUnacceptedLostWorkflows()).length > 0);

@@ -16,11 +16,13 @@ import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { aDispatch, startDispatch } from '../../support/dispatches.ts';
-import { closeGap } from '../../support/gap.ts';
+import { closeGap, resumeEverything } from '../../support/gap.ts';
 import { startImpatientServer, type OwnServer } from '../../support/impatient-server.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { createPipelineFolder, type PipelineFolder } from '../../support/named-pipelines.ts';
 import { aCondition, aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
+import { RunOnStore } from '../../support/run-on-store.ts';
 import { until } from '../../support/until.ts';
 
 // In production, a run continues as new after 4,096 events.
@@ -34,15 +36,20 @@ const ACTS_AND_FAILS = anAgentStage([aProposal(), 'answer', 'exit:1'], { actions
 const ACTS_AND_WAITS = anAgentStage([aProposal(), 'answer', 'wait'], { actions: ACTIONS });
 
 let server: OwnServer;
+let receiver: Receiver;
 let mandate: Mandate;
 let folder: PipelineFolder;
 beforeAll(async () => {
   server = await startImpatientServer(inject('temporalBinary'), SUGGESTED_AT);
+  receiver = await startReceiver();
 });
-afterAll(() => server.stop());
+afterAll(async () => {
+  await server.stop();
+  await receiver.close();
+});
 beforeEach(async () => {
   folder = await createPipelineFolder({});
-  mandate = await startMandate({ address: server.address, namespace: 'default' });
+  mandate = await startMandate({ address: server.address, namespace: 'default', env: receiver.env });
   // A database without a ledger counts as new.
   await finish(await start(aRunRequest([aCondition('false', [aGate()])])));
 });
@@ -71,7 +78,13 @@ async function restore(): Promise<void> {
   onTestFinished(() => earlier.stop());
   await restoreBackup(readConfig({ MANDATE_DATA: folder.locate('data') }), folder.locate('backup'), 'olga');
   const database = await readFile(folder.locate('data/mandate.db'));
-  mandate = await startMandate({ address: server.address, namespace: 'default', roles: [], database });
+  mandate = await startMandate({
+    address: server.address,
+    namespace: 'default',
+    env: receiver.env,
+    roles: [],
+    database,
+  });
 }
 
 function damageOutputs(): void {
@@ -157,6 +170,12 @@ describe('a run that a restore has lost', () => {
 });
 
 describe('an action that a restore has recovered', () => {
+  /** A stage whose action can't be undone. */
+  function sendAnd(end: 'wait' | 'exit:1') {
+    const action = { kind: 'webhook', target: { url: `${receiver.url}/ok` }, payload: { body: { pay: 100 } } };
+    return anAgentStage([aProposal({ action }), 'answer', end], { actions: [{ kind: 'webhook', approval: 'none' }] });
+  }
+
   const startRejected = async (stage: typeof ACTS_AND_FAILS) => {
     const runId = await start(aRunRequest([aGate(), stage], { items: ['one'] }));
     await decide(runId, 'reject');
@@ -167,7 +186,8 @@ describe('an action that a restore has recovered', () => {
     const run = await start({ of, from, requester: 'gus' });
     await castVote(client(), (await waitForRequest(run)).requestId, { by: 'ana', verdict: 'approve' });
     return until('the action to run or wait', async () => {
-      if ((await client().inbox({ run })).some(({ kind }) => kind === 'ledger_done')) return 'waits';
+      if ((await client().inbox({ run })).some(({ kind }) => kind === 'ledger_done' || kind === 'webhook'))
+        return 'waits';
       return (await readRunReport(run, mandate.store)).effects[0]?.status === 'completed' && 'ran';
     });
   }
@@ -214,7 +234,7 @@ describe('an action that a restore has recovered', () => {
   it.each(['is still running', 'was terminated', 'was started by a Temporal client'])(
     "isn't repeated unasked if its lost run %s",
     async (state) => {
-      const first = await startRejected(ACTS_AND_WAITS);
+      const first = await startRejected(sendAnd('wait'));
       await backUp();
       const input = { of: first, from: 'ask', requester: 'gus' };
       const options = { taskQueue: 'mandate', workflowId: randomUUID(), args: [input] };
@@ -235,7 +255,7 @@ describe('an action that a restore has recovered', () => {
   it.each(['is missing', 'is open'])(
     "isn't repeated unasked if its lost run continued a terminated one that %s in the backup",
     async (state) => {
-      const first = await startRejected(ACTS_AND_FAILS);
+      const first = await startRejected(sendAnd('exit:1'));
       if (state === 'is missing') await backUp();
       const second = await start({ of: first, from: 'ask', requester: 'gus' });
       await waitForRequest(second);
@@ -254,7 +274,7 @@ describe('an action that a restore has recovered', () => {
   );
 
   it("isn't repeated unasked if a damaged output keeps its run from being rebuilt", async () => {
-    const first = await start(aRunRequest([FINDS, aGate(), ACTS_AND_FAILS], { items: ['one'] }));
+    const first = await start(aRunRequest([FINDS, aGate(), sendAnd('exit:1')], { items: ['one'] }));
     await decide(first, 'reject');
     await backUp();
     const lost = await start({ of: first, from: 'ask', requester: 'gus' });
@@ -269,7 +289,7 @@ describe('an action that a restore has recovered', () => {
   });
 
   it("isn't repeated unasked if a client has used its run's workflow ID again", async () => {
-    const first = await startRejected(ACTS_AND_WAITS);
+    const first = await startRejected(sendAnd('wait'));
     await backUp();
     const lost = `"${randomUUID()}" \\ é`;
     const options = { taskQueue: 'mandate', workflowId: lost, args: [{ of: first, from: 'ask', requester: 'gus' }] };
@@ -288,6 +308,28 @@ describe('an action that a restore has recovered', () => {
 
     expect(await restart(first)).toBe('waits');
   });
+
+  it.each(['another workflow type', 'an unrelated run'])(
+    "isn't repeated unasked if %s has taken its run's workflow ID before the recovery",
+    async (taker) => {
+      const first = await startRejected(sendAnd('wait'));
+      await backUp();
+      const workflows = mandate.client.workflow;
+      const options = { taskQueue: 'mandate', workflowId: randomUUID() };
+      await workflows.start('governedRun', { ...options, args: [{ of: first, from: 'ask', requester: 'gus' }] });
+      const actionId = await approveUntilAction(options.workflowId);
+      await restore();
+      await mandate.client.workflow.getHandle(options.workflowId).terminate();
+      await resumeEverything(mandate.store);
+      if (taker === 'another workflow type')
+        await mandate.client.workflow.start('shipOrder', { ...options, taskQueue: 'shop' });
+      else await new RunOnStore(mandate.store, options.workflowId).open(aRunRequest([aGate()]));
+      await acceptWorkflows([actionId]);
+      await mandate.work();
+
+      expect(await restart(first)).toBe('waits');
+    },
+  );
 
   it("isn't mistaken for one that a client has dispatched for the run", async () => {
     const first = await startRejected(ACTS_AND_FAILS);

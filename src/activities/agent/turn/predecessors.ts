@@ -38,10 +38,9 @@ export async function linkRecoveredActions(
   const earlier = await findContinuedRun(of, store);
   if (earlier !== undefined) return linkRecoveredActions(earlier, store);
 
-  const chain = await listWithRestarts(of, store);
-  for (const runId of chain) {
+  for (const runId of await listWithRestarts(of, store)) {
     const { endedAt, prunedAt } = (await store.runs.get(runId)) ?? {};
-    if (endedAt !== undefined && prunedAt === undefined) await store.agents.restoreLostProposals(runId, chain);
+    if (endedAt !== undefined && prunedAt === undefined) await store.agents.restoreLostProposals(runId);
   }
 }
 
