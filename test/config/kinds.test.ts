@@ -40,7 +40,11 @@ async function configOf(text: string): Promise<ReturnType<typeof readConfig>> {
   return readConfig({ MANDATE_CONFIG: file });
 }
 
-const context = { settings: {}, signal: AbortSignal.timeout(240_000) } as unknown as ExecutionContext;
+const context = {
+  settings: {},
+  draft: { kind: 'refund', target: {}, payload: {} },
+  signal: AbortSignal.timeout(240_000),
+} as unknown as ExecutionContext;
 
 function refund(payload: object): Extract<ReturnType<typeof parseActionWithItsKind>, { ok: true }> {
   const read = parseActionWithItsKind({ kind: 'refund', target: { order: '1017' }, payload: { ...payload } });

@@ -1,4 +1,4 @@
-import { selectRepeated, warnOfCorrected, type ActionValues } from '../../policy/dispatch/corrected-repeat.ts';
+import { selectRepeated, warnOfCorrected, type ComparedAction } from '../../policy/dispatch/corrected-repeat.ts';
 import { MAX_LIST_BYTES } from '../../policy/plan/listed-actions.ts';
 import type { ListedStep, StepList } from '../../policy/plan/state.ts';
 import type { Store } from '../../store/open.ts';
@@ -21,6 +21,6 @@ export async function markCorrected(list: StepList, { corrections }: Pick<Store,
   return countRequestBytes({ ...list, steps }) <= MAX_LIST_BYTES ? { ...list, steps } : list;
 }
 
-function toValues({ step: { digest, adjustments }, key }: ListedStep): ActionValues {
+function toValues({ step: { digest, adjustments }, key }: ListedStep): ComparedAction {
   return { digest, key, adjustments };
 }

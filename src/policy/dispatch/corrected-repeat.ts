@@ -8,7 +8,7 @@ import { summarizeResult } from '../review/result-line.ts';
 import { currentDigest, type DraftState } from './draft-state.ts';
 import { identifyValues } from './identical.ts';
 
-export interface ActionValues {
+export interface ComparedAction {
   readonly digest: string;
   readonly key?: string | undefined;
   readonly parsedDigest?: string | undefined;
@@ -17,17 +17,17 @@ export interface ActionValues {
 
 const MAX_NAMED = 3;
 
-export function toActionValues(draft: DraftState): ActionValues {
+export function toComparedAction(draft: DraftState): ComparedAction {
   const { key, parsedDigest, adjustments } = draft;
   return { digest: currentDigest(draft), key, parsedDigest, adjustments };
 }
 
-export function listCorrectionKeys({ digest, key, parsedDigest }: ActionValues): string[] {
+export function listCorrectionKeys({ digest, key, parsedDigest }: ComparedAction): string[] {
   return [...new Set([digest, key, parsedDigest])].filter((each) => each !== undefined);
 }
 
 /** Returns the corrected actions that an action would repeat. With another run's inputs, it's another action. */
-export function selectRepeated(own: ActionValues, corrected: readonly ActionRequest[]): ActionRequest[] {
+export function selectRepeated(own: ComparedAction, corrected: readonly ActionRequest[]): ActionRequest[] {
   const { digests, inputs } = identifyValues(own.digest, own.parsedDigest, own);
   return corrected.filter(({ draft }) => {
     if (own.key !== undefined && own.key === draft.key) return true;

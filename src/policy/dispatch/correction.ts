@@ -10,9 +10,9 @@ import { redactSecrets } from '../../values/secrets.ts';
 import type { RequestChanges } from '../approval/request-state.ts';
 import { toActionError } from './action-error.ts';
 import { DraftLifecycle } from './draft-lifecycle.ts';
-import type { Correction, DraftState } from './draft-state.ts';
+import type { OutcomeCorrection, DraftState } from './draft-state.ts';
 
-export type OperatorFinding = Omit<Correction, 'receipt'>;
+export type OperatorFinding = Omit<OutcomeCorrection, 'receipt'>;
 
 /** A tool call's result has reached its caller, which Mandate can't take back. */
 export function isCorrectable({ status, call }: DraftState): boolean {

@@ -3,7 +3,7 @@
 
 import type { Kysely, Transaction } from 'kysely';
 import type { ActionRequest } from '../../policy/approval/request-state.ts';
-import { listCorrectionKeys, type ActionValues } from '../../policy/dispatch/corrected-repeat.ts';
+import { listCorrectionKeys, type ComparedAction } from '../../policy/dispatch/corrected-repeat.ts';
 import type { Tables } from '../database/tables.ts';
 
 const PREFIX = 'corrected/';
@@ -11,7 +11,7 @@ const PREFIX = 'corrected/';
 export async function saveCorrectedKeys(
   tx: Transaction<Tables>,
   requestId: string,
-  values: ActionValues,
+  values: ComparedAction,
 ): Promise<void> {
   const rows = toRowKeys([values]).map((key) => ({ key, requestId }));
   await tx
@@ -22,7 +22,7 @@ export async function saveCorrectedKeys(
 }
 
 /** Returns the corrected actions that share a digest with any of these. `selectRepeated` compares them exactly. */
-export async function readCorrected(db: Kysely<Tables>, actions: readonly ActionValues[]): Promise<ActionRequest[]> {
+export async function readCorrected(db: Kysely<Tables>, actions: readonly ComparedAction[]): Promise<ActionRequest[]> {
   if (actions.length === 0) return [];
   const ids = db.selectFrom('action_keys').select('requestId').where('key', 'in', toRowKeys(actions));
   const rows = await db.selectFrom('requests').select('state').where('id', 'in', ids).execute();
@@ -35,6 +35,6 @@ export async function removeCorrectedKeys(tx: Transaction<Tables>, corrected: re
   await tx.deleteFrom('action_keys').where('requestId', 'in', ids).where('key', 'like', `${PREFIX}%`).execute();
 }
 
-function toRowKeys(actions: readonly ActionValues[]): string[] {
+function toRowKeys(actions: readonly ComparedAction[]): string[] {
   return actions.flatMap(listCorrectionKeys).map((key) => PREFIX + key);
 }

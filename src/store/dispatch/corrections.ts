@@ -1,6 +1,6 @@
 import { isAgentClosed, type AgentRecord } from '../../policy/agent/record.ts';
 import { createEmptyChanges, type ActionRequest } from '../../policy/approval/request-state.ts';
-import { toActionValues, type ActionValues } from '../../policy/dispatch/corrected-repeat.ts';
+import { toComparedAction, type ComparedAction } from '../../policy/dispatch/corrected-repeat.ts';
 import { correctDraft, isCorrectable, type OperatorFinding } from '../../policy/dispatch/correction.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 import { emptyDraft } from '../../policy/erasure/draft.ts';
@@ -30,7 +30,7 @@ export function createCorrections(database: Database, notices: Notifications) {
       correctAction(database, notices, action, finding),
 
     /** Returns corrected actions that one of these may repeat, and that no other action has repeated yet. */
-    listUnrepeated: (actions: readonly ActionValues[]): Promise<ActionRequest[]> =>
+    listUnrepeated: (actions: readonly ComparedAction[]): Promise<ActionRequest[]> =>
       database.read((db) => readCorrected(db, actions)),
 
     /** Returns the actions of the steps that are due in plans which a correction has stopped. */
@@ -83,7 +83,7 @@ async function correctAction(
         const { by, time } = finding;
         const settlement = toSettlementColumns({ outcome: 'completed_with_error', receipt: before.receipt, by, time });
         await tx.updateTable('effect_claims').set(settlement).where('draftId', '=', id).execute();
-        await saveCorrectedKeys(tx, id, toActionValues(before));
+        await saveCorrectedKeys(tx, id, toComparedAction(before));
         await database.recordRestriction(tx, { subject: { kind: 'correction', id, run }, ...finding });
       },
       createCallerAnswer: () => true,
