@@ -8,7 +8,7 @@ import { openDatabase } from '../../../src/store/open.ts';
 import type { OpenRequest } from '../../../src/workflows/messages.ts';
 import { withEnoughTime } from '../../support/enough-time.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
-import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
+import { aCondition, aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { PlainRun } from '../../support/plain-run.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
 import { tokenFor } from '../../support/tokens.ts';
@@ -251,7 +251,8 @@ describe('in a trusted namespace', () => {
 
     it('keeps a later timeout from approving, if her first rejection has ended the only request', async () => {
       const actions = [{ kind: 'ledger_done' as const, approval: BOTH }];
-      const run = await start([anAgentStage([aProposal(), 'answer', DONE], { actions }), gate('next', SOON_APPROVED)]);
+      const next = aCondition('stages.work.actions.size() > 0', [gate('next', SOON_APPROVED)]);
+      const run = await start([anAgentStage([aProposal(), 'answer', DONE], { actions }), next]);
       await run.waitForRequest('work');
       await run.signal('pause', ANA);
 
