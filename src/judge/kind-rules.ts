@@ -79,16 +79,18 @@ function findExcludedKinds(line: RuleLine, { unlisted, implied = [] }: Configure
 }
 
 function findMisspeltKinds(line: RuleLine, kinds: ConfiguredKinds): MissedKind[] {
-  if (line.kind !== 'tool') return [];
+  // A plain word such as `curl` is a program, which only resembles a kind by chance.
+  const mayBeTool = line.kind === 'tool' || (line.isBare === true && /[A-Z_/-]/.test(line.text));
+  if (!mayBeTool) return [];
   const { ruled, unlisted, reads = [], activities = {} } = kinds;
   const actions = [...ruled, ...unlisted].filter((kind) => !reads.includes(kind));
   const spellings = actions.flatMap((kind) =>
     [kind, kind.replace(/.*\//s, ''), activities[kind] ?? kind].map((name) => ({ kind, name })),
   );
-  const names = spellings.map(({ name }) => name);
+  const names = [...spellings.map(({ name }) => name), ...reads];
   return listToolGlobs(line.text).flatMap((glob) => {
-    const isKnown = [...names, ...reads].some((name) => matchesGlob(line, glob, name));
-    const meant = isKnown || glob.includes('*') || isKnownTool(glob) ? undefined : findMeant(glob, names);
+    const isKnown = names.some((name) => matchesGlob(line, glob, name));
+    const meant = isKnown || glob.includes('*') || isKnownTool(glob) ? undefined : findMeantName(glob, names);
     return spellings
       .filter(({ kind, name }) => name === meant && !namesTool(line, kind))
       .filter(({ kind }, index, all) => all.findIndex((each) => each.kind === kind) === index)
@@ -98,6 +100,17 @@ function findMisspeltKinds(line: RuleLine, kinds: ConfiguredKinds): MissedKind[]
         message: `runs have no action "${glob}"; did you mean ${meant}? If it's another tool, give runs their own rules.file`,
       }));
   });
+}
+
+/** Ignores case, as restrictions do. A shared server would make `crm/unblock_user` look like `crm/block_user`. */
+function findMeantName(glob: string, names: readonly string[]): string | undefined {
+  const written = glob.toLowerCase();
+  const server = written.slice(0, written.indexOf('/') + 1);
+  const ofServer = names.filter((name) => name.toLowerCase().startsWith(server));
+  const [candidates, start] = ofServer.length > 0 ? [ofServer, server.length] : [names, 0];
+  const compared = candidates.map((name) => name.toLowerCase().slice(start));
+  const meant = findMeant(written.slice(start), compared);
+  return meant && candidates[compared.indexOf(meant)];
 }
 
 /** `*` names no kind in particular. */

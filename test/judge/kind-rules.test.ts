@@ -56,9 +56,29 @@ it.each([
   ['ask: [{ tool: transferMoney }]', ['pay']],
   ['ask: [{ tool: transferMony }]', ['pay']],
   ['deny: [{ tool: sendEmail }]', ['send_email']],
+  ['deny: [{ tool: Send_Emial }]', ['send_email']],
+  ['deny: [send_emial]', ['send_email']],
+  ['ask: [sendEmail]', ['send_email']],
+  ['ask: [pax]', []],
+  ['ask: [{ run: send_emial }]', []],
   ['deny: [{ tool: send_email|send_emails }]', []],
   ['deny: [{ tool: "*" }]', []],
   ['allow: [{ tool: pay|send_emial }]', []],
 ])('finds the kinds that a restriction misses: %s', (text, expected) => {
   expect(findMissedKinds(load(text).rules, LISTED).map(({ kind }) => kind)).toEqual(expected);
+});
+
+it.each([
+  ['crm/blok_user', ['crm/block_user']],
+  ['cmr/block_user', ['crm/block_user']],
+  ['blok_user', ['crm/block_user']],
+  ['crm/unblock_user', []],
+  ['crm/reset_user', []],
+  ['crm/get_users', []],
+  ['crm2/block_user', []],
+])('tells a misspelt MCP tool from another one: %s', (name, expected) => {
+  const reads = ['crm/get_user', 'crm2/get_user'];
+  const kinds = { ruled: ['crm/block_user', 'crm/set_user', ...reads], unlisted: [], reads };
+
+  expect(findMissedKinds(load(`deny: [{ tool: ${name} }]`).rules, kinds).map(({ kind }) => kind)).toEqual(expected);
 });
