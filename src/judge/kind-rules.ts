@@ -12,19 +12,33 @@ export interface MissedKind {
   readonly message: string;
 }
 
-/** Lets `deny` and `ask` rules name a kind by its activity. A name that belongs to a kind only means that kind. */
+/**
+ * Lets `deny` and `ask` rules, and the exceptions to `allow` rules, name a kind by its activity. A name that belongs to a
+ * kind only means that kind.
+ */
 export function matchActivities(rules: RuleSet, kinds: ConfiguredKinds): RuleSet {
-  const activities = Object.entries(kinds.activities ?? {});
-  if (activities.length === 0) return rules;
+  if (Object.keys(kinds.activities ?? {}).length === 0) return rules;
   const lines = rules.lines.map((line) => {
-    if (line.verdict === 'allow') return line;
-    const globs = listToolGlobs(line.text).filter((glob) => glob.includes('*') || !isKindName(line, glob, kinds));
-    const named = activities.filter(
-      ([kind, activity]) => !namesTool(line, kind) && globs.some((glob) => appliesAs(line, glob, activity)),
-    );
-    return named.length === 0 ? line : { ...line, kinds: named.map(([kind]) => kind) };
+    if (line.verdict === 'allow') return exceptByActivity(line, kinds);
+    const named = listByActivity(line, kinds);
+    return named.length === 0 ? line : { ...line, kinds: named };
   });
   return { ...rules, lines };
+}
+
+function exceptByActivity(line: RuleLine, kinds: ConfiguredKinds): RuleLine {
+  const { except = [] } = line;
+  const named = except.flatMap((each) => listByActivity({ ...each, verdict: 'deny' }, kinds));
+  const added = named.map((text) => ({ kind: 'tool' as const, text }));
+  return added.length === 0 ? line : { ...line, except: [...except, ...added] };
+}
+
+/** Returns the kinds that a restriction only names by their activity. */
+function listByActivity(line: RuleLine, kinds: ConfiguredKinds): string[] {
+  const globs = listToolGlobs(line.text).filter((glob) => glob.includes('*') || !isKindName(line, glob, kinds));
+  return Object.entries(kinds.activities ?? {})
+    .filter(([kind, activity]) => !namesTool(line, kind) && globs.some((glob) => appliesAs(line, glob, activity)))
+    .map(([kind]) => kind);
 }
 
 /** Returns the rules as they apply to actions. */
@@ -50,9 +64,7 @@ export function listJudgedKinds({ rules, faults }: LoadedRules, kinds: Configure
 
   const lines = matchActivities(rules, kinds).lines.filter(({ line }) => line !== undefined);
   const missed = findMissedKinds(rules, kinds).map(({ kind }) => kind);
-  const isNamedBy = (line: RuleLine, kind: string): boolean =>
-    line.verdict === 'allow' ? singlesOut(line, kind) : namesTool(line, kind) && !isExcepted(line, kind);
-  const named = implied.filter((kind) => missed.includes(kind) || lines.some((line) => isNamedBy(line, kind)));
+  const named = implied.filter((kind) => missed.includes(kind) || lines.some((line) => isAbout(line, kind)));
   return named.length > 0 && rules.approvers !== undefined ? implied : named;
 }
 
@@ -66,6 +78,13 @@ export function sortImpliedKinds(kinds: ConfiguredKinds, loaded: LoadedRules | u
     ruled: [...judged, ...kinds.ruled.filter((kind) => !implied.includes(kind))],
     unlisted: implied.filter((kind) => !judged.includes(kind)),
   };
+}
+
+/** An exception to an `allow` rule asks for approval, although no rule then matches the kind. */
+function isAbout(line: RuleLine, kind: string): boolean {
+  if (!namesTool(line, kind)) return false;
+  if (line.verdict !== 'allow') return !isExcepted(line, kind);
+  return singlesOut(line, kind) || isExcepted(line, kind);
 }
 
 function findExcludedKinds(line: RuleLine, { unlisted, implied = [] }: ConfiguredKinds): MissedKind[] {

@@ -25,6 +25,9 @@ describe('the kinds that are judged by default', () => {
     ['a pattern', 'deny: [{ tool: "send_*" }]', ['send_email']],
     ['a misspelt restriction', 'deny: [{ tool: send_emial }]', ['send_email']],
     ['a restriction of every other tool', 'deny: [{ tool: "*", except: [pay] }]', OWN.slice(1)],
+    ['an exception to an allow rule', 'allow: [{ tool: "*", except: [pay] }]', ['pay']],
+    ['an exception for its activity', 'allow: [{ tool: "*", except: [transferMoney] }]', ['pay']],
+    ['an exception to a rule for tools', 'allow: [{ tool: "get_*", except: ["*_email"] }]', []],
     ['a rule for one kind, and approvers', 'approvers: [lea]\nallow: [{ tool: pay }]', OWN],
   ])('with %s', (_what, text, expected) => {
     expect(listJudgedKinds(load(text), BY_DEFAULT)).toEqual(expected);
@@ -39,6 +42,8 @@ it.each([
   ['deny: [{ tool: transferMoney }]', 'deny'],
   ['ask: [{ tool: "transfer*" }]', 'ask'],
   ['allow: [{ tool: transferMoney }]', 'unmatched'],
+  ['allow: [{ tool: "*", except: [transferMoney] }]', 'unmatched'],
+  ['allow: [{ tool: "*", except: [refund] }]', 'allow'],
   ['deny: [{ tool: "transfer*", except: [pay] }]', 'unmatched'],
   ['deny: [{ tool: "transfer*", except: [transferMoney] }]', 'unmatched'],
 ])('judges a kind by its activity: %s', (text, verdict) => {
