@@ -13,6 +13,9 @@ const WORDS = [
 // `error.log`, `failed_jobs` and `/var/failed` are names.
 const FAILURE = new RegExp(String.raw`(?<![\p{L}\d_/\\@])(?:${WORDS.join('|')})(?![\p{L}\d_/\\@]|\.\p{L})`, 'giu');
 
+// A text that is only a code, such as `card_declined` or `PermissionDenied`, says how the call went.
+const CODE = /^\w+$/;
+
 // "No rows were rejected" and "0 tests failed", but not "No route so delivery failed".
 const NONE_BEFORE =
   /(?:\b(?:no|none|nothing|zero|without)|(?<![\w.,:#-])0)(?: (?!(?:and|as|because|but|since|so|such) )\p{L}+){0,3} $/iu;
@@ -25,8 +28,9 @@ const NONE_AFTER =
  * Returns whether a short text has a word of failure that isn't negated. A word doesn't count if it's in `name`, as for
  * `deny_request`, or if the text repeats it from one of the `values`.
  */
-export function mentionsFailure(text: string, name: string, values: () => readonly string[]): boolean {
-  if (text.length > MAX_LENGTH || text.split('\n').length > MAX_LINES) return false;
+export function mentionsFailure(report: string, name: string, values: () => readonly string[]): boolean {
+  if (report.length > MAX_LENGTH || report.split('\n').length > MAX_LINES) return false;
+  const text = CODE.test(report) ? listWords(report).join(' ') : report;
   return [...text.matchAll(FAILURE)].some(({ 0: found, index }) => {
     const [before, after] = [text.slice(0, index), text.slice(index + found.length)];
     if (NONE_BEFORE.test(before) || NOT_BEFORE.test(before) || NONE_AFTER.test(after)) return false;
@@ -53,6 +57,9 @@ function isRepeatedFrom(
 
 /** Gives "deny" and "denied" the same stem, because a result reports in the past tense what was asked for. */
 function toStems(text: string): string[] {
-  const words = text.replace(/(\p{Ll})(\p{Lu})/gu, '$1 $2').match(/[\p{L}\d]+/gu) ?? [];
-  return words.map((word) => word.toLowerCase().replace(/(?:ied|y|ed|ures?|e|s)$/, ''));
+  return listWords(text).map((word) => word.toLowerCase().replace(/(?:ied|y|ed|ures?|e|s)$/, ''));
+}
+
+function listWords(text: string): string[] {
+  return text.replace(/(\p{Ll})(\p{Lu})/gu, '$1 $2').match(/[\p{L}\d]+/gu) ?? [];
 }

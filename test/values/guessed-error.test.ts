@@ -75,6 +75,10 @@ it.each<[unknown, object?]>([
   ['The request was denied', { deny: false }],
   [{ result: 'The card was declined' }],
   [{ Status: 'FAILED', Attempts: 1 }],
+  ['DELIVERY_FAILED'],
+  [{ status: 'card_declined' }],
+  [{ status: 'NOT_FOUND' }],
+  [{ outcome: 'PermissionDenied' }],
 ])('the new result %j of an action may report a failure', (result, payload) => {
   expect(looksLikeError(result)).toBe(false);
   expect(looksLikeFailedAction(result, { kind: 'send', payload })).toBe(true);
@@ -100,6 +104,9 @@ it.each<[unknown, object?, string?]>([
   ['Retried 3 failed jobs', {}, 'retryFailedJobs'],
   ['```diff\n--- a.js\n+++ a.js\n@@ -1 +1 @@\n throw error\n```'],
   [`${'A long page. '.repeat(50)} It failed to load once.`],
+  [{ status: 'NO_ERROR' }],
+  [{ status: 'CLAIM_REJECTED' }, {}, 'reject_claim'],
+  [{ result: 'failed_jobs' }, { table: 'failed_jobs' }],
   [{ id: 7, status: 'failed' }],
   [{ success: true, message: 'Removed 3 rejected rows' }],
   [{ sent: 3, failed: 0, error: null }],
