@@ -49,6 +49,17 @@ describe('without rules.kinds, a kind that the rules have named', () => {
     return { ...sources, start, readError, executor: followActionRules(store, [], CONFIGURED) };
   }
 
+  it('stays judged for an action that relies on the rules, after its last rule is deleted', async () => {
+    const { write, start, executor } = await openDefault();
+    const file = write('first');
+    await start(file);
+    writeFileSync(file, FOR_TOOLS);
+    await start(file);
+
+    expect(await isJudged(executor, 'pay_invoice', true)).toBe(true);
+    expect(await isJudged(executor, 'pay_invoice', false)).toBe(false);
+  });
+
   it('stays refused by a worker that starts in a folder without the file', async () => {
     const { desk, write, start, readError, executor } = await openDefault();
     const file = write('first');
