@@ -23,6 +23,8 @@ const ANNOUNCEMENT_LENGTH = 200;
 
 const EXPLANATIONS = ['message', 'error', 'errors', 'detail', 'code'];
 const REPORT = /^(?:message|status|result|outcome|output|detail|text)$/i;
+// A payment that didn't go through has an ID too. A status such as `rejected` may describe a ticket that was updated.
+const FAILED_ATTEMPT = /fail|declin/i;
 const OWN_ID = /^id$|(?<!request|trace|correlation|error)(?:_id|Id)$/;
 
 /** Returns whether a result looks like an error, although nothing marks it. A guess never shows that nothing happened. */
@@ -61,10 +63,13 @@ function listReports(result: unknown): string[] {
   if (!isRecord(result)) return [];
   const text = unwrapText(result);
   if (text !== undefined) return [text];
-  if (result['success'] === true || result['ok'] === true || hasOwnId(result)) return [];
-  return Object.entries(result).flatMap(([name, value]) =>
-    REPORT.test(name) && typeof value === 'string' ? value : [],
-  );
+  if (result['success'] === true || result['ok'] === true) return [];
+  const hasId = hasOwnId(result);
+  return Object.entries(result).flatMap(([name, value]) => {
+    if (typeof value !== 'string') return [];
+    const isReport = hasId ? /^status$/i.test(name) && FAILED_ATTEMPT.test(value) : REPORT.test(name);
+    return isReport ? value : [];
+  });
 }
 
 function listStrings(value: unknown): string[] {

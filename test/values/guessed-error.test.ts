@@ -79,6 +79,8 @@ it.each<[unknown, object?]>([
   [{ status: 'card_declined' }],
   [{ status: 'NOT_FOUND' }],
   [{ outcome: 'PermissionDenied' }],
+  [{ id: 're_7', object: 'refund', status: 'failed' }],
+  [{ id: '5O19', status: 'DECLINED' }],
 ])('the new result %j of an action may report a failure', (result, payload) => {
   expect(looksLikeError(result)).toBe(false);
   expect(looksLikeFailedAction(result, { kind: 'send', payload })).toBe(true);
@@ -107,7 +109,8 @@ it.each<[unknown, object?, string?]>([
   [{ status: 'NO_ERROR' }],
   [{ status: 'CLAIM_REJECTED' }, {}, 'reject_claim'],
   [{ result: 'failed_jobs' }, { table: 'failed_jobs' }],
-  [{ id: 7, status: 'failed' }],
+  [{ id: 7, status: 'failed' }, { status: 'failed' }],
+  [{ id: 7, status: 'rejected', message: 'Login failed' }],
   [{ success: true, message: 'Removed 3 rejected rows' }],
   [{ sent: 3, failed: 0, error: null }],
 ])("the new result %j of an action doesn't", (result, payload, kind = 'send') => {
