@@ -12,12 +12,13 @@ import {
   type DraftState,
 } from '../../policy/dispatch/draft-state.ts';
 import { digestDispatchInput } from '../../policy/dispatch/ttl.ts';
-import { restoreProposal } from '../../store/agent/earlier-actions.ts';
+import { restoreProposal, toLostProposal } from '../../store/agent/earlier-actions.ts';
 import { NO_ANSWER } from '../../store/approval/requests.ts';
 import type { PastEffect } from '../../store/dispatch/claims.ts';
 import { closeQuestion } from './lost-question.ts';
 import { rebuildStep } from './lost-step.ts';
 import type { CompletedWorkflow, RecoveryDeps } from './recovery-deps.ts';
+import { findStandInRun } from './stand-in-run.ts';
 import type { WorkflowBeginning } from './workflow-history.ts';
 
 /** A step of an action that Temporal has recorded, and that a restored database may lack. */
@@ -74,12 +75,14 @@ export function recordActionStart(
 async function recordStep(
   { call, outcome, atMs, version = 0, isNeeded, apply }: LostStep,
   workflow: WorkflowBeginning,
-  { store, limits }: RecoveryDeps,
+  deps: RecoveryDeps,
 ): Promise<void> {
+  const { store, limits } = deps;
   const { execution, startedMs } = workflow;
   const { draftId, kind, agent, status, mandate } = outcome;
   const request = (await store.agents.findAcceptedProposal(draftId))?.request ?? workflow.input;
   const planned = await rebuildStep(outcome, store);
+  const standIn = await findStandInRun(outcome.run, deps);
   const input = DispatchInput.safeParse(request).data ?? { ...createPlaceholderInput(outcome), ...planned?.input };
   const effect = { draftId, kind, target: input.action.target, agent, time: new Date(atMs).toISOString(), mandate };
   const counted = EFFECTS[status];
@@ -98,7 +101,7 @@ async function recordStep(
       else if (existing === undefined) draft.recordCreation(startedMs);
       const question = closeQuestion(state, outcome, changes, atMs);
       apply(draft);
-      const proposal = planned?.proposal;
+      const proposal = standIn === undefined ? planned?.proposal : toLostProposal(draft.draft, standIn);
       return {
         ...NO_ANSWER,
         state: { ...state, ...question, draft: draft.draft },

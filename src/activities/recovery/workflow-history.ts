@@ -32,8 +32,27 @@ export async function readWorkflowStart(
   workflowId: string,
   runId: string,
 ): Promise<WorkflowBeginning> {
-  const { input, result, startedMs, execution } = await readOpeningPayloads(workflows, workflowId, runId);
-  const { ledger, expandedInput, continuedInput } = await decodeOpening(workflows, result);
+  const payloads = await readOpeningPayloads(workflows, workflowId, runId);
+  return decodeStart(workflows, payloads, await decodeOpening(workflows, payloads.result));
+}
+
+/** Returns undefined unless this ledger's database opened the workflow, because any other input may be unreadable. */
+export async function readStartRecordedBy(
+  ledger: string,
+  workflows: WorkflowClient,
+  workflowId: string,
+  runId: string,
+): Promise<WorkflowBeginning | undefined> {
+  const payloads = await readOpeningPayloads(workflows, workflowId, runId);
+  const opening = await decodeOpening(workflows, payloads.result);
+  return opening.ledger === ledger ? decodeStart(workflows, payloads, opening) : undefined;
+}
+
+async function decodeStart(
+  workflows: WorkflowClient,
+  { input, startedMs, execution }: OpeningPayloads,
+  { ledger, expandedInput, continuedInput }: Opening,
+): Promise<WorkflowBeginning> {
   return {
     startedMs,
     execution,

@@ -17,7 +17,7 @@ import { planSearch, recordRepeat, selectDuplicates } from '../../policy/agent/p
 import type { AcceptedAnswer, ProposalAnswer } from '../../policy/agent/proposal.ts';
 import { listSharedComments } from '../../policy/approval/comments.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
-import { currentAction } from '../../policy/dispatch/draft-state.ts';
+import { currentAction, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import { mayHaveRunBeforeRestore } from '../../policy/dispatch/gap.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecrets } from '../../values/secrets.ts';
@@ -37,25 +37,36 @@ export async function restoreProposal(db: Kysely<Tables>, lost: LostProposal, dr
 }
 
 /**
- * Lets a restart of an ended run know the actions that were recovered without their proposals. While a run is open, its
- * agents may propose them again under the same IDs.
+ * Lets a restart of an ended run know the actions that were recovered without their proposals, or that another run of
+ * its chain has remembered for it. While a run is open, its agents may propose them again under the same IDs.
  */
-export async function restoreLostProposals(db: Kysely<Tables>, run: string): Promise<void> {
+export async function restoreLostProposals(db: Kysely<Tables>, run: string, chain: readonly string[]): Promise<void> {
   const rows = await db
     .selectFrom('requests')
     .leftJoin('proposals', 'proposals.draftId', 'requests.id')
-    .select('requests.state')
+    .select(['requests.state', 'proposals.agentId'])
     .where('requests.run', '=', run)
-    .where('proposals.draftId', 'is', null)
+    .where('proposals.request', 'is', null)
     .execute();
-  for (const { state } of rows) {
+  for (const { state, agentId } of rows) {
     const { requestId, draft } = JSON.parse(state) as RequestState;
     // A tool call never has a proposal, and neither has a client's own action. A recovered action has no `origin`.
     if (draft === undefined || draft.call !== undefined || draft.origin !== undefined) continue;
+    // An unrelated run may have taken the ID of a lost one, whose actions must stay in their own chain.
+    const isWithStandIn = chain.some((other) => other !== run && agentId === lostAgentId(other, draft.request.agent));
+    if (agentId !== null && !isWithStandIn) continue;
+
+    const lost = toLostProposal(draft, run);
     const stage = draft.step && draft.request.stage;
-    const agentId = stage === undefined ? lostAgentId(run, draft.request.agent) : agentWorkflowId(run, stage);
-    await restoreProposal(db, { agentId, name: requestId, digest: draft.digests[0] ?? '' }, requestId);
+    const own = stage === undefined ? lost : { ...lost, agentId: agentWorkflowId(run, stage) };
+    await db.deleteFrom('proposals').where('draftId', '=', requestId).execute();
+    await restoreProposal(db, own, requestId);
   }
+}
+
+/** Files a recovered action where a restart of `run` looks for it, whatever its stage was. */
+export function toLostProposal({ request, digests: [digest = ''] }: DraftState, run: string): LostProposal {
+  return { agentId: lostAgentId(run, request.agent), name: request.draftId, digest };
 }
 
 /** A restore can recover an action without its proposal. Another action must not get its ID, and so its outcome. */

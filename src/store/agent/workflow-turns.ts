@@ -53,7 +53,8 @@ export function createWorkflowTurnQueries(database: Database) {
     listPastActions: (ids: readonly string[]): Promise<PastAction[]> =>
       database.read(async (db) => (await readPastActions(db, await readDraftIds(db, ids))).reverse()),
 
-    restoreLostProposals: (run: string): Promise<void> => database.write((tx) => restoreLostProposals(tx, run)),
+    restoreLostProposals: (run: string, chain: readonly string[]): Promise<void> =>
+      database.write((tx) => restoreLostProposals(tx, run, chain)),
 
     /** Replaces the actions that an accepted proposal may duplicate. */
     async saveDuplicates(accepted: AcceptedAnswer, duplicateOf: readonly string[]): Promise<void> {

@@ -171,9 +171,11 @@ describe('a run that a restore has lost', () => {
 
 describe('an action that a restore has recovered', () => {
   /** A stage whose action can't be undone. */
-  function sendAnd(end: 'wait' | 'exit:1') {
+  function sendAndWait() {
     const action = { kind: 'webhook', target: { url: `${receiver.url}/ok` }, payload: { body: { pay: 100 } } };
-    return anAgentStage([aProposal({ action }), 'answer', end], { actions: [{ kind: 'webhook', approval: 'none' }] });
+    return anAgentStage([aProposal({ action }), 'answer', 'wait'], {
+      actions: [{ kind: 'webhook', approval: 'none' }],
+    });
   }
 
   const startRejected = async (stage: typeof ACTS_AND_FAILS) => {
@@ -234,7 +236,7 @@ describe('an action that a restore has recovered', () => {
   it.each(['is still running', 'was terminated', 'was started by a Temporal client'])(
     "isn't repeated unasked if its lost run %s",
     async (state) => {
-      const first = await startRejected(sendAnd('wait'));
+      const first = await startRejected(ACTS_AND_WAITS);
       await backUp();
       const input = { of: first, from: 'ask', requester: 'gus' };
       const options = { taskQueue: 'mandate', workflowId: randomUUID(), args: [input] };
@@ -255,7 +257,7 @@ describe('an action that a restore has recovered', () => {
   it.each(['is missing', 'is open'])(
     "isn't repeated unasked if its lost run continued a terminated one that %s in the backup",
     async (state) => {
-      const first = await startRejected(sendAnd('exit:1'));
+      const first = await startRejected(ACTS_AND_FAILS);
       if (state === 'is missing') await backUp();
       const second = await start({ of: first, from: 'ask', requester: 'gus' });
       await waitForRequest(second);
@@ -274,7 +276,7 @@ describe('an action that a restore has recovered', () => {
   );
 
   it("isn't repeated unasked if a damaged output keeps its run from being rebuilt", async () => {
-    const first = await start(aRunRequest([FINDS, aGate(), sendAnd('exit:1')], { items: ['one'] }));
+    const first = await start(aRunRequest([FINDS, aGate(), ACTS_AND_FAILS], { items: ['one'] }));
     await decide(first, 'reject');
     await backUp();
     const lost = await start({ of: first, from: 'ask', requester: 'gus' });
@@ -289,7 +291,7 @@ describe('an action that a restore has recovered', () => {
   });
 
   it("isn't repeated unasked if a client has used its run's workflow ID again", async () => {
-    const first = await startRejected(sendAnd('wait'));
+    const first = await startRejected(ACTS_AND_WAITS);
     await backUp();
     const lost = `"${randomUUID()}" \\ é`;
     const options = { taskQueue: 'mandate', workflowId: lost, args: [{ of: first, from: 'ask', requester: 'gus' }] };
@@ -312,7 +314,7 @@ describe('an action that a restore has recovered', () => {
   it.each(['another workflow type', 'an unrelated run'])(
     "isn't repeated unasked if %s has taken its run's workflow ID before the recovery",
     async (taker) => {
-      const first = await startRejected(sendAnd('wait'));
+      const first = await startRejected(sendAndWait());
       await backUp();
       const workflows = mandate.client.workflow;
       const options = { taskQueue: 'mandate', workflowId: randomUUID() };

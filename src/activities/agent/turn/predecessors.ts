@@ -38,9 +38,10 @@ export async function linkRecoveredActions(
   const earlier = await findContinuedRun(of, store);
   if (earlier !== undefined) return linkRecoveredActions(earlier, store);
 
-  for (const runId of await listWithRestarts(of, store)) {
+  const chain = await listWithRestarts(of, store);
+  for (const runId of chain) {
     const { endedAt, prunedAt } = (await store.runs.get(runId)) ?? {};
-    if (endedAt !== undefined && prunedAt === undefined) await store.agents.restoreLostProposals(runId);
+    if (endedAt !== undefined && prunedAt === undefined) await store.agents.restoreLostProposals(runId, chain);
   }
 }
 
