@@ -20,8 +20,15 @@ export type Warning = { readonly text: string } & (
   | { readonly code: 'other' }
   /** The same. It says why the approval of an exact plan doesn't cover an action, which may be no cause for concern. */
   | { readonly code: 'outside_plan'; readonly isRoutine?: true }
-  /** The same, but labelled as a possible duplicate of the actions in `ids`. A plan's later steps repeat `laterIds`. */
-  | { readonly code: 'similar_action'; readonly ids?: readonly string[]; readonly laterIds?: readonly string[] }
+  /** The same, but labelled as a possible duplicate of the actions in `ids`. */
+  | {
+      readonly code: 'similar_action';
+      readonly ids?: readonly string[];
+      /** Identical actions that are about to run. An approval accepts them too, but they're no reason to ask. */
+      readonly dueIds?: readonly string[];
+      /** The actions that a plan's later steps repeat. */
+      readonly laterIds?: readonly string[];
+    }
   /** Stored without a code, by 0.5.0 or earlier. */
   | { readonly code: 'legacy' }
 );

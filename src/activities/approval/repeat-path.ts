@@ -59,10 +59,12 @@ export async function askAboutRepeats(
   const text = warnOfIdentical(identical, 'action');
   if (path.kind !== 'asked' || text === undefined) return path;
 
+  const unnamed = identical.filter(({ actionId }) => !acceptedIds.includes(actionId));
   const warning = {
     code: 'similar_action',
     text: later.length === 0 ? text : `${text} ${warnOfLaterRepeats(later)}`,
-    ids: selectAcceptableIds(identical).filter((id) => !acceptedIds.includes(id)),
+    ids: selectAcceptableIds(unnamed.filter(hasBegun)),
+    dueIds: selectAcceptableIds(unnamed.filter((other) => !hasBegun(other))),
     ...(later.length > 0 && { laterIds: later.flatMap(({ ids }) => ids) }),
   } as const;
   return { ...path, question: prependWarning(path.question, warning) };

@@ -97,6 +97,7 @@ export function wasApprovedDespite(own: RequestState, other: RequestState): bool
 
 function warnsOf(state: RequestState, { requestId }: RequestState): boolean {
   return listRequestWarnings(state).some(
-    (warning) => warning.code === 'similar_action' && warning.ids?.includes(requestId),
+    (warning) =>
+      warning.code === 'similar_action' && (warning.ids?.includes(requestId) || warning.dueIds?.includes(requestId)),
   );
 }

@@ -125,6 +125,31 @@ describe("a plan's repeats", () => {
     expect(bank.paid).toEqual([1, 2, 3, 1, 2, 3]);
   });
 
+  it("don't hold up the plan that came first, even if its steps rest on its votes", async () => {
+    const { plan, bank, proceed } = await openRuns();
+    const steps = [pay(601), pay(602), pay(603)];
+    const [first, second] = [await plan(steps), await plan(steps)];
+    await first.vote('lea');
+    await proceed((await first.openStep())!);
+    await second.approveAndApply();
+
+    expect(await first.apply()).toBeUndefined();
+    expect(bank.paid).toEqual([601, 602, 603]);
+  });
+
+  it("don't include a step that was only about to run when the plan's votes were counted", async () => {
+    const { plan, bank, proceed } = await openRuns();
+    const [first, second] = [await plan([pay(601)]), await plan([pay(601)])];
+    for (const run of [first, second]) await run.vote('lea');
+    await second.openTurn('EXECUTE');
+    const steps = [(await first.openStep())!, (await second.openStep())!];
+
+    const ends = [await proceed(steps[0]!), await proceed(steps[1]!)];
+
+    expect(ends.map(({ status }) => status)).toEqual(['completed', 'pending']);
+    expect(bank.paid).toEqual([601]);
+  });
+
   it("ask again about a run that the decision didn't name", async () => {
     const { plan, bank, approve } = await openRuns();
     const [first, second, third] = [await plan([pay(1)]), await plan(THREE), await plan([pay(2)])];
@@ -310,6 +335,21 @@ describe('an action with its own request', () => {
     expect(end).toMatchObject({ status: 'verify_failed', errorCause: { code: 'repeat_unapproved' } });
     expect(end.error).not.toContain(first.runId);
     expect(bank.paid).toEqual([20_000]);
+  });
+
+  it('runs after an identical step that its approvers had seen about to run', async () => {
+    const { plan, bank, approve } = await openRuns();
+    const steps = [pay(20_000)];
+    const [first, second] = [await plan(steps), await plan(steps)];
+    await first.vote('lea');
+    await first.openTurn('EXECUTE');
+    const other = (await second.approveAndApply())!;
+    expect(other.context?.['concern']).toContain(`is about to run in run ${first.runId}`);
+
+    for (const step of [(await first.apply())!, other])
+      for (const person of ['lea', 'fay']) await approve(step, person);
+
+    expect(bank.paid).toEqual([20_000, 20_000]);
   });
 
   it('ends if an edit makes it identical to one that has run', async () => {
