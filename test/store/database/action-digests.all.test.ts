@@ -13,6 +13,8 @@ const ACTIONS = [
   { id: 'failed', status: 'completed_with_error', settledAt: AFTER },
   { id: 'unknown', status: 'needs_reconciliation' },
   { id: 'waiting', status: 'pending' },
+  // Nothing would ever remove this one from the index.
+  { id: 'keyed', status: 'pending', key: 'k' },
 ];
 
 describeOnEachDatabase('the actions of 0.9.0', (fresh) => {
@@ -21,8 +23,9 @@ describeOnEachDatabase('the actions of 0.9.0', (fresh) => {
     const older = await openDatabase(database.location);
     await migrate(older, Object.fromEntries(Object.entries(MIGRATIONS).filter(([name]) => name < '0062')));
     await older.close();
-    for (const { id, status, settledAt } of ACTIONS) {
-      const state = JSON.stringify({ requestId: id, draft: { request: { run: 'other' }, status, digests: ['d'] } });
+    for (const { id, status, settledAt, key } of ACTIONS) {
+      const draft = { request: { run: 'other' }, status, digests: ['d'], key };
+      const state = JSON.stringify({ requestId: id, draft });
       await database.execute(`insert into requests
         (id, workflow_id, execution, version, given, last_call, last_answer, state, created_at, run, status, ended)
         values ('${id}', 'action/${id}', 'e', 1, 'g', 'c', 'null', '${state}', '${BEFORE}', 'other', '${status}', ${settledAt ? 1 : 0})`);

@@ -18,7 +18,7 @@ const STATEMENTS = [
 ];
 
 interface StoredState {
-  readonly draft?: { readonly digests?: readonly string[]; readonly call?: unknown };
+  readonly draft?: { readonly digests?: readonly string[]; readonly call?: unknown; readonly key?: string };
 }
 
 /** Finds the actions and the steps of plans that are identical to another, in any run. */
@@ -28,7 +28,7 @@ export const actionDigests: Migration = {
     const open = await sql<{ id: string; state: string }>`select id, state from requests where ended = 0`.execute(db);
     for (const { id, state } of open.rows) {
       const { draft } = JSON.parse(state) as StoredState;
-      const digest = draft?.call === undefined ? draft?.digests?.at(-1) : undefined;
+      const digest = (draft?.call ?? draft?.key) === undefined ? draft?.digests?.at(-1) : undefined;
       if (digest === undefined) continue;
       await sql`insert into action_digests (request_id, digest, until) values (${id}, ${digest}, ${OPEN})
         on conflict do nothing`.execute(db);
