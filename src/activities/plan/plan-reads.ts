@@ -27,7 +27,7 @@ export async function keepRead(
   await store.keptReads.addToTurn(toReadingTurn(id, agent), eventKey, read);
   // A read that outlasts its turn, for example after a cancellation, never reaches the agent.
   if (!isTurnOpen(await requireAgentRecord(id, store), turnNumber))
-    await store.keptReads.removeFromTurn(toReadingTurn(id, agent), eventKey);
+    await store.keptReads.removeFromTurn(toReadingTurn(id, agent), eventKey, read.timeMs);
 }
 
 /** Stores the reads on which a turn's list rests, under the ID that its request will get. Safe to repeat. */

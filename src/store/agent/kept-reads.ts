@@ -36,11 +36,12 @@ export function createKeptReads(database: Database) {
       });
     },
 
-    async removeFromTurn({ run, agentId, turn }: ReadingTurn, eventKey: string): Promise<void> {
+    /** Only removes the attempt that started at `timeMs`, because the agent may have got the answer of a later one. */
+    async removeFromTurn({ run, agentId, turn }: ReadingTurn, eventKey: string, timeMs: number): Promise<void> {
       await database.write((tx) =>
         tx
           .deleteFrom('turn_reads')
-          .where((eb) => eb.and({ run, agentId, turn, eventKey }))
+          .where((eb) => eb.and({ run, agentId, turn, eventKey, timeMs }))
           .execute(),
       );
     },

@@ -1,14 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { endAgent } from '../../../src/activities/agent/end-agent.ts';
 import { admitProposal } from '../../../src/activities/agent/turn/proposals.ts';
+import { keepRead, toReadingTurn } from '../../../src/activities/plan/plan-reads.ts';
+import type { IdentifiedSender } from '../../../src/activities/agent/workflow/sender.ts';
 import type { CalledRead } from '../../../src/contract/agent/reads.ts';
 import type { CallsTarget } from '../../../src/policy/pause.ts';
+import { toKeptRead } from '../../../src/policy/plan/kept-reads.ts';
 import { auditDatabase } from '../../../src/server/record/audit.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
 import { describeOnEachDatabase } from '../../support/databases.ts';
 import { findColumnsAt } from '../../support/erasure.ts';
 import { PAYABLES_RULES } from '../../support/payables.ts';
-import { approveRechecked, KEEP, openRechecks, reachRecheckTurn, SEND_BACK, WAITS } from './recheck-run.ts';
+import { approveRechecked, KEEP, openRechecks, QUESTION, reachRecheckTurn, SEND_BACK, WAITS } from './recheck-run.ts';
 
 type Run = Awaited<ReturnType<typeof approveRechecked>>;
 
@@ -144,6 +147,25 @@ describe('an approved plan', () => {
     expect(await run.listEvents('plan_rechecked')).toMatchObject([{ outcome: 'same' }]);
     expect([waiting?.status, run.bank.paid]).toEqual(['pending', []]);
   });
+});
+
+it("a read that outlasts a turn with a question is dropped, but doesn't take its retry's answer along", async () => {
+  const { start, store } = await openRechecks();
+  const run = await start();
+  const agent = await run.readAgent();
+  const finishRead = (eventKey: string, timeMs: number, text: string) => {
+    const sender = { id: run.agentId, turnNumber: agent.workflowTurn!.number, eventKey } as IdentifiedSender;
+    const read = toKeptRead({ tool: 'books/show', input: {}, timeMs }, { outcome: 'read', text }, true);
+    return keepRead(sender, agent, read, store);
+  };
+  await finishRead('retried', 2, 'seen');
+  await run.send(QUESTION);
+  await run.endTurn();
+
+  await finishRead('retried', 1, 'timed out');
+  await finishRead('abandoned', 3, 'too late');
+
+  expect(await store.keptReads.listUpToTurn(toReadingTurn(run.agentId, agent))).toMatchObject([{ text: 'seen' }]);
 });
 
 describe('a run that started on 0.9.0', () => {
