@@ -67,7 +67,12 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
     const edited = Action.safeParse(findEntry('approval.edited')?.body['action']).data;
     const editedKey = edited && kinds.digestKey(edited, Adjustments.safeParse(created?.['adjustments']).data?.inputs);
     const { status = 'pending', digests } = effects.get(actionId) ?? {};
-    const end = findEntry('effect.reconciled') ?? findEntry('effect.settled') ?? findEntry('draft.ended');
+    // Nothing makes up for a corrected action while it still counts as done.
+    const end =
+      findEntry('effect.corrected') ??
+      findEntry('effect.reconciled') ??
+      findEntry('effect.settled') ??
+      findEntry('draft.ended');
     const ended = end?.position ?? Infinity;
     const stage = asText(body['stage']) ?? '';
     const isStep = created?.['step'] !== undefined;

@@ -6,6 +6,7 @@ import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 import { emptyDraft } from '../../policy/erasure/draft.ts';
 import { NO_REASON } from '../../policy/pause.ts';
 import { findCurrentStep } from '../../policy/plan/progress.ts';
+import { findUnapprovedList, setUnapprovedList } from '../../policy/plan/replan.ts';
 import type { RecordedRestriction } from '../../policy/restriction.ts';
 import { REMOVED } from '../../policy/retention.ts';
 import { createAgents } from '../agent/agents.ts';
@@ -67,7 +68,7 @@ async function correctAction(
 ): Promise<boolean> {
   // The plans come first, so that a crash never leaves one running on a corrected action.
   const agents = await readOpenAgents(database, run);
-  for (const each of agents) await stopRunningPlan(database, each.id, id);
+  for (const each of agents) await markPlan(database, each.id, id);
 
   const requests = createRequests(database, notices);
   const isCorrected = await requests.updateRequest(createCaller(id), (current) => {
@@ -99,11 +100,13 @@ async function correctAction(
 }
 
 /** Any plan of the run may rest on the action, as when a later stage deletes what this one has backed up. */
-async function stopRunningPlan(database: Database, agentId: string, correctedId: string): Promise<void> {
+async function markPlan(database: Database, agentId: string, correctedId: string): Promise<void> {
   await createAgents(database).update(agentId, (changing) => {
     const { agent } = changing;
-    if (agent.planProgress === undefined || findCurrentStep(agent) === undefined) return;
-    changing.agent = { ...agent, planProgress: { correctedId, ...agent.planProgress } };
+    const waiting = findUnapprovedList(agent);
+    if (waiting !== undefined) changing.agent = setUnapprovedList(agent, { correctedId, ...waiting });
+    else if (agent.planProgress !== undefined && findCurrentStep(agent) !== undefined)
+      changing.agent = { ...agent, planProgress: { correctedId, ...agent.planProgress } };
   });
 }
 

@@ -52,6 +52,16 @@ async function revokeAndFinish(system: string) {
   return { run, planId, id: await findFirstStep(run) };
 }
 
+/** Returns a run whose first plan has revoked one access, and whose second waits for approval. */
+async function reachSecondPlan(first: string, second: string): Promise<Run> {
+  const plan = { agent: true as const, exact: true, replan: true, approval: { approvers: [{ id: 'ana' }] } };
+  const { run } = await world.plan([revoke(first)], { stage: { plan } });
+  await run.decide('approve');
+  (await (await run.next()).step(revoke(second))).finish(`${first} is done, so ${second} is next.`);
+  await run.request();
+  return run;
+}
+
 describe('the next action with the values of a corrected one', () => {
   const SHOWS_BOTH = /HD-4711.*olga then found.*he can still sign in/;
   const WITHOUT_PLAN = { stage: { plan: undefined } };
@@ -146,6 +156,30 @@ describe('a correction', () => {
     expect(await run.result()).toMatchObject({ status: 'failed' });
     expect(await readDraft(waitingId)).toMatchObject({ status: 'cancelled' });
     expect(await run.effects()).toHaveLength(1);
+  });
+
+  it('stops a plan that was made before it, and is approved afterwards', async () => {
+    const run = await reachSecondPlan('Okta', 'Miro');
+
+    await correct(await findFirstStep(run));
+    await run.decide('approve');
+    const closing = await run.next();
+    closing.finish();
+
+    expect(await run.result()).toMatchObject({ status: 'failed' });
+    expect(await run.effects()).toHaveLength(1);
+    expect(closing.turn.prompt).toContain('did not happen');
+  });
+
+  it('fails an open stage, although a similar action has run in between', async () => {
+    const run = await reachSecondPlan('Asana', 'Trello');
+    await run.decide('approve');
+    const closing = await run.next();
+
+    await correct(await findFirstStep(run));
+    closing.finish();
+
+    expect(await run.result()).toMatchObject({ status: 'failed' });
   });
 
   it('stops the plan after a step that has already started', async () => {
