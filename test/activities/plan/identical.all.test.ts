@@ -285,6 +285,21 @@ describe('an earlier action', () => {
     expect(await continued.list([pay(1)])).toEqual([[expect.stringContaining('already ran')]]);
   });
 
+  it("counts for another stage's plan in the same run, but not for its own stage", async () => {
+    const { plan, store } = await openRuns();
+    const run = await plan([pay(1)]);
+    await run.approveAndApply();
+    const agent = await run.readAgent();
+    const { actionId, step } = agent.stepList!.steps[0]!;
+    const findIn = async (name: string) => {
+      const spec = { ...agent.spec, stage: { ...agent.spec.stage, name } };
+      const again = { actionId: 'again', digests: [step.digest], inputs: null };
+      return (await store.identicalActions.map([again], { ...agent, spec })).get('again');
+    };
+
+    expect([await findIn('pay'), await findIn('later')]).toMatchObject([[], [{ actionId }]]);
+  });
+
   it('counts if only its spelling differs', async () => {
     const { plan, bank } = await openRuns();
     const [first, second] = [await plan([pay(1, { vendor: 'ACME' })]), await plan([pay(1)])];

@@ -109,6 +109,21 @@ describe('an approved plan', () => {
     expect(run.bank.paid).toEqual([]);
   });
 
+  it('is rechecked a third time if no executor took its first step after the second', async () => {
+    const run = await approveRechecked();
+    const step = (await run.openStep())!;
+    await withClockAhead(MINUTE, () => run.proceed(step));
+    // This repeats the reads, and then fails because the step is still open.
+    await run.openTurn('EXECUTE').catch(() => undefined);
+    expect(run.books.calls).toEqual(['acme', 'acme']);
+    run.books.pages.set('acme', 'status: disputed');
+
+    await withClockAhead(10 * MINUTE, () => run.proceed(step));
+
+    expect(run.bank.paid).toEqual([]);
+    expect(await run.nextTurn()).toMatchObject({ rechecksPlan: true });
+  });
+
   it('is rechecked again if its first step has waited for the rules', async () => {
     const run = await approveRechecked();
     await run.openTurn('EXECUTE');
