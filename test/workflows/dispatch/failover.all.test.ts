@@ -57,6 +57,8 @@ async function resetToStart(handle: DispatchHandle, runId: string): Promise<void
 async function readEnding(handle: DispatchHandle): Promise<string> {
   const id = handle.workflowId.slice('action/'.length);
   return until('an ending', async () => {
+    // The worker's sweep may notice the failover at any time, and its stop would hide a second effect.
+    await resumeEverything(mandate.store);
     const status = (await mandate.store.requests.get(id))?.state.draft?.status ?? 'pending';
     return !['pending', 'approved', 'executing'].includes(status) && status;
   });
