@@ -6,7 +6,7 @@ const WORDS = [
   'fail(?:ed|ures?)',
   'errors?|errored|exception',
   'denied|rejected|refused|declined|forbidden|unauthori[sz]ed',
-  'unsuccessful|undeliverable|unreachable|timed out',
+  'unsuccessful|undeliverable|unreachable|insufficient|timed out',
   "unable to|could not|couldn['’]t",
   'not (?:found|allowed|permitted|authori[sz]ed|sent|delivered|saved)',
 ];

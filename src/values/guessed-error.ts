@@ -22,7 +22,7 @@ const ANNOUNCED_ERROR = new RegExp(String.raw`^[^\p{L}\d_"'{]*(?!${NONE})(?:${AN
 const ANNOUNCEMENT_LENGTH = 200;
 
 const EXPLANATIONS = ['message', 'error', 'errors', 'detail', 'code'];
-const REPORT = /^(?:message|status|result|outcome|output|detail|text)$/i;
+const REPORT = /^(?:message|status|result|outcome|output|detail|text|reason)$/i;
 // A payment that didn't go through has an ID too. A status such as `rejected` may describe a ticket that was updated.
 const FAILED_ATTEMPT = /fail|declin/i;
 const OWN_ID = /^id$|(?<!request|trace|correlation|error)(?:_id|Id)$/;

@@ -79,6 +79,8 @@ it.each<[unknown, object?]>([
   [{ status: 'card_declined' }],
   [{ status: 'NOT_FOUND' }],
   [{ outcome: 'PermissionDenied' }],
+  [{ paid: false, reason: 'card declined' }],
+  ['Insufficient funds. No payment was made.'],
   [{ id: 're_7', object: 'refund', status: 'failed' }],
   [{ id: '5O19', status: 'DECLINED' }],
 ])('the new result %j of an action may report a failure', (result, payload) => {
@@ -107,6 +109,7 @@ it.each<[unknown, object?, string?]>([
   ['```diff\n--- a.js\n+++ a.js\n@@ -1 +1 @@\n throw error\n```'],
   [`${'A long page. '.repeat(50)} It failed to load once.`],
   [{ status: 'NO_ERROR' }],
+  [{ refunded: true, reason: 'Delivery failed' }, { reason: 'Delivery failed' }],
   [{ status: 'CLAIM_REJECTED' }, {}, 'reject_claim'],
   [{ result: 'failed_jobs' }, { table: 'failed_jobs' }],
   [{ id: 7, status: 'failed' }, { status: 'failed' }],
