@@ -4,6 +4,7 @@ import { readExactPlan } from '../../contract/agent/exact-plan.ts';
 import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
+import type { RunEvent } from '../../contract/run/event.ts';
 import { mayTakeEffect } from '../../policy/agent/earlier-actions.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
@@ -17,6 +18,7 @@ import {
   listUncorrectedRefusals,
   type ProposedAction,
 } from '../../policy/run/proposed-actions.ts';
+import { trackPlans } from '../../policy/run/recorded-plans.ts';
 import type { Store } from '../../store/open.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { asText } from '../../values/own-value.ts';
@@ -85,6 +87,7 @@ export async function listRunActions(
   });
   return [
     ...(agent === undefined || own.draft === undefined ? [] : listUnticked(agent, own.draft)),
+    ...(await listUntickedElsewhere(run, own, store)),
     ...actions,
     ...listRefused(refusals, uncorrected),
   ].toSorted((a, b) => ORDER.indexOf(a.problem) - ORDER.indexOf(b.problem));
@@ -186,4 +189,18 @@ function listUnticked({ stepList, planProgress }: AgentRecord, { step }: DraftSt
   return before
     .filter((_, index) => planProgress.skip.includes(index + 1))
     .map((each) => ({ title: redactSecrets(each.step.title), label: 'Unticked in the plan', isUnticked: true }));
+}
+
+/** A stage may rely on a step that was left out of another stage's plan, as a deletion relies on its backup. */
+async function listUntickedElsewhere(run: string, own: RequestState, { ledger }: ActionStore): Promise<RunAction[]> {
+  const { stage } = own.question?.subject ?? own.draft?.request ?? {};
+  const edits = await ledger.listEntries({ run, type: 'approval.edited' });
+  if (!edits.some(({ body }) => readExactPlan(Action.safeParse(body['action']).data) !== undefined)) return [];
+
+  const entries = (await ledger.listEntries({ run })).filter(({ time }) => Date.parse(time) <= own.createdAtMs);
+  return (entries as (LedgerEntry & RunEvent)[])
+    .reduce(trackPlans, [])
+    .filter((plan) => plan.isApproved && plan.stage !== stage)
+    .flatMap(({ steps, skip }) => steps.filter((_, index) => skip.includes(index + 1)))
+    .map(({ title }) => ({ title: redactSecrets(title), label: 'Unticked in an earlier plan', problem: 'not_run' }));
 }

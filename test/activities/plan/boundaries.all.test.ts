@@ -29,6 +29,7 @@ async function payInAnotherStage(run: Run, action: Action) {
   await admitProposal(id, spec, { type: 'proposal', id: draftId, action }, draftId, run.deps, { seen });
   await run.desk.propose({ draftId } as DispatchRequest, workerDeps);
   await run.proceed({ draftId });
+  return draftId;
 }
 
 it('a plan stops at an edited step, even if an action that is identical to the edit has run', async () => {
@@ -83,4 +84,15 @@ it("a step's request only lists the unticked steps of its own plan", async () =>
   }
 
   expect(skipped).toEqual([[], [expect.stringContaining('R-3')]]);
+});
+
+it("a later stage's request names the steps that were unticked in this one", async () => {
+  const run = await startReplanning();
+  await run.carryOut([invoice(3, { invoice: 'R-3' }), invoice(4)], { edits: { skip: [1] } });
+  const { store } = run.desk;
+
+  const { state } = (await store.requests.get(await payInAnotherStage(run, invoice(20))))!;
+
+  const { actions } = (await readRunContext(state, store))!;
+  expect(actions.filter(({ problem }) => problem)).toMatchObject([{ title: expect.stringContaining('R-3') }]);
 });
