@@ -106,9 +106,9 @@ describe('a pipeline that cannot run', () => {
       '2:16: enforcement.handler: unknown handler "observ"; did you mean observe?',
     ],
     [
-      '10,000 stages',
-      `name: x\nstages:\n${`  - { ${GATE} }\n`.repeat(10_000)}`,
-      '2:1: stages: must have at most 100 entries, given 10000',
+      '5,000 stages',
+      `name: x\nstages:\n${`  - { ${GATE} }\n`.repeat(5_000)}`,
+      '2:1: stages: must have at most 100 entries, given 5000',
     ],
     ['an alias without an anchor', `name: *x\n`, '1:7: there is no anchor &x; quote a value that begins with *'],
     ['aliases that expand too much', BOMB, ' Excessive alias count indicates a resource exhaustion attack'],

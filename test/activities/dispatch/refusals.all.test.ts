@@ -336,7 +336,7 @@ describe('an approved action waits', () => {
 });
 
 it('keeps a proposal waiting while Temporal cannot say whether its run has ended', async () => {
-  const request = toReceiver();
+  const request = aDispatch(`${receiver.url}/ok?own`, { approval: 'none' });
   await recordAsProposal(request);
   await desk.propose(request);
 
