@@ -86,6 +86,25 @@ export function listActionWarnings(
   });
 }
 
+/**
+ * Warns of the actions that went wrong before a stage was restarted, and that nothing has made up for since. They don't
+ * fail the stage again, because whoever restarted it may have done them by hand.
+ */
+export function listLeftUndone(
+  stage: AgentStage,
+  earlier: readonly ProposedAction[],
+  all: readonly ProposedAction[],
+): RunWarning[] {
+  if (earlier.length === 0) return [];
+  return listActionWarnings(stage, earlier, all)
+    .filter(({ code, isMadeUpFor }) => code === 'action_failed' || (code === 'action_unfinished' && !isMadeUpFor))
+    .map((warning) => ({
+      ...warning,
+      code: 'action_left_undone',
+      text: `${warning.text} That was in an earlier run, and this one hasn't made up for it.`,
+    }));
+}
+
 /** Any other kind is a text that the agent made up, which must not outlive retention. */
 export function findDeclaredKind({ actions }: AgentStage, { kind }: ProposedAction): string | undefined {
   return actions.find((rule) => rule.kind === kind)?.kind;

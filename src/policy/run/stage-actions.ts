@@ -1,8 +1,7 @@
-import type { RunWarning } from '../../contract/run/run.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isAgentWarning } from '../agent/warnings.ts';
-import { findDeclaredKind, listActionWarnings } from './action-warnings.ts';
+import { findDeclaredKind, listActionWarnings, listLeftUndone } from './action-warnings.ts';
 import { listMissedActions, type MissedAction } from './missed-actions.ts';
 import type { ProposedAction } from './proposed-actions.ts';
 import type { RunRecord, StageEnd, StageRecord } from './record.ts';
@@ -38,16 +37,18 @@ export function failOnMissedActions(end: StageEnd, record: StageRecord, run: Run
   return {
     status: 'failed',
     run: missed.every(isUnapproved) ? 'rejected' : 'failed',
-    error: `${describeMissed(first.warning)}${more} ${RESTART_HINT} ${restartStageCommand(run.runId)}`,
+    error: `${describeMissed(first)}${more} ${RESTART_HINT} ${restartStageCommand(run.runId)}`,
     errorCode: first.warning.code,
     ...omitUndefined({ warnings: end.warnings }),
   };
 }
 
 /** The warning has the action's ID, which means nothing to the people who get this in a message. */
-function describeMissed({ code, kind }: RunWarning): string {
+function describeMissed({ warning: { code, kind }, outcome }: MissedAction): string {
   const subject = kind === undefined ? 'An action' : `The action “${nameToolInWords(kind)}”`;
   if (code === 'action_failed') return `${subject} failed.`;
+  if (outcome === 'completed_with_error')
+    return `${subject} failed, and Mandate can't tell whether the later plan has made up for it.`;
   return code === 'action_unfinished' ? `${subject} has no known outcome.` : `${subject} didn't run.`;
 }
 
@@ -64,5 +65,7 @@ function addActions(record: StageRecord, run: RunRecord, { current, restarted }:
     kind: findDeclaredKind(stage, action) ?? '',
     outcome: action.status,
   }));
-  return { ...record, actions, warnings: [...agentWarnings, ...warnings] };
+  const earlier = restarted.filter((action) => action.stage === record.name);
+  const leftUndone = record.status === 'skipped' ? [] : listLeftUndone(stage, earlier, [...restarted, ...current]);
+  return { ...record, actions, warnings: [...agentWarnings, ...warnings, ...leftUndone] };
 }

@@ -6,6 +6,7 @@ const LABELS: Partial<Record<RunWarning['code'], string>> = {
   action_not_run: 'Not done',
   action_withheld: 'Withheld',
   action_unfinished: 'Not confirmed',
+  action_left_undone: 'Still not done since the earlier run',
   action_repeated: 'May have run twice',
 };
 

@@ -125,6 +125,23 @@ describe.concurrent('a stage whose agent finishes', () => {
   });
 });
 
+it.each([
+  [[], ['action_left_undone']],
+  [[scale('shop')], []],
+])('a continuation warns of the earlier failure unless it makes up for it (%#)', async (calls, codes) => {
+  const run = await start(stage('work'));
+  await work(run, failing());
+  await world.client.result(run.id);
+  const again = new Run(world, `${run.id}-again`);
+
+  const { stderr } = await cli.run(['run', '--of', run.id, '--run-id', again.id, '--as', 'gus', '--detach']);
+  await work(again, ...calls);
+
+  const { status, warnings = [] } = await world.client.result(again.id);
+  expect([status, warnings.map(({ code }) => code)]).toEqual(['completed', codes]);
+  expect(stderr).toContain('own copy of the pipeline');
+});
+
 describe('a run that started before a missed action failed its stage', () => {
   async function startOld(): Promise<Run> {
     const run = await start(stage('work'), stage('drop'));
