@@ -59,6 +59,8 @@ export async function judgeList(
 async function findRunCause({ spec }: AgentRecord, deps: RequestDeps): Promise<PlanNeed['code'] | undefined> {
   if ((await findContinuedRun(spec.runId, deps.store)) !== undefined) return 'restarted';
   if ((await readClarifiedPlans(spec.runId, deps.store)).length > 0) return 'redirected';
+  if ((await deps.store.ledger.listEntries({ run: spec.runId, type: 'effect.corrected' })).length > 0)
+    return 'corrected';
   return (await isRunRequesterTrusted(spec.runId, deps)) ? undefined : 'unproven';
 }
 

@@ -17,6 +17,7 @@ const PLAN_CAUSES: Readonly<Record<PlanNeed['code'], string>> = {
   asked: 'something earlier in this stage has needed a decision',
   redirected: 'the agent was given new instructions',
   restarted: 'this run restarts another',
+  corrected: "an operator found that an earlier action of this run didn't happen",
   unproven: 'nothing proves who started the run',
 };
 

@@ -285,6 +285,17 @@ describe('an allowed list needs a person, and so does the one after it,', () => 
       },
     ],
     [
+      "an operator's correction of a plan that had completed",
+      'corrected',
+      async (run) => {
+        await run.list([invoice(1)]);
+        await run.apply();
+        const id = (await run.readPlans())[0]!.steps[0]!.action!.draftId;
+        const finding = { by: 'olga', reason: 'It bounced', time: new Date().toISOString() };
+        await run.desk.store.corrections.correct({ id, run: run.runId }, finding);
+      },
+    ],
+    [
       'a restart',
       'restarted',
       async ({ desk, runId: run }) => {
