@@ -49,8 +49,13 @@ export function toActionRules<Loaded extends LoadedRules>(loaded: Loaded, kinds:
 /** Finds restrictions that misspell a kind, or name one that `rules.kinds` leaves out. Its actions mustn't run. */
 export function findMissedKinds(rules: RuleSet, kinds: ConfiguredKinds): MissedKind[] {
   const { lines } = matchActivities(rules, kinds);
-  const restrictions = lines.filter(({ verdict, line }) => verdict !== 'allow' && line !== undefined);
-  return restrictions.flatMap((line) => [...findExcludedKinds(line, kinds), ...findMisspeltKinds(line, kinds)]);
+  return lines
+    .filter(({ line }) => line !== undefined)
+    .flatMap((line) =>
+      line.verdict === 'allow'
+        ? findMisspeltExceptions(line, kinds)
+        : [...findExcludedKinds(line, kinds), ...findMisspeltKinds(line, kinds)],
+    );
 }
 
 /**
@@ -119,6 +124,14 @@ function findMisspeltKinds(line: RuleLine, kinds: ConfiguredKinds): MissedKind[]
         message: `runs have no action "${glob}"; did you mean ${meant}? If it's another tool, give runs their own rules.file`,
       }));
   });
+}
+
+/** Returns the kinds that an `allow` rule only allows because its `except` misspells them. */
+function findMisspeltExceptions(line: RuleLine, kinds: ConfiguredKinds): MissedKind[] {
+  const { except = [], ...rule } = line;
+  return except
+    .flatMap((each) => findMisspeltKinds({ ...rule, ...each, verdict: 'deny' }, kinds))
+    .filter(({ kind }) => namesTool(line, kind) && !isExcepted(line, kind));
 }
 
 /** Ignores case, as restrictions do. A shared server would make `crm/unblock_user` look like `crm/block_user`. */

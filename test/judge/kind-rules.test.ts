@@ -69,6 +69,9 @@ it.each([
   ['deny: [{ tool: send_email|send_emails }]', []],
   ['deny: [{ tool: "*" }]', []],
   ['allow: [{ tool: pay|send_emial }]', []],
+  ['allow: [{ tool: "*", except: [send_emial] }]', ['send_email']],
+  ['allow: [{ tool: "*", except: [send_email, send_emails, transferMoney] }]', []],
+  ['allow: [{ tool: "*_emial", except: [send_emial] }]', []],
 ])('finds the kinds that a restriction misses: %s', (text, expected) => {
   expect(findMissedKinds(load(text).rules, LISTED).map(({ kind }) => kind)).toEqual(expected);
 });
