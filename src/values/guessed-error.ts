@@ -24,7 +24,7 @@ const ANNOUNCEMENT_LENGTH = 200;
 const EXPLANATIONS = ['message', 'error', 'errors', 'detail', 'code'];
 const REPORT = /^(?:message|status|result|outcome|output|detail|text|reason)$/i;
 // A payment that didn't go through has an ID too. A status such as `rejected` may describe a ticket that was updated.
-const FAILED_ATTEMPT = /fail|declin/i;
+const FAILED_ATTEMPT = /fail|declin|error|insufficient/i;
 const OWN_ID = /^id$|(?<!request|trace|correlation|error)(?:_id|Id)$/;
 
 /** Returns whether a result looks like an error, although nothing marks it. A guess never shows that nothing happened. */

@@ -83,6 +83,8 @@ it.each<[unknown, object?]>([
   ['Insufficient funds. No payment was made.'],
   [{ id: 're_7', object: 'refund', status: 'failed' }],
   [{ id: '5O19', status: 'DECLINED' }],
+  [{ id: 'tr_7', status: 'insufficient_funds' }],
+  [{ id: 'tr_7', status: 'error' }],
 ])('the new result %j of an action may report a failure', (result, payload) => {
   expect(looksLikeError(result)).toBe(false);
   expect(looksLikeFailedAction(result, { kind: 'send', payload })).toBe(true);
