@@ -87,7 +87,7 @@ export async function listRunActions(
   });
   return [
     ...(agent === undefined || own.draft === undefined ? [] : listUnticked(agent, own.draft)),
-    ...(await listUntickedElsewhere(run, own, store)),
+    ...(await Promise.all(runs.map((each) => listUntickedElsewhere(each, own, store)))).flat(),
     ...actions,
     ...listRefused(refusals, uncorrected),
   ].toSorted((a, b) => ORDER.indexOf(a.problem) - ORDER.indexOf(b.problem));

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { admitProposal } from '../../../src/activities/agent/turn/proposals.ts';
 import { readRunContext } from '../../../src/activities/approval/run-context.ts';
 import { skipEmptyPlan } from '../../../src/activities/plan/empty-list.ts';
@@ -13,11 +13,11 @@ import { startReplanning } from './replan-run.ts';
 
 type Run = Awaited<ReturnType<typeof startReplanning>>;
 
-async function payInAnotherStage(run: Run, action: Action) {
+async function payInAnotherStage(run: Run, action: Action, runId = run.runId) {
   const { store, workerDeps } = run.desk;
   const { spec: own } = await run.readAgent();
-  const spec = AgentRunInput.parse({ ...own, stage: { ...own.stage, name: 'advance', plan: undefined } });
-  const id = agentWorkflowId(run.runId, 'advance');
+  const spec = AgentRunInput.parse({ ...own, runId, stage: { ...own.stage, name: 'advance', plan: undefined } });
+  const id = agentWorkflowId(runId, 'advance');
   await ensureAgentRecord(id, spec, store);
   await store.agents.update(id, (changing) => {
     changing.enterPhase('PREFLIGHT');
@@ -86,13 +86,30 @@ it("a step's request only lists the unticked steps of its own plan", async () =>
   expect(skipped).toEqual([[], [expect.stringContaining('R-3')]]);
 });
 
-it("a later stage's request names the steps that were unticked in this one", async () => {
-  const run = await startReplanning();
-  await run.carryOut([invoice(3, { invoice: 'R-3' }), invoice(4)], { edits: { skip: [1] } });
-  const { store } = run.desk;
+describe("a later stage's request", () => {
+  async function untickBackup(): Promise<Run> {
+    const run = await startReplanning();
+    await run.carryOut([invoice(3, { invoice: 'R-3' }), invoice(4)], { edits: { skip: [1] } });
+    return run;
+  }
 
-  const { state } = (await store.requests.get(await payInAnotherStage(run, invoice(20))))!;
+  async function listProblems(run: Run, runId?: string): Promise<string[]> {
+    const { store } = run.desk;
+    const { state } = (await store.requests.get(await payInAnotherStage(run, invoice(20), runId)))!;
+    const { actions } = (await readRunContext(state, store))!;
+    return actions.filter(({ problem }) => problem).map(({ title }) => title);
+  }
 
-  const { actions } = (await readRunContext(state, store))!;
-  expect(actions.filter(({ problem }) => problem)).toMatchObject([{ title: expect.stringContaining('R-3') }]);
+  it('names the steps that were unticked in this one', async () => {
+    expect(await listProblems(await untickBackup())).toEqual([expect.stringContaining('R-3')]);
+  });
+
+  it('names them in a continuation too', async () => {
+    const run = await untickBackup();
+    const [again, time] = [randomUUID(), new Date().toISOString()];
+    const body = { continues: { of: run.runId, from: 'advance' } };
+    await run.desk.store.ledger.append([{ entryId: again, run: again, agent: null, type: 'run.started', time, body }]);
+
+    expect(await listProblems(run, again)).toEqual([expect.stringContaining('R-3')]);
+  });
 });
