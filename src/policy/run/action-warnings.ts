@@ -95,8 +95,12 @@ export function listLeftUndone(
   earlier: readonly ProposedAction[],
   all: readonly ProposedAction[],
 ): RunWarning[] {
-  if (earlier.length === 0) return [];
-  return listActionWarnings(stage, earlier, all)
+  // A restart of a coding agent delivers its work on another branch.
+  const isRedelivered = (action: ProposedAction): boolean =>
+    all.some((other) => other.stage === action.stage && other.kind === action.kind && isProposedAfter(other, action));
+  const open = stage.agent.adapter === 'command' ? earlier : earlier.filter((action) => !isRedelivered(action));
+  if (open.length === 0) return [];
+  return listActionWarnings(stage, open, all)
     .filter(({ code, isMadeUpFor }) => code === 'action_failed' || (code === 'action_unfinished' && !isMadeUpFor))
     .map((warning) => ({
       ...warning,

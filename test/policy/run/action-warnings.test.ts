@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import type { AgentStage } from '../../../src/contract/run/pipeline.ts';
-import { listActionWarnings } from '../../../src/policy/run/action-warnings.ts';
+import { listActionWarnings, listLeftUndone } from '../../../src/policy/run/action-warnings.ts';
 import type { ProposedAction } from '../../../src/policy/run/proposed-actions.ts';
 
 type Step = [status: ProposedAction['status'], to: string, text: string, flaw?: ProposedAction['flaw']];
 
-function warn(steps: Step[], { adapter = 'command', kind = 'email', timesPlanned = 0 } = {}) {
-  const actions = steps.map(([status, to, text, flaw], index) => ({
+function toActions(steps: Step[], { kind = 'email', timesPlanned = 0 } = {}) {
+  return steps.map(([status, to, text, flaw], index) => ({
     run: 'run-1',
     stage: 'work',
     kind,
@@ -19,6 +19,10 @@ function warn(steps: Step[], { adapter = 'command', kind = 'email', timesPlanned
     payloadDigest: text,
     positions: { proposed: index, started: index, ended: index },
   }));
+}
+
+function warn(steps: Step[], { adapter = 'command', kind = 'email', timesPlanned = 0 } = {}) {
+  const actions = toActions(steps, { kind, timesPlanned });
   return listActionWarnings({ agent: { adapter }, actions: [{ kind: 'email' }] } as AgentStage, actions, actions);
 }
 
@@ -60,4 +64,14 @@ it("doesn't quote a kind that the agent made up", () => {
 
   expect(warnings).toHaveLength(1);
   expect(JSON.stringify(warnings)).not.toContain('ben');
+});
+
+it.each([
+  ['claude-code', []],
+  ['command', ['action_left_undone']],
+])("a restart's push to its own branch only replaces a coding agent's failed one: %s", (adapter, codes) => {
+  const all = toActions([['completed_with_error', 'run-1', 'c1'], sent('run-2', 'c2')], { kind: 'git_push' });
+  const stage = { agent: { adapter }, actions: [{ kind: 'git_push' }] } as AgentStage;
+
+  expect(listLeftUndone(stage, all.slice(0, 1), all).map(({ code }) => code)).toEqual(codes);
 });
