@@ -64,7 +64,7 @@ const SUBJECTS = [
   {
     subject: "a run's action",
     start: (approval: Approval) => startRun([anAgent(approval)]),
-    ends: { reject: 'completed', cancelRun: 'cancelled' },
+    ends: { reject: 'rejected', cancelRun: 'cancelled' },
   },
   { subject: 'a dispatched action', start: dispatch, ends: { reject: 'expired', cancelRun: 'expired' } },
 ];
