@@ -6,7 +6,7 @@ import { PAYABLES_RULES } from './payables.ts';
 /** Configures `pay_invoice` for the workers that start from now on. */
 export function configurePayables({ config, folder }: Mandate, definition: object, { isListed = true } = {}): void {
   const file = join(folder, 'mandate.rules.yaml');
-  writeFileSync(file, PAYABLES_RULES);
+  if (isListed) writeFileSync(file, PAYABLES_RULES);
   Object.assign(config, {
     kinds: [{ name: 'pay_invoice', module: '', definition }],
     ruled: { kinds: isListed ? ['pay_invoice'] : [], file },
