@@ -40,10 +40,16 @@ function nameAcceptable(others: readonly IdenticalAction[]): string | undefined 
   if (first === undefined) return undefined;
   const status = first.status === 'approved' ? 'is about to run' : describeEarlierStatus(first.status);
   const more = acceptable.length === 1 ? '' : ` Other runs have ${acceptable.length - 1} more.`;
-  return `An identical action ${status} in run ${first.run}.${more}`;
+  return `An identical action ${status} in ${nameRun(first)}.${more}`;
 }
 
 function warnOfWaiting([waiting]: readonly IdenticalAction[]): string | undefined {
   if (waiting === undefined) return undefined;
-  return `An identical action is waiting for approval in run ${waiting.run}. If both are approved, only the first runs without another decision.`;
+  return `An identical action is waiting for approval in ${nameRun(waiting)}. If both are approved, only the first runs without another decision.`;
+}
+
+function nameRun({ runStart }: IdenticalAction): string {
+  if (runStart === undefined) return 'another run';
+  const { pipeline, requester, time } = runStart;
+  return `the run of “${pipeline}” that ${requester} started on ${time.slice(0, 10)} at ${time.slice(11, 16)} UTC`;
 }

@@ -28,6 +28,14 @@ export interface IdenticalAction {
   readonly stage: string | undefined;
   /** A step that hasn't been reached is `approved` or `pending`, like its plan. */
   readonly status: DraftStatus;
+  /** How people recognize its run. Missing if a restore has lost that. */
+  readonly runStart?: RunStart | undefined;
+}
+
+export interface RunStart {
+  readonly pipeline: string;
+  readonly requester: string;
+  readonly time: string;
 }
 
 export function identifyValues(digest: string, parsedDigest: string | undefined, added: AddedInputs): ActionValuesId {

@@ -14,9 +14,11 @@ import {
   toIdenticalAction,
   type ActionValuesId,
   type IdenticalAction,
+  type RunStart,
 } from '../../policy/dispatch/identical.ts';
 import { listRemainingSteps, listStepIds } from '../../policy/plan/progress.ts';
 import { findContinuation } from '../../policy/run/continuation.ts';
+import { asText } from '../../values/own-value.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
@@ -38,6 +40,13 @@ export function createIdenticalActions(database: Database, ledger: Ledger) {
     return earlier === undefined ? (entries[0]?.time ?? '') : readFirstStart(earlier);
   }
 
+  async function readStart(run: string): Promise<RunStart | undefined> {
+    const [started] = await ledger.listEntries({ run, type: 'run.started' });
+    if (started === undefined) return undefined;
+    const { body, time } = started;
+    return { pipeline: asText(body['pipeline']) ?? '', requester: asText(body['requester']) ?? '', time };
+  }
+
   /** Returns the identical actions from elsewhere that overlap with an agent's run, by the ID of each given action. */
   async function map(
     actions: readonly IdentifiedAction[],
@@ -54,7 +63,13 @@ export function createIdenticalActions(database: Database, ledger: Ledger) {
       const listed = selectIdentical(action, steps).filter(({ actionId }) => !proposedIds.includes(actionId));
       return [...proposed, ...listed].filter((other) => isFromElsewhere(other, agent));
     };
-    return new Map(actions.map((action) => [action.actionId, listOthers(action)]));
+    const found = actions.map((action) => ({ id: action.actionId, others: listOthers(action) }));
+    const starts = new Map<string, RunStart | undefined>();
+    for (const { run } of found.flatMap(({ others }) => others))
+      if (!starts.has(run)) starts.set(run, await readStart(run));
+    return new Map(
+      found.map(({ id, others }) => [id, others.map((each) => ({ ...each, runStart: starts.get(each.run) }))]),
+    );
   }
 
   return {

@@ -16,18 +16,21 @@ const THREE = [pay(1), pay(2), pay(3)];
 async function openRuns({ kind = {}, ...options }: Parameters<typeof openPaymentRuns>[0] = {}) {
   const runs = await openPaymentRuns({ kind: { key: undefined, ...kind }, ...options });
   const { store } = runs.desk;
+  let starts = 0;
 
   async function start(setup: Parameters<typeof runs.start>[0] = {}, of?: string) {
     // Times have milliseconds, and an action that ends in the one in which a run starts overlaps with it.
     await sleep(2);
     const run = await runs.start(setup);
-    const body = of === undefined ? {} : { continues: { of, from: 'pay' } };
+    const requester = `starter-${(starts += 1)}`;
+    const body = { pipeline: 'payables', requester, ...(of !== undefined && { continues: { of, from: 'pay' } }) };
     const time = new Date().toISOString();
     await store.ledger.append([
       { entryId: randomUUID(), run: run.runId, agent: null, type: 'run.started', time, body },
     ]);
     return {
       ...run,
+      name: `the run of “payables” that ${requester} started on ${time.slice(0, 16).replace('T', ' at ')} UTC`,
       async list(actions: readonly Action[]) {
         for (const action of actions) await run.add(action);
         return (await run.submit()).steps.map(({ warnings }) => warnings.map(({ text }) => text));
@@ -66,7 +69,7 @@ describeOnEachDatabase('overlapping runs with identical steps', (fresh) => {
 
     expect(bank.paid).toEqual([1, 2, 3]);
     expect(asked?.context?.['concern']).toBe(
-      `An identical action already ran in run ${first.runId}. If you approve this action, it happens again. Your decision also applies to 2 later steps of this plan that another run has done or is about to do: step 2, “Pay invoice R-2”; step 3, “Pay invoice R-3”. If you reject it, the plan stops here.`,
+      `An identical action already ran in ${first.name}. If you approve this action, it happens again. Your decision also applies to 2 later steps of this plan that another run has done or is about to do: step 2, “Pay invoice R-2”; step 3, “Pay invoice R-3”. If you reject it, the plan stops here.`,
     );
   });
 
@@ -159,7 +162,7 @@ describe("a plan's repeats", () => {
 
     await approve(asked, 'lea');
 
-    expect((await second.apply())?.context?.['concern']).toContain(third.runId);
+    expect((await second.apply())?.context?.['concern']).toContain(third.name);
     expect(bank.paid).toEqual([1, 2, 1]);
   });
 
@@ -176,7 +179,7 @@ describe("a plan's repeats", () => {
     const large = await second.apply();
 
     expect(bank.paid).toEqual([1, 20_000, 1]);
-    expect(large?.context?.['concern']).toContain(`already ran in run ${first.runId}`);
+    expect(large?.context?.['concern']).toContain(`already ran in ${first.name}`);
   });
 
   it('stop the plan if the approver rejects them', async () => {
@@ -201,7 +204,7 @@ describe("a plan's repeats", () => {
     const warnings = await second.list([pay(1), pay(7)]);
 
     expect(warnings).toEqual([
-      [`An identical action already ran in run ${first.runId}. If you approve this step, it happens again.`],
+      [`An identical action already ran in ${first.name}. If you approve this step, it happens again.`],
       [],
     ]);
     expect(await second.approveAndApply()).toBeUndefined();
@@ -225,8 +228,8 @@ describe('a waiting plan', () => {
   it('names the other one, and follows what becomes of it', async () => {
     const { plan } = await openRuns();
     const [first, second] = [await plan([pay(1), pay(2)]), await plan([pay(2), pay(3)])];
-    const waitsIn = ({ runId }: { runId: string }) =>
-      `An identical action is waiting for approval in run ${runId}. If both are approved, only the first runs without another decision.`;
+    const waitsIn = ({ name }: { name: string }) =>
+      `An identical action is waiting for approval in ${name}. If both are approved, only the first runs without another decision.`;
 
     expect(second.warnings).toEqual([[waitsIn(first)], []]);
     expect(await first.showWarnings()).toEqual([[], [waitsIn(second)]]);
@@ -235,7 +238,7 @@ describe('a waiting plan', () => {
     await first.approveAndApply();
     expect(await second.showWarnings()).toEqual([
       [
-        `An identical action already ran in run ${first.runId}. Unless you skip this step, you'll be asked whether it should happen again.`,
+        `An identical action already ran in ${first.name}. Unless you skip this step, you'll be asked whether it should happen again.`,
       ],
       [],
     ]);
@@ -341,7 +344,7 @@ describe('an action with its own request', () => {
     const steps = [pay(20_000)];
     const [first, second] = [await plan(steps), await plan(steps)];
     const [one, other] = [(await first.approveAndApply())!, (await second.approveAndApply())!];
-    expect(other.context?.['concern']).toContain(`waiting for approval in run ${first.runId}`);
+    expect(other.context?.['concern']).toContain(`waiting for approval in ${first.name}`);
 
     for (const step of [one, other]) await approve(step, 'lea');
     await approve(one, 'fay');
@@ -359,7 +362,7 @@ describe('an action with its own request', () => {
     await first.vote('lea');
     await first.openTurn('EXECUTE');
     const other = (await second.approveAndApply())!;
-    expect(other.context?.['concern']).toContain(`is about to run in run ${first.runId}`);
+    expect(other.context?.['concern']).toContain(`is about to run in ${first.name}`);
 
     for (const step of [(await first.apply())!, other])
       for (const person of ['lea', 'fay']) await approve(step, person);
