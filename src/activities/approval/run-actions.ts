@@ -110,7 +110,7 @@ function isOfEarlierPlan({ step, request }: DraftState, later: DraftState | unde
 
 /** Returns a run, followed by those that it restarts. */
 async function listRestartedRuns(run: string, store: ActionStore): Promise<string[]> {
-  const restarted = findContinuation(await store.ledger.listEntries({ run, type: 'run.started' }))?.of;
+  const restarted = findContinuation(await store.ledger.listEntries({ run, type: 'run.started', limit: 1 }))?.of;
   return restarted === undefined ? [run] : [run, ...(await listRestartedRuns(restarted, store))];
 }
 

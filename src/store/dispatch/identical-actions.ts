@@ -35,13 +35,13 @@ export interface IdentifiedAction extends ActionValuesId {
 export function createIdenticalActions(database: Database, ledger: Ledger) {
   /** Returns when a run started, or the first run that it continues. If the ledger has lost that, any time counts. */
   async function readFirstStart(run: string): Promise<string> {
-    const entries = await ledger.listEntries({ run, type: 'run.started' });
+    const entries = await ledger.listEntries({ run, type: 'run.started', limit: 1 });
     const earlier = findContinuation(entries)?.of;
     return earlier === undefined ? (entries[0]?.time ?? '') : readFirstStart(earlier);
   }
 
   async function readStart(run: string): Promise<RunStart | undefined> {
-    const [started] = await ledger.listEntries({ run, type: 'run.started' });
+    const [started] = await ledger.listEntries({ run, type: 'run.started', limit: 1 });
     if (started === undefined) return undefined;
     const { body, time } = started;
     return { pipeline: asText(body['pipeline']) ?? '', requester: asText(body['requester']) ?? '', time };

@@ -81,5 +81,5 @@ async function listWithRestarts(first: string, { ledger }: Pick<Store, 'ledger'>
 
 /** Returns the run that this one restarts with `--of`. */
 export async function findContinuedRun(run: string, { ledger }: Pick<Store, 'ledger'>): Promise<string | undefined> {
-  return findContinuation(await ledger.listEntries({ run, type: 'run.started' }))?.of;
+  return findContinuation(await ledger.listEntries({ run, type: 'run.started', limit: 1 }))?.of;
 }
