@@ -31,7 +31,9 @@ it.each([
 
     await second.run.decide('approve');
     const requestId = await second.run.request(second.planId);
-    expect((await second.run.state(requestId))?.question?.subject.context['concern']).toContain(first.run.id);
+    const { pipeline } = await world.client.show(first.run.id);
+    const concern = (await second.run.state(requestId))?.question?.subject.context['concern'];
+    expect(concern).toContain(`already ran in the run of “${pipeline}”`);
     expect(await second.run.effects()).toEqual([]);
     await castVote(world.client, requestId, { by: 'ana', verdict, reason: 'checked' });
     (await second.run.next()).finish();
