@@ -149,8 +149,13 @@ describe('npm start', { timeout: 300_000 }, () => {
         paid: ['order-18 45 card', 'order-20 60 card'],
       },
       { name: 'be paid in the first plan', plans: [['order-17', 'order-18'], []], paid: SECOND_PLAN },
-      { name: 'replace the declined one', plans: [[], ['order-19']], paid: [...FIRST_PLAN, 'order-20 60 card'] },
-    ])('finishes without the unticked steps that would $name', async ({ plans, paid }) => {
+      {
+        name: 'replace the declined one',
+        plans: [[], ['order-19']],
+        paid: [...FIRST_PLAN, 'order-20 60 card'],
+        fails: true,
+      },
+    ])('finishes without the unticked steps that would $name', async ({ plans, paid, fails }) => {
       const page = await openBrowser();
       const { child, readScreen, waitForQuestion } = await startDemo(IN_TERMINAL);
 
@@ -165,7 +170,8 @@ describe('npm start', { timeout: 300_000 }, () => {
       expect(readScreen().match(/(?<=Unticked:.*)order-\d+/g)).toEqual(plans.flat());
       expect(readScreen().match(/paid: /gi)).toHaveLength(paid.length);
       expect(readScreen().match(/SIGKILL/g)).toHaveLength(2);
-      expect(readScreen()).toContain(`${paid.length} of 4 orders are refunded."\n   Bank`);
+      // Nothing has made up for the declined refund.
+      expect(readScreen()).toMatch(fails ? /Run: +failed/ : `${paid.length} of 4 orders are refunded."\n   Bank`);
     });
 
     it('asks again after a request for changes', async () => {
