@@ -11,7 +11,6 @@ import type { ActionRequest, RequestState } from '../../policy/approval/request-
 import { currentAction, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import { actionLabel } from '../../policy/dispatch/status-text.ts';
 import { readChangesInError } from '../../policy/review/requested-changes.ts';
-import { findContinuation } from '../../policy/run/continuation.ts';
 import { findCorrected, hasOtherKey } from '../../policy/run/corrections.ts';
 import {
   listProposedActions,
@@ -23,6 +22,7 @@ import type { Store } from '../../store/open.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { asText } from '../../values/own-value.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
+import { findContinuedRun } from '../agent/turn/predecessors.ts';
 import { findActionTitle, summarizeByKind } from '../run/action-titles.ts';
 import { KIND_CHECKS } from '../run/read-actions.ts';
 
@@ -110,7 +110,7 @@ function isOfEarlierPlan({ step, request }: DraftState, later: DraftState | unde
 
 /** Returns a run, followed by those that it restarts. */
 async function listRestartedRuns(run: string, store: ActionStore): Promise<string[]> {
-  const restarted = findContinuation(await store.ledger.listEntries({ run, type: 'run.started', limit: 1 }))?.of;
+  const restarted = await findContinuedRun(run, store);
   return restarted === undefined ? [run] : [run, ...(await listRestartedRuns(restarted, store))];
 }
 

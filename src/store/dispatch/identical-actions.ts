@@ -4,6 +4,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { sql, type Kysely, type RawBuilder, type SqlBool, type Transaction } from 'kysely';
+import type { LedgerEntry } from '../../contract/ledger.ts';
 import { mayTakeEffect } from '../../policy/agent/earlier-actions.ts';
 import { isAgentClosed, type AgentRecord } from '../../policy/agent/record.ts';
 import type { ActionRequest } from '../../policy/approval/request-state.ts';
@@ -33,15 +34,18 @@ export interface IdentifiedAction extends ActionValuesId {
 }
 
 export function createIdenticalActions(database: Database, ledger: Ledger) {
+  // Without the limit, the query would search all of the run's entries.
+  const listStart = (run: string): Promise<LedgerEntry[]> => ledger.listEntries({ run, type: 'run.started', limit: 1 });
+
   /** Returns when a run started, or the first run that it continues. If the ledger has lost that, any time counts. */
   async function readFirstStart(run: string): Promise<string> {
-    const entries = await ledger.listEntries({ run, type: 'run.started', limit: 1 });
+    const entries = await listStart(run);
     const earlier = findContinuation(entries)?.of;
     return earlier === undefined ? (entries[0]?.time ?? '') : readFirstStart(earlier);
   }
 
   async function readStart(run: string): Promise<RunStart | undefined> {
-    const [started] = await ledger.listEntries({ run, type: 'run.started', limit: 1 });
+    const [started] = await listStart(run);
     if (started === undefined) return undefined;
     const { body, time } = started;
     return { pipeline: asText(body['pipeline']) ?? '', requester: asText(body['requester']) ?? '', time };
