@@ -1,7 +1,7 @@
 import type { ActionError } from '../../contract/dispatch/error-cause.ts';
 import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { describeEarlierStatus } from '../agent/earlier-actions.ts';
-import { countText } from '../review/phrases.ts';
+import { countText } from '../../values/count-text.ts';
 import { toActionError } from './action-error.ts';
 import { hasBegun, isAcceptable, type IdenticalAction } from './identical.ts';
 
