@@ -29,7 +29,8 @@ import {
 } from './messages.ts';
 import { Request } from './request/request.ts';
 import { refuseCronRepeat } from './shared/cron.ts';
-import { handleSignals, readArguments, takesAllSignals } from './shared/signals.ts';
+import { handleSignals, readArguments } from './shared/signals.ts';
+import { hasPatch } from './shared/patches.ts';
 
 /**
  * Asks people to decide about one exact action, and waits until the request is approved, rejected, expired, cancelled
@@ -52,12 +53,12 @@ export async function runRequest(
       {
         [approveSignal.name]: (payload) => request.receive('approve', payload),
         [rejectSignal.name]: (payload) => request.receive('reject', payload),
-        APPROVE: (payload) => takesAllSignals() && request.receive('approve', payload),
-        REJECT: (payload) => takesAllSignals() && request.receive('reject', payload),
+        APPROVE: (payload) => hasPatch('takesAllSignals') && request.receive('approve', payload),
+        REJECT: (payload) => hasPatch('takesAllSignals') && request.receive('reject', payload),
         [supersedeSignal.name]: (payload) => request.receive('supersede', payload),
         [goOnSignal.name]: () => request.receive('changed'),
       },
-      (signal) => takesAllSignals() && request.receive('unknown', signal),
+      (signal) => hasPatch('takesAllSignals') && request.receive('unknown', signal),
     );
     setHandler(openRequestsQuery, () => request.listOpen(), OPEN_REQUESTS);
     setHandler(holdsDecisionsQuery, () => request.holdsRejections);

@@ -4,7 +4,7 @@ import {
   TimeoutFailure,
   WorkflowExecutionAlreadyStartedError,
 } from '@temporalio/common';
-import { patched, proxyActivities, startChild, workflowInfo, type ChildWorkflowHandle } from '@temporalio/workflow';
+import { proxyActivities, startChild, workflowInfo, type ChildWorkflowHandle } from '@temporalio/workflow';
 import type { RunActivities } from '../../activities/index.ts';
 import type { ApprovalRequestInput, ApprovalResult } from '../../contract/approval/request.ts';
 import { approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
@@ -15,6 +15,7 @@ import type { approval } from '../approval.ts';
 
 export type { ApprovalRequestInput, ApprovalResult } from '../../contract/approval/request.ts';
 export { approvalWorkflowId } from '../../contract/ids.ts';
+import { hasPatch } from '../shared/patches.ts';
 
 // Long enough for a restart of Mandate's workers.
 const WORKER_TIMEOUT_SECONDS = 600;
@@ -67,7 +68,7 @@ type Started = [requestId: string, child: ChildWorkflowHandle<typeof approval>];
 async function startApproval(request: ApprovalRequestInput, options: AskOptions): Promise<Started> {
   const { requestId: givenId, workerTimeoutSeconds } = options;
   // A child that no worker takes would wait for ever, and only an activity can time out before its start.
-  if (givenId !== undefined && patched('mandate-finds-worker')) await newRequestId(workerTimeoutSeconds);
+  if (givenId !== undefined && hasPatch('findsWorker')) await newRequestId(workerTimeoutSeconds);
   const requestId = givenId ?? (await newRequestId(workerTimeoutSeconds));
   try {
     const child = await startChild<typeof approval>('approval', {

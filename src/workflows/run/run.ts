@@ -1,4 +1,4 @@
-import { allHandlersFinished, condition, patched, workflowInfo } from '@temporalio/workflow';
+import { allHandlersFinished, condition, workflowInfo } from '@temporalio/workflow';
 import type { OpenRequest } from '../../contract/approval/request-progress.ts';
 import type { UnknownSignal } from '../../contract/approval/signal-names.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
@@ -17,9 +17,9 @@ import type {
 import type { RunReport } from '../../contract/run/run.ts';
 import { waitingSignal } from '../messages.ts';
 import { MessageQueue } from '../shared/message-queue.ts';
-import { takesAllSignals } from '../shared/signals.ts';
 import { ShownRun } from '../shared/waiting.ts';
 import { startStage, type StageHandle } from './start-stage.ts';
+import { hasPatch } from '../shared/patches.ts';
 
 type Kind = RunMessage['kind'] | RunSignal['kind'];
 
@@ -77,7 +77,7 @@ export class Run {
   }
 
   receiveDecision(verdict: Verdict, payload: unknown): void {
-    if (!takesAllSignals()) {
+    if (!hasPatch('takesAllSignals')) {
       this.handledDecisions += 1;
       return;
     }
@@ -88,7 +88,7 @@ export class Run {
 
   receiveUnknown(signal: UnknownSignal): void {
     // A request may report itself before the run has a handler for that. The opening reads it from the database.
-    if (signal.name !== waitingSignal.name && takesAllSignals()) this.messages.receive('unknown', signal);
+    if (signal.name !== waitingSignal.name && hasPatch('takesAllSignals')) this.messages.receive('unknown', signal);
   }
 
   listOpenRequests(): OpenRequest[] {
@@ -120,8 +120,7 @@ export class Run {
     return condition(() => {
       if (this.hasWork) return true;
       if (this.report !== undefined) return this.hasAnsweredAll;
-      // Runs of earlier releases continue as new only after their next message.
-      return this.shouldContinueAsNew && patched('continues while it waits');
+      return this.shouldContinueAsNew && hasPatch('continuesWhileWaiting');
     });
   }
 

@@ -1,11 +1,12 @@
-import { ApplicationFailure, patched, workflowInfo } from '@temporalio/workflow';
+import { ApplicationFailure, workflowInfo } from '@temporalio/workflow';
+import { hasPatch } from './patches.ts';
 
 /**
  * Fails every execution of a cron workflow after the first. They all share one workflow id and first execution, so
  * the activities would mistake them for a reset and return the first result again.
  */
 export function refuseCronRepeat(): void {
-  if (!isCronRepeat() || !patched('refuses cron repeats')) return;
+  if (!isCronRepeat() || !hasPatch('refusesCronRepeats')) return;
   const { workflowId } = workflowInfo();
   throw ApplicationFailure.nonRetryable(
     `Temporal's cron option started workflow ${workflowId} again, but Mandate uses each workflow ID only once, so nothing was done. Terminate the workflow, and use a Temporal schedule instead. To schedule a pipeline, run: mandate schedule PIPELINE --cron TIMES`,

@@ -1,8 +1,9 @@
 import { defineSearchAttributeKey, type SearchAttributePair } from '@temporalio/common';
-import { patched, upsertMemo, upsertSearchAttributes } from '@temporalio/workflow';
+import { upsertMemo, upsertSearchAttributes } from '@temporalio/workflow';
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import type { RunReport } from '../../contract/run/run.ts';
 import { countJsonBytes } from '../../values/json-bytes.ts';
+import { hasPatch } from './patches.ts';
 
 /**
  * Search attributes for Temporal's web interface, registered by `mandate migrate` and the embedded server. They contain
@@ -48,7 +49,7 @@ export function createSearchAttributes({
  * Activities of earlier releases did not say whether the namespace has the attribute.
  */
 export function showOutcome(report: RunReport, hasStatusAttribute: boolean | undefined): RunReport {
-  if (hasStatusAttribute === undefined || !patched('shows its outcome')) return report;
+  if (hasStatusAttribute === undefined || !hasPatch('showsOutcome')) return report;
   upsertMemo({ status: report.status });
   if (hasStatusAttribute) upsertSearchAttributes([{ key: MandateStatus, value: report.status }]);
   return report;

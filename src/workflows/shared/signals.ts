@@ -1,6 +1,7 @@
-import { condition, defineSignal, patched, setDefaultSignalHandler, setHandler } from '@temporalio/workflow';
+import { condition, defineSignal, setDefaultSignalHandler, setHandler } from '@temporalio/workflow';
 import { resemblesRejection, toUnknownSignal, type UnknownSignal } from '../../contract/approval/signal-names.ts';
 import { joinArguments } from '../../contract/message-arguments.ts';
+import { hasPatch } from './patches.ts';
 
 interface BufferedSignal {
   readonly name: string;
@@ -35,24 +36,14 @@ export function handleSignals(
   });
 }
 
-/** Returns the payload of a signal or an update. Earlier versions read only its first argument. */
+/** Returns the payload of a signal or an update. */
 export function readArguments(args: readonly unknown[]): unknown {
-  return args.length > 1 && readsWholeMessages() ? joinArguments(args) : args[0];
+  return args.length > 1 && hasPatch('readsWholeMessages') ? joinArguments(args) : args[0];
 }
 
-/** An unknown signal may name an approver who objects. Earlier versions kept only payloads of misspelt rejections. */
+/** An unknown signal may name an approver who objects. */
 function keepsPayload(name: string, payload: unknown): boolean {
-  return payload === undefined || resemblesRejection(name) || readsWholeMessages();
-}
-
-/** The size of a payload decides which messages share an activity call, so a replay must drop the same parts. */
-function readsWholeMessages(): boolean {
-  return patched('reads whole messages');
-}
-
-/** Returns false for a signal that an earlier version has received and ignored. It must stay without effect. */
-export function takesAllSignals(): boolean {
-  return patched('takes all signals');
+  return payload === undefined || resemblesRejection(name) || hasPatch('readsWholeMessages');
 }
 
 /** The default handler must not stay: it would fail the workflow task for a signal with a reserved name. */

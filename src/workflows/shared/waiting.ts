@@ -1,6 +1,5 @@
 import {
   getExternalWorkflowHandle,
-  patched,
   setCurrentDetails,
   upsertMemo,
   upsertSearchAttributes,
@@ -19,13 +18,11 @@ import { escapeTemporalMarkup } from '../../contract/temporal-metadata.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { waitingSignal } from '../messages.ts';
 import { createSearchAttributes } from './search-attributes.ts';
-
-// Histories of the first release lack these commands. The text is the id of a patch and must not change.
-const SHOWS_WAITING = 'shows what it waits for';
+import { hasPatch } from './patches.ts';
 
 /** Shows why this workflow waits in its memo, which `temporal workflow describe` prints. */
 function showInMemo(text: string | undefined): void {
-  if (text !== readShownText() && patched(SHOWS_WAITING)) upsertMemo({ waitsFor: text ?? null });
+  if (text !== readShownText() && hasPatch('showsWaiting')) upsertMemo({ waitsFor: text ?? null });
 }
 
 /** Returns the entry of the query `openRequests`, if the request waits for a decision. */
@@ -79,7 +76,7 @@ export class ShownRequest {
   show(waiting: WaitingRequest | undefined, version: number): void {
     this.details.show(waiting?.text);
     this.run = waiting?.run ?? this.run;
-    if (waiting?.text === this.text || !patched(SHOWS_WAITING)) return;
+    if (waiting?.text === this.text || !hasPatch('showsWaiting')) return;
     showInMemo(waiting?.text);
     if (waiting?.found !== undefined) addSearchAttributes({ ...waiting, ...waiting.found });
     this.text = waiting?.text;
@@ -88,7 +85,7 @@ export class ShownRequest {
 
   /** An activity soon gives up on a busy run, whereas Temporal retries a workflow's signal until it arrives. */
   repeatFailedRemoval({ removeFrom, version }: RequestProgress): void {
-    if (removeFrom === undefined || !patched('repeats a failed removal')) return;
+    if (removeFrom === undefined || !hasPatch('repeatsFailedRemoval')) return;
     this.notifyRun(removeFrom, undefined, version);
     this.repeatedRemoval = this.told;
   }
@@ -158,7 +155,7 @@ export class ShownRun {
       const latest = Math.max(version, this.versions.get(requestId) ?? 0);
       this.versions.set(requestId, latest);
       // A signal that timed out can still arrive, after the one that closed its request.
-      if (version < latest && typeof text === 'string' && patched('ignores outdated requests')) return;
+      if (version < latest && typeof text === 'string' && hasPatch('ignoresOutdatedRequests')) return;
     }
     if (typeof text === 'string')
       this.waiting.set(requestId, { requestId, text: text.slice(0, MAX_TEXT), open: readOpenDetails(open) });
