@@ -1,15 +1,16 @@
 import type { ActionRequest } from '../../policy/approval/request-state.ts';
 import { prependWarning } from '../../policy/approval/warnings.ts';
 import { warnOfCorrected } from '../../policy/dispatch/corrected-repeat.ts';
+import type { Caution } from './caution.ts';
 import type { ApprovalPath } from './request-deps.ts';
 
-/** Returns the path that `choose` finds. Repeating a corrected action needs a request that shows the correction. */
-export async function askAboutCorrected(
-  corrected: readonly ActionRequest[],
-  choose: (mustAsk: boolean) => Promise<ApprovalPath>,
-): Promise<ApprovalPath> {
-  const path = await choose(corrected.length > 0);
-  if (corrected.length === 0) return path;
+/** Repeating a corrected action needs a request that shows the correction. */
+export function toCorrectedCaution(corrected: readonly ActionRequest[]): Caution {
+  const mustAsk = corrected.length > 0;
+  return { mustAsk, explain: (path) => (mustAsk ? addCorrectedWarning(path, corrected) : path) };
+}
+
+function addCorrectedWarning(path: ApprovalPath, corrected: readonly ActionRequest[]): ApprovalPath {
   if (path.kind === 'refused' && path.errorCause === undefined) {
     const cause =
       "It repeats an action that an operator has corrected, so it needs approval, which can't be requested.";

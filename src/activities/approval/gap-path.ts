@@ -1,15 +1,16 @@
+import type { Gap } from '../../contract/global-stop.ts';
 import { describeGap, explainGap, warnApprovers } from '../../policy/dispatch/gap.ts';
 import type { Store } from '../../store/open.ts';
+import type { Caution } from './caution.ts';
 import type { ApprovalPath } from './request-deps.ts';
 
-/** Returns the path that `choose` finds. During a gap, people must decide, and are told of it. */
-export async function askAboutGap(
-  { gaps }: Pick<Store, 'gaps'>,
-  choose: (mustAsk: boolean) => Promise<ApprovalPath>,
-): Promise<ApprovalPath> {
+/** During a gap, people must decide, and are told of it. */
+export async function readGapCaution({ gaps }: Pick<Store, 'gaps'>): Promise<Caution> {
   const gap = await gaps.get();
-  const path = await choose(gap !== undefined);
-  if (gap === undefined) return path;
+  return { mustAsk: gap !== undefined, explain: (path) => (gap === undefined ? path : addGapWarning(path, gap)) };
+}
+
+function addGapWarning(path: ApprovalPath, gap: Gap): ApprovalPath {
   if (path.kind === 'refused')
     return { ...path, reason: `${path.reason} (${describeGap(gap)}, so each action needs an approval.)` };
   if (path.kind !== 'asked') return path;

@@ -15,6 +15,7 @@ import { identifyAction, identifySteps } from '../dispatch/repeats.ts';
 import type { NewAction } from './action-request.ts';
 import { choosePath } from './choose-path.ts';
 import { findEntitled } from './current-rights.ts';
+import type { Caution } from './caution.ts';
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';
 
 /** How an agent's action compares with the actions of other runs. */
@@ -46,12 +47,12 @@ export async function findRepeats(proposed: NewAction, nowMs: number, deps: Requ
   return { identical, acceptedIds, unaccepted, later: step === undefined ? [] : await listLater(proposer, deps) };
 }
 
-/** Returns the path that `choose` finds. A repeat needs a request, and any request names the identical actions. */
-export async function askAboutRepeats(
-  { identical, acceptedIds, unaccepted, later }: Repeats,
-  choose: (mustAsk: boolean) => Promise<ApprovalPath>,
-): Promise<ApprovalPath> {
-  const path = await choose(unaccepted !== undefined);
+/** A repeat needs a request, and any request names the identical actions. */
+export function toRepeatCaution(repeats: Repeats): Caution {
+  return { mustAsk: repeats.unaccepted !== undefined, explain: (path) => addRepeatWarning(path, repeats) };
+}
+
+function addRepeatWarning(path: ApprovalPath, { identical, acceptedIds, unaccepted, later }: Repeats): ApprovalPath {
   if (path.kind === 'refused' && unaccepted !== undefined && path.errorCause === undefined) {
     const { error, errorCause } = toRepeatError(unaccepted);
     return { ...path, reason: `${error} ${path.reason}`, errorCause };
