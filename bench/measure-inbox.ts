@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createMandate, type AskedRequest, type Mandate } from '../src/client.ts';
 import { approvalWorkflowId } from '../src/contract/ids.ts';
-import { approveSignal } from '../src/workflows/messages.ts';
+import { signals } from '../src/workflows/messages.ts';
 import { forEachAtOnce } from './actions.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import type { Scaled } from './scale.ts';
@@ -99,7 +99,7 @@ async function decideOldest(mandate: Mandate, open: AskedRequest[]): Promise<voi
 
 async function signalOldest({ workflow }: BenchEnvironment['client'], open: AskedRequest[]): Promise<void> {
   const asked = oldest(open);
-  await workflow.getHandle(approvalWorkflowId(asked.requestId)).signal(approveSignal, 'ana');
+  await workflow.getHandle(approvalWorkflowId(asked.requestId)).signal(signals.approve, 'ana');
   await asked.result();
 }
 

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createMandate } from '../src/client.ts';
-import { approveSignal } from '../src/workflows/messages.ts';
+import { signals } from '../src/workflows/messages.ts';
 import { BANK_COMMAND, listBankCalls, pinBank } from '../test/integrations/mcp/runs/bank.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import type { Figure } from './figure.ts';
@@ -91,7 +91,7 @@ async function measureRun(count: number, recheck: boolean, setup: AgentSetup): P
   });
   const [request = ''] = await waitForRequests(runId, 1, store);
   const usedAtApproval = await workers.measureProcessorMs();
-  await client.workflow.getHandle(request).signal(approveSignal, 'ana');
+  await client.workflow.getHandle(request).signal(signals.approve, 'ana');
   const { status, stages } = await mandate.result(runId);
   const usedAtEnd = await workers.measureProcessorMs();
 

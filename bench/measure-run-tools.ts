@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createMandate } from '../src/client.ts';
-import { approveSignal } from '../src/workflows/messages.ts';
+import { signals } from '../src/workflows/messages.ts';
 import { BANK_COMMAND, declareTools, pinBank } from '../test/integrations/mcp/runs/bank.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import type { Figure } from './figure.ts';
@@ -90,7 +90,7 @@ export async function runPlan(kind: string, count: number, setup: AgentSetup): P
   });
   const [request = ''] = await waitForRequests(runId, 1, store);
   const approvedAtMs = Date.now();
-  await client.workflow.getHandle(request).signal(approveSignal, 'ana');
+  await client.workflow.getHandle(request).signal(signals.approve, 'ana');
   const { effects, stages } = await mandate.result(runId);
   const processorMs = (await workers.measureProcessorMs()) - usedBefore;
 

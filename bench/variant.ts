@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { DispatchRequest } from '../src/contract/dispatch/dispatch.ts';
 import { actionWorkflowId, TASK_QUEUES } from '../src/contract/ids.ts';
-import { approveSignal } from '../src/workflows/messages.ts';
+import { signals } from '../src/workflows/messages.ts';
 import { BARE_TASK_QUEUE, bareApproveSignal, type BareInput } from './bare-messages.ts';
 
 /** One way of carrying out the same gated action: asked for, approved by one person, delivered to the receiver. */
@@ -52,6 +52,6 @@ export function mandateVariant({ workflow }: Client, url: string): Variant {
           } satisfies DispatchRequest,
         ],
       }),
-    approve: (id) => workflow.getHandle(actionWorkflowId(id)).signal(approveSignal, 'ana'),
+    approve: (id) => workflow.getHandle(actionWorkflowId(id)).signal(signals.approve, 'ana'),
   };
 }

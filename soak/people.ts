@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createMandate } from '../src/client.ts';
 import type { DispatchRequest } from '../src/contract/dispatch/dispatch.ts';
 import { actionWorkflowId } from '../src/contract/ids.ts';
-import { approveSignal, rejectSignal } from '../src/workflows/messages.ts';
+import { signals } from '../src/workflows/messages.ts';
 import type { People } from './drafts.ts';
 import type { Environment } from './environment.ts';
 import type { Random } from './random.ts';
@@ -23,8 +23,8 @@ export async function decide(
   await sleep(afterMs, undefined, { signal: leaving }).catch(() => undefined);
   const approval = client.workflow.getHandle(actionWorkflowId(draftId));
   const say = async (by: string): Promise<true> => {
-    if (verdict === 'approve') await approval.signal(approveSignal, by);
-    else await approval.signal(rejectSignal, { by, reason: 'not now' });
+    if (verdict === 'approve') await approval.signal(signals.approve, by);
+    else await approval.signal(signals.reject, { by, reason: 'not now' });
     return true;
   };
   if (meddled) await calls.attempt('meddle', () => say('mallory'));

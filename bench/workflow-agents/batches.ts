@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createMandate } from '../../src/client.ts';
 import type { Store } from '../../src/store/open.ts';
-import { approveSignal } from '../../src/workflows/messages.ts';
+import { signals } from '../../src/workflows/messages.ts';
 import { forEachAtOnce } from '../actions.ts';
 import type { AgentSetup } from './setup.ts';
 
@@ -50,7 +50,7 @@ export async function runBatch({ count, hasPlan }: Batch, { environment, store, 
     },
   });
   const waiting = await waitForRequests(runId, hasPlan ? 1 : count, store);
-  await forEachAtOnce(waiting, (id) => client.workflow.getHandle(id).signal(approveSignal, 'ana'));
+  await forEachAtOnce(waiting, (id) => client.workflow.getHandle(id).signal(signals.approve, 'ana'));
   const { stages } = await mandate.result(runId);
   const effects = services.requests - before;
   if (effects !== count) throw new Error(`Run ${runId} had ${effects} of ${count} effects: ${JSON.stringify(stages)}`);

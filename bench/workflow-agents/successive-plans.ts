@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { WorkflowNotFoundError, type WorkflowHandle } from '@temporalio/client';
 import { createMandate, type RunRequest } from '../../src/client.ts';
 import { agentWorkflowId, turnWorkflowId } from '../../src/contract/ids.ts';
-import { approveSignal } from '../../src/workflows/messages.ts';
+import { signals } from '../../src/workflows/messages.ts';
 import { MAX_WAIT_MS, POLL_MS, waitForRequests } from './batches.ts';
 import { planSignal } from './messages.ts';
 import type { AgentSetup } from './setup.ts';
@@ -41,7 +41,7 @@ export async function measureSuccessivePlans(count: number, setup: AgentSetup): 
     const usedBefore = await workers.measureProcessorMs();
     await turn.signal(planSignal, { first: (plan - 1) * count, count, url });
     const [request = ''] = await waitForRequests(runId, 1, store);
-    await environment.client.workflow.getHandle(request).signal(approveSignal, 'ana');
+    await environment.client.workflow.getHandle(request).signal(signals.approve, 'ana');
     turn = await waitForTurn(runId, plan + 1, setup);
     costs.push(((await workers.measureProcessorMs()) - usedBefore) / count);
   }

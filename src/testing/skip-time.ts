@@ -5,7 +5,7 @@ import { createSecondsSchema } from '../contract/seconds-schema.ts';
 import { nextRequestStep } from '../policy/approval/next.ts';
 import type { RequestState } from '../policy/approval/request-state.ts';
 import { isEnded } from '../policy/approval/state.ts';
-import { goOnSignal } from '../workflows/messages.ts';
+import { goOnSignal } from '../workflows/shared/internal-messages.ts';
 import { poll, type TestSession } from './session.ts';
 
 const Duration = createSecondsSchema(1, 10 * 31_536_000);

@@ -16,17 +16,8 @@
 import { CancellationScope, continueAsNew, setHandler } from '@temporalio/workflow';
 import type { ApprovalResult } from '../contract/approval/request.ts';
 import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
-import {
-  approveSignal,
-  decideUpdate,
-  goOnSignal,
-  heldMessagesQuery,
-  holdsDecisionsQuery,
-  openRequestsQuery,
-  reconcileUpdate,
-  rejectSignal,
-  supersedeSignal,
-} from './messages.ts';
+import { openRequestsQuery, signals, updates } from './messages.ts';
+import { goOnSignal, heldMessagesQuery, holdsDecisionsQuery } from './shared/internal-messages.ts';
 import { Request } from './request/request.ts';
 import { refuseCronRepeat } from './shared/cron.ts';
 import { handleSignals, readArguments } from './shared/signals.ts';
@@ -51,11 +42,11 @@ export async function runRequest(
     const request = new Request();
     handleSignals(
       {
-        [approveSignal.name]: (payload) => request.receive('approve', payload),
-        [rejectSignal.name]: (payload) => request.receive('reject', payload),
+        [signals.approve.name]: (payload) => request.receive('approve', payload),
+        [signals.reject.name]: (payload) => request.receive('reject', payload),
         APPROVE: (payload) => hasPatch('takesAllSignals') && request.receive('approve', payload),
         REJECT: (payload) => hasPatch('takesAllSignals') && request.receive('reject', payload),
-        [supersedeSignal.name]: (payload) => request.receive('supersede', payload),
+        [signals.supersede.name]: (payload) => request.receive('supersede', payload),
         [goOnSignal.name]: () => request.receive('changed'),
       },
       (signal) => hasPatch('takesAllSignals') && request.receive('unknown', signal),
@@ -64,9 +55,9 @@ export async function runRequest(
     setHandler(holdsDecisionsQuery, () => request.holdsRejections);
     setHandler(heldMessagesQuery, () => request.heldMessages);
     // Signals of the first task were sent before its updates, so they are handled first.
-    setHandler(decideUpdate, (...args) => request.decide(readArguments(args)), DECIDE);
+    setHandler(updates.decide, (...args) => request.decide(readArguments(args)), DECIDE);
     void outside.cancelRequested.catch(() => request.receive('cancel'));
-    if (kind === 'action') setHandler(reconcileUpdate, (...args) => request.settle(readArguments(args)), RECONCILE);
+    if (kind === 'action') setHandler(updates.reconcile, (...args) => request.settle(readArguments(args)), RECONCILE);
 
     // Asks people, unless a rule or a standing approval decides.
     await request.open(kind, input);

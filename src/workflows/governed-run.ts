@@ -1,19 +1,7 @@
 import { CancellationScope, continueAsNew, setHandler, workflowInfo } from '@temporalio/workflow';
 import type { RunReport } from '../contract/run/run.ts';
-import {
-  approveSignal,
-  cancelSignal,
-  goOnSignal,
-  holdsDecisionsQuery,
-  openRequestsQuery,
-  operateUpdate,
-  pauseSignal,
-  redirectSignal,
-  rejectSignal,
-  resumeSignal,
-  revokeSignal,
-  waitingSignal,
-} from './messages.ts';
+import { openRequestsQuery, signals, updates } from './messages.ts';
+import { goOnSignal, holdsDecisionsQuery, waitingSignal } from './shared/internal-messages.ts';
 import { Run } from './run/run.ts';
 import { judgeRun, openRun, passDecisions } from './shared/activities.ts';
 import { refuseCronRepeat } from './shared/cron.ts';
@@ -40,21 +28,21 @@ export async function governedRun(input: unknown): Promise<RunReport> {
     const run = new Run();
     handleSignals(
       {
-        [approveSignal.name]: (payload) => run.receiveDecision('approve', payload),
-        [rejectSignal.name]: (payload) => run.receiveDecision('reject', payload),
+        [signals.approve.name]: (payload) => run.receiveDecision('approve', payload),
+        [signals.reject.name]: (payload) => run.receiveDecision('reject', payload),
         APPROVE: (payload) => run.receiveDecision('approve', payload),
         REJECT: (payload) => run.receiveDecision('reject', payload),
-        [pauseSignal.name]: (payload) => run.receive('pause', payload),
-        [resumeSignal.name]: (payload) => run.receive('resume', payload),
-        [revokeSignal.name]: (payload) => run.receive('revoke', payload),
-        [cancelSignal.name]: (payload) => run.receive('cancel', payload),
-        [redirectSignal.name]: (payload) => run.receive('redirect', payload),
+        [signals.pause.name]: (payload) => run.receive('pause', payload),
+        [signals.resume.name]: (payload) => run.receive('resume', payload),
+        [signals.revoke.name]: (payload) => run.receive('revoke', payload),
+        [signals.cancel.name]: (payload) => run.receive('cancel', payload),
+        [signals.redirect.name]: (payload) => run.receive('redirect', payload),
         [goOnSignal.name]: () => run.receive('goOn'),
       },
       (signal) => run.receiveUnknown(signal),
     );
     // Signals of the first task were sent before its updates, so they are handled first.
-    setHandler(operateUpdate, (...args) => run.operate(readArguments(args)), OPERATE);
+    setHandler(updates.operate, (...args) => run.operate(readArguments(args)), OPERATE);
     setHandler(waitingSignal, (payload) => run.showRequest(payload));
     setHandler(openRequestsQuery, () => run.listOpenRequests(), OPEN_REQUESTS);
     setHandler(holdsDecisionsQuery, () => run.holdsDecisions);

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { lookUpRequest } from '../../src/client/approval/look-up-request.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
 import { requestIdOf } from '../../src/contract/ids.ts';
-import { decideUpdate } from '../../src/workflows/messages.ts';
+import { updates } from '../../src/workflows/messages.ts';
 import { ask } from '../support/ask.ts';
 import { startMailWorld, type MailWorld } from '../support/mail-world.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
@@ -115,7 +115,7 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a request by mail', () => {
     const handle = await askByMail();
     await world.letterTo(ANA, about(requestIdOf(handle.workflowId)));
 
-    const answer = await handle.executeUpdate(decideUpdate, {
+    const answer = await handle.executeUpdate(updates.decide, {
       args: [{ verdict: 'approve', by: 'ana', decisionId: 'x', proof: 'mail.x' }],
     });
 

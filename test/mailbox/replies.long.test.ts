@@ -9,7 +9,7 @@ import { canonicalize, sha256Hex } from '../../src/contract/canonical.ts';
 import type { ReplyOutcome } from '../../src/contract/reply.ts';
 import { MAIL_SECRET, startMailWorld, type MailWorld, type SentReply } from '../support/mail-world.ts';
 import { askByMail } from '../support/mailed-requests.ts';
-import { decideUpdate } from '../../src/workflows/messages.ts';
+import { updates } from '../../src/workflows/messages.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { addPerson } from '../support/people.ts';
 import type { TakenMessage } from '../support/smtp-inbox.ts';
@@ -228,7 +228,7 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a reply in the mailbox', () =>
     const asked = await askByMail(mandate, world);
     const decisionId = `mail-${createMailCodeDeriver(MAIL_SECRET).createEvidenceId(await nextMail(world))}`;
     const approval = mandate.client.workflow.getHandle(`approval/${asked.requestId}`);
-    const forged = await approval.executeUpdate(decideUpdate, {
+    const forged = await approval.executeUpdate(updates.decide, {
       updateId: decisionId,
       args: [{ by: 'ana', verdict: 'approve', digest: asked.item.digest }],
     });

@@ -4,7 +4,7 @@ import { newId } from '../../src/lib/new-id.ts';
 import type { DispatchOutcome, DispatchRequest, ReconcileAnswer } from '../../src/contract/dispatch/dispatch.ts';
 import { createMandate } from '../../src/client.ts';
 import type { action } from '../../src/workflows/action.ts';
-import { reconcileUpdate } from '../../src/workflows/messages.ts';
+import { updates } from '../../src/workflows/messages.ts';
 import { until } from './until.ts';
 
 /** A draft that ana must approve: a note to a webhook. */
@@ -74,7 +74,7 @@ function clientOf({ client }: DispatchHandle): Client {
 }
 
 export function reconcile(handle: DispatchHandle, outcome: string, more: object = {}): Promise<ReconcileAnswer> {
-  return handle.executeUpdate(reconcileUpdate, {
+  return handle.executeUpdate(updates.reconcile, {
     args: [{ by: 'olga', outcome, ...(outcome === 'happened' ? { url: 'https://example.com/seen' } : {}), ...more }],
   });
 }

@@ -3,7 +3,7 @@ import { lookUpRequest } from '../../src/client/approval/look-up-request.ts';
 import { proveDecision } from '../../src/client/approval/prove-decision.ts';
 import type { DecisionAnswer } from '../../src/contract/approval/request.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
-import { decideUpdate } from '../../src/workflows/messages.ts';
+import { updates } from '../../src/workflows/messages.ts';
 import type { Mandate } from './mandate.ts';
 
 /** Approves a request with edits, using a personal token. */
@@ -20,5 +20,5 @@ export async function editAs(
   await store.tokens.issueToActivePerson({ id, principal: by, label: 'laptop', publicKey, expiresAt }, changer);
   const { digest } = await lookUpRequest(client, requestId);
   const decision = proveDecision(token, requestId, { verdict: 'approve', digest, edits });
-  return client.workflow.getHandle(`approval/${requestId}`).executeUpdate(decideUpdate, { args: [decision] });
+  return client.workflow.getHandle(`approval/${requestId}`).executeUpdate(updates.decide, { args: [decision] });
 }

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { lookUpRequest } from '../../src/client/approval/look-up-request.ts';
 import type { NewNotification } from '../../src/contract/notification.ts';
 import { createNotificationSweep } from '../../src/worker/start-notifications.ts';
-import { decideUpdate } from '../../src/workflows/messages.ts';
+import { updates } from '../../src/workflows/messages.ts';
 import { ask } from '../support/ask.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aNotice, note } from '../support/notifications.ts';
@@ -42,7 +42,7 @@ describe('those who are asked', () => {
     });
 
     const edits = { text: 'Ship it on Tuesday.' };
-    await handle.executeUpdate(decideUpdate, { args: [{ by: 'ana', verdict: 'approve', edits }] });
+    await handle.executeUpdate(updates.decide, { args: [{ by: 'ana', verdict: 'approve', edits }] });
     const edited = await told('approval_edited');
     expect(edited.to).toEqual(['ben']);
     operator.answer(503);

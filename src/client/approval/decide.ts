@@ -14,7 +14,7 @@ import { sha256Hex } from '../../contract/canonical.ts';
 import { createClosedRequestAnswer, answerLateDecision } from '../../policy/approval/request-state.ts';
 import { findLargeInteger } from '../../contract/large-integer.ts';
 import { GRPC, getGrpcCode } from '../../lib/grpc-status.ts';
-import { approveSignal, decideUpdate, rejectSignal } from '../../workflows/messages.ts';
+import { signals, updates } from '../../workflows/messages.ts';
 import { MandateError } from '../error.ts';
 import { explainMissingServer } from '../unavailable.ts';
 import { lookUpRequest, findRequestWorkflow } from './look-up-request.ts';
@@ -70,7 +70,9 @@ export async function sendDecision(
   // The id covers the whole decision, because a different decision must not receive the answer of an earlier one.
   const updateId = `decide/${sha256Hex(asJson)}`;
   const sendDecisionUpdate = (withinMs: number): Promise<UpdateResult> =>
-    retryUpdateWhileOverloaded(client, withinMs, () => request.executeUpdate(decideUpdate, { updateId, args: [sent] }));
+    retryUpdateWhileOverloaded(client, withinMs, () =>
+      request.executeUpdate<DecisionAnswer, [IncomingDecision]>(updates.decide.name, { updateId, args: [sent] }),
+    );
 
   const first = await sendDecisionUpdate(answerMs);
   if (typeof first === 'object' && 'refused' in first)
@@ -80,7 +82,7 @@ export async function sendDecision(
 
   const { verdict, ...rest } = decision;
   try {
-    await request.signal(verdict === 'approve' ? approveSignal : rejectSignal, { ...rest, decisionId });
+    await request.signal(signals[verdict].name, { ...rest, decisionId });
   } catch (error) {
     // The update may have been executed although no answer arrived, and may have ended the request.
     if (error instanceof WorkflowNotFoundError) return findOutcomeInEndedRequest(await fetchInboxItem(), decision);

@@ -7,14 +7,7 @@ import {
 import { newId } from '../../lib/new-id.ts';
 import type { RunOrderResult } from '../../contract/orders.ts';
 import { parseOrder, type IncomingOrder } from '../../contract/run/order.ts';
-import {
-  cancelSignal,
-  operateUpdate,
-  pauseSignal,
-  redirectSignal,
-  resumeSignal,
-  revokeSignal,
-} from '../../workflows/messages.ts';
+import { signals, updates } from '../../workflows/messages.ts';
 import { MandateError } from '../error.ts';
 import { findRunWorkflowId } from './find-workflow.ts';
 import { rejectUnknownRun, waitForRunView } from './read-run.ts';
@@ -22,14 +15,6 @@ import { quoteIdForShell } from '../../values/plain-text.ts';
 
 // Short, because a person is waiting. After this time, the order is sent as a signal, which needs no worker.
 const ANSWER_WITHIN_MS = 5_000;
-
-const SIGNALS = {
-  pause: pauseSignal,
-  resume: resumeSignal,
-  revoke: revokeSignal,
-  cancel: cancelSignal,
-  redirect: redirectSignal,
-};
 
 /** Sends an order to a run and returns its result. Throws `UnknownRun`, and `InvalidInput` for an invalid order. */
 export async function sendRunOrder(client: Client, runId: string, input: IncomingOrder): Promise<RunOrderResult> {
@@ -43,7 +28,10 @@ export async function sendRunOrder(client: Client, runId: string, input: Incomin
   const run = client.workflow.getHandle(workflowId);
   try {
     return await client.connection.withDeadline(Date.now() + ANSWER_WITHIN_MS, () =>
-      run.executeUpdate(operateUpdate, { updateId: `operate/${rest.orderId}`, args: [{ order, ...rest }] }),
+      run.executeUpdate<RunOrderResult, [IncomingOrder]>(updates.operate.name, {
+        updateId: `operate/${rest.orderId}`,
+        args: [{ order, ...rest }],
+      }),
     );
   } catch (error) {
     if (error instanceof WorkflowNotFoundError || error instanceof WorkflowUpdateFailedError) {
@@ -57,7 +45,7 @@ export async function sendRunOrder(client: Client, runId: string, input: Incomin
     }
     if (!(error instanceof WorkflowUpdateRPCTimeoutOrCancelledError)) throw error;
   }
-  await rejectUnknownRun(runId, run.signal(SIGNALS[order], rest));
+  await rejectUnknownRun(runId, run.signal(signals[order].name, rest));
   const message = `No worker answered. The command to ${order} run ${runId} is saved, and will be applied once a worker is running. Start a worker with: mandate worker`;
   return { outcome: 'Recorded', message };
 }

@@ -15,7 +15,7 @@ import type {
   StepEnd,
 } from '../../contract/run/run-progress.ts';
 import type { RunReport } from '../../contract/run/run.ts';
-import { waitingSignal } from '../messages.ts';
+import { waitingSignal } from '../shared/internal-messages.ts';
 import { MessageQueue } from '../shared/message-queue.ts';
 import { ShownRun } from '../shared/waiting.ts';
 import { startStage, type StageHandle } from './start-stage.ts';

@@ -16,7 +16,7 @@ import type { WaitingMessage } from '../../contract/run/run-progress.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
 import { escapeTemporalMarkup } from '../../contract/temporal-metadata.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { waitingSignal } from '../messages.ts';
+import { waitingSignal } from './internal-messages.ts';
 import { createSearchAttributes } from './search-attributes.ts';
 import { hasPatch } from './patches.ts';
 

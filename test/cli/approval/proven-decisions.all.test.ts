@@ -7,7 +7,7 @@ import { createMandate, proveDecision, type DecisionAnswer, type InboxItem } fro
 import type { IncomingDecision } from '../../../src/contract/approval/decision.ts';
 import { requestIdOf } from '../../../src/contract/ids.ts';
 import { openStore } from '../../../src/store/open.ts';
-import { decideUpdate } from '../../../src/workflows/messages.ts';
+import { updates } from '../../../src/workflows/messages.ts';
 import { ask } from '../../support/ask.ts';
 import { startClosingServer, type ClosingServer } from '../../support/closing-server.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
@@ -417,7 +417,7 @@ describe('proveDecision', () => {
     const first = await anItem({ rule: { quorum: 2 } });
     const second = await anItem();
     const decide = (requestId: string, decision: IncomingDecision): Promise<DecisionAnswer> =>
-      mandate.client.workflow.getHandle(`approval/${requestId}`).executeUpdate(decideUpdate, { args: [decision] });
+      mandate.client.workflow.getHandle(`approval/${requestId}`).executeUpdate(updates.decide, { args: [decision] });
     const wire = proveDecision(ben, first.requestId, { verdict: 'approve', digest: first.digest });
 
     expect(await decide(first.requestId, wire)).toEqual({ outcome: 'accepted', status: 'pending' });

@@ -1,5 +1,5 @@
 import type { ApprovalRequestInput } from '../../../src/contract/approval/request.ts';
-import { decideUpdate, supersedeSignal } from '../../../src/workflows/messages.ts';
+import { signals, updates } from '../../../src/workflows/messages.ts';
 import { aRequest, ask, signalRaw } from '../ask.ts';
 import { runCronTwice } from '../cron.ts';
 import type { Mandate } from '../open-mandate.ts';
@@ -26,11 +26,11 @@ export const APPROVALS: Record<string, Path> = {
   'approval-signalled': path({}, (handle) => handle.signal('approve', 'ana')),
   'approval-updated': path({ rule: { quorum: 2 } }, async (handle) => {
     await handle.signal('approve', 'ana');
-    await handle.executeUpdate(decideUpdate, { args: [{ by: 'ben', verdict: 'approve' }] });
+    await handle.executeUpdate(updates.decide, { args: [{ by: 'ben', verdict: 'approve' }] });
   }),
   'approval-expired': path({ timeoutSeconds: 2, reminders: [0.5] }, () => Promise.resolve()),
   'approval-cancelled': path({}, (handle) => handle.cancel()),
-  'approval-superseded': path({}, (handle) => handle.signal(supersedeSignal, { by: 'gus', requestId: 'another' })),
+  'approval-superseded': path({}, (handle) => handle.signal(signals.supersede, { by: 'gus', requestId: 'another' })),
   'approval-of-refused-messages': path({}, async (handle, { client }) => {
     await handle.signal('approve', 42);
     await handle.signal('__temporal_x', 'ana');

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate, proveDecision, type Mandate as MandateClient } from '../../../src/client.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import { requestIdOf } from '../../../src/contract/ids.ts';
-import { decideUpdate } from '../../../src/workflows/messages.ts';
+import { updates } from '../../../src/workflows/messages.ts';
 import { aRequest, ask, decideWith, eventsOf, signalRaw } from '../../support/ask.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { aDispatch, startDispatch } from '../../support/dispatches.ts';
@@ -28,7 +28,7 @@ it('accepts decisions of any client, and keeps secrets out of its history', asyn
   const { verdict, ...proven } = proveDecision(token, requestId, { verdict: 'approve', digest });
 
   await handle.signal(verdict, proven);
-  const answer = await handle.executeUpdate(decideUpdate, { args: [{ by: 'ben', verdict: 'approve' }] });
+  const answer = await handle.executeUpdate(updates.decide, { args: [{ by: 'ben', verdict: 'approve' }] });
 
   expect(workflowId).toBe(handle.workflowId);
   expect(answer).toEqual({ outcome: 'accepted', status: 'approved' });
@@ -67,7 +67,9 @@ describe('while no worker is there', () => {
     await second.signal('approve', 'ben');
     await second.signal('reject', { by: 'ana', reason: 'no' });
     await both.signal('approve', 'ana');
-    const contradicting = both.executeUpdate(decideUpdate, { args: [{ by: 'ana', verdict: 'reject', reason: 'no' }] });
+    const contradicting = both.executeUpdate(updates.decide, {
+      args: [{ by: 'ana', verdict: 'reject', reason: 'no' }],
+    });
     await gone.cancel();
     await mandate.work(['worker']);
 

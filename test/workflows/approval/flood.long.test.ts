@@ -1,7 +1,7 @@
 import { expect, inject, it } from 'vitest';
 import { createMandate, type InboxItem } from '../../../src/client.ts';
 import { requestIdOf } from '../../../src/contract/ids.ts';
-import { decideUpdate } from '../../../src/workflows/messages.ts';
+import { updates } from '../../../src/workflows/messages.ts';
 import { ask } from '../../support/ask.ts';
 import { startImpatientServer } from '../../support/impatient-server.ts';
 import { openMandate, type Mandate } from '../../support/open-mandate.ts';
@@ -48,7 +48,7 @@ it('an approval that is flooded keeps its votes, its deadline and a bounded hist
       return runId !== firstRunId && historyLength < 3 * SUGGESTED_AT;
     });
     const item = await itemOf(mandate, current.workflowId);
-    const answer = await current.executeUpdate(decideUpdate, { args: [{ by: 'ben', verdict: 'approve' }] });
+    const answer = await current.executeUpdate(updates.decide, { args: [{ by: 'ben', verdict: 'approve' }] });
     const result = await current.result();
 
     expect(answer).toMatchObject({ outcome: 'accepted', status: 'approved' });
@@ -74,7 +74,7 @@ it('an approval that is flooded with updates continues as new, and can still be 
     const strangers = Array.from({ length: 8 }, async (_each, stranger) => {
       for (let sent = 0; sent < 40; sent += 1) {
         const decision = { by: `nobody-${stranger}-${sent}`, verdict: 'approve' };
-        outcomes.add((await current.executeUpdate(decideUpdate, { args: [decision] })).outcome);
+        outcomes.add((await current.executeUpdate(updates.decide, { args: [decision] })).outcome);
       }
     });
     await Promise.all(strangers);
@@ -82,7 +82,7 @@ it('an approval that is flooded with updates continues as new, and can still be 
       const now = await current.describe();
       return now.runId !== firstRunId && now;
     });
-    const answer = await current.executeUpdate(decideUpdate, { args: [{ by: 'ben', verdict: 'approve' }] });
+    const answer = await current.executeUpdate(updates.decide, { args: [{ by: 'ben', verdict: 'approve' }] });
 
     expect(outcomes).toEqual(new Set(['NotAnApprover']));
     expect(historyLength).toBeLessThan(3 * SUGGESTED_AT);
