@@ -74,7 +74,7 @@ function clientOf({ client }: DispatchHandle): Client {
 }
 
 export function reconcile(handle: DispatchHandle, outcome: string, more: object = {}): Promise<ReconcileAnswer> {
-  return handle.executeUpdate(updates.reconcile, {
+  return handle.executeUpdate<ReconcileAnswer, [object]>(updates.reconcile.name, {
     args: [{ by: 'olga', outcome, ...(outcome === 'happened' ? { url: 'https://example.com/seen' } : {}), ...more }],
   });
 }

@@ -73,7 +73,7 @@ it('an approval that is flooded with updates continues as new, and can still be 
 
     const strangers = Array.from({ length: 8 }, async (_each, stranger) => {
       for (let sent = 0; sent < 40; sent += 1) {
-        const decision = { by: `nobody-${stranger}-${sent}`, verdict: 'approve' };
+        const decision = { by: `nobody-${stranger}-${sent}`, verdict: 'approve' } as const;
         outcomes.add((await current.executeUpdate(updates.decide, { args: [decision] })).outcome);
       }
     });

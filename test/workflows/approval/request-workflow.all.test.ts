@@ -140,7 +140,7 @@ it('asks again with the same messages where the row was further on, and ends onc
     },
   });
 
-  const answer = await handle.executeUpdate(updates.decide, { args: ['whatever'] });
+  const answer = await handle.executeUpdate(updates.decide, { args: ['whatever' as never] });
 
   expect(answer).toEqual(accepted);
   expect(await handle.result()).toEqual({ status: 'over' });
@@ -187,7 +187,7 @@ it('answers decisions while the effect is under way', async () => {
   });
 
   const answerWorkflow = await until('the start of the effect', () => finish);
-  const answer = await handle.executeUpdate(updates.decide, { args: ['whatever'] });
+  const answer = await handle.executeUpdate(updates.decide, { args: ['whatever' as never] });
   answerWorkflow({ version: 4, next: END });
 
   expect(answer).toEqual(accepted);
@@ -208,7 +208,7 @@ it('continues a deferred action even if it has heard of that before the executor
   });
 
   const answerWorkflow = await until('the start of the executor', () => answer);
-  await handle.executeUpdate(updates.decide, { args: ['too late'] });
+  await handle.executeUpdate(updates.decide, { args: ['too late' as never] });
   // Older than the answer to the decision.
   answerWorkflow({ version: 2, next: due('carry out') });
 
