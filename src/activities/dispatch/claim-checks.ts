@@ -67,6 +67,15 @@ export interface DraftRefusal {
   readonly errorCause?: ErrorCause;
 }
 
+export interface RefusedCheck {
+  readonly kind: 'refused';
+  readonly refusal: DraftRefusal;
+}
+
+export function refused(refusal: DraftRefusal): RefusedCheck {
+  return { kind: 'refused', refusal };
+}
+
 interface Refused {
   readonly ok: false;
   readonly refusal: DraftRefusal;

@@ -46,8 +46,9 @@ export async function executeDraft(
   // With the action's ID, a second call for it could release the subjects of the one that is running.
   const deps = { ...givenDeps, subjectHolder: randomUUID() };
   try {
-    const claimed = await claimDraft(id, knownVersion, call, deps, link.checkAwaited);
-    if ('next' in claimed) return claimed;
+    const outcome = await claimDraft(id, knownVersion, call, deps, link.checkAwaited);
+    if (outcome.kind === 'unclaimed') return outcome.nextStep;
+    const claimed = outcome.draft;
     const last = await executeInTime(claimed, deps, link).finally(() => claimed.session?.leave());
     return await recordOutcomeWithRetries(claimed, last, call, deps);
   } finally {

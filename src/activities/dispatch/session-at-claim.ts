@@ -4,11 +4,16 @@ import type { ReadyAction } from '../../kinds/action-parser.ts';
 import type { ToolObstacle, ToolSession } from '../../kinds/tool-servers.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { joinSession, saveSessionLoss, type Elsewhere } from '../session/join-session.ts';
-import type { DraftRefusal } from './claim-checks.ts';
+import { refused, type DraftRefusal, type RefusedCheck } from './claim-checks.ts';
 import { refuseStopped } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 
 const NO_SERVERS: DraftRefusal = { result: 'verify_failed', error: 'This executor has no MCP servers.' };
+
+export type SessionOutcome =
+  | { readonly kind: 'opened'; readonly session: ToolSession }
+  | ({ readonly kind: 'elsewhere' } & Elsewhere)
+  | RefusedCheck;
 
 /** Opens the session of an MCP action before its claim, because a claim would use up the approval for nothing. */
 export async function openActionSession(
@@ -16,23 +21,23 @@ export async function openActionSession(
   { server, tool }: McpKind,
   proposer: AgentRecord | undefined,
   { store, settings: { toolServers: servers } }: ExecutorDeps,
-): Promise<ToolSession | DraftRefusal | Elsewhere> {
-  if (servers === undefined) return NO_SERVERS;
+): Promise<SessionOutcome> {
+  if (servers === undefined) return refused(NO_SERVERS);
   // A paused plan would otherwise start a process for each attempt.
   const early = servers.isStateless(server.name) ? undefined : await store.claims.findStopOfEffects(draft);
-  if (early !== undefined) return refuseStopped(early, draft);
+  if (early !== undefined) return refused(refuseStopped(early, draft));
 
   const call = { server: server.name, callId: draft.id, isAction: true };
   const joined = await joinSession(call, proposer, { servers, store });
-  if ('taskQueue' in joined) return joined;
+  if ('taskQueue' in joined) return { kind: 'elsewhere', ...joined };
   const ready = 'cause' in joined ? joined : await verifyOrLeave(joined, tool);
-  if (!('cause' in ready)) return ready;
+  if (!('cause' in ready)) return { kind: 'opened', session: ready };
 
   // A stop may well be why the server is off.
   const stop = await store.claims.findStopOfEffects(draft);
-  if (stop !== undefined) return refuseStopped(stop, draft);
+  if (stop !== undefined) return refused(refuseStopped(stop, draft));
   if (ready.cause === 'lost' && proposer !== undefined) await saveSessionLoss(call, proposer, store);
-  return toRefusal(ready);
+  return refused(toRefusal(ready));
 }
 
 /** For a loss that only showed when the call was sent. */
