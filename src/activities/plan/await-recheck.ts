@@ -39,10 +39,21 @@ import { findLastPause } from './last-pause.ts';
 const WATCH_MS = 5_000;
 const FIRST_LOOK_MS = 20;
 
-type Change = (changing: AgentLifecycle) => void;
+export type AgentChange = (changing: AgentLifecycle) => void;
 
-/** After a change, the caller asks again with the new record. */
-export type BeforeStep = 'nothing' | 'turn' | Change;
+/** What has to happen next for a plan's current step. */
+export type StepMove =
+  | { readonly kind: 'start' }
+  /** The agent has to judge the changed reads first. */
+  | { readonly kind: 'give_turn' }
+  /** The caller applies the change, and asks again with the new record. */
+  | { readonly kind: 'change_agent'; readonly change: AgentChange };
+
+export const START_STEP: StepMove = { kind: 'start' };
+
+export function changeAgent(change: AgentChange): StepMove {
+  return { kind: 'change_agent', change };
+}
 
 /** `current` is a step that hasn't been proposed. Fails, and is retried, while the plan has to wait. */
 export async function awaitRecheck(
@@ -50,13 +61,13 @@ export async function awaitRecheck(
   agent: AgentRecord,
   current: CurrentStep,
   store: Store,
-): Promise<BeforeStep> {
-  if (!hasRecheck(agent) || agent.planProgress?.lastDone !== 0) return 'nothing';
+): Promise<StepMove> {
+  if (!hasRecheck(agent) || agent.planProgress?.lastDone !== 0) return START_STEP;
   // After a restore, the step may have run. It can't have started without its recheck.
   if (await hasActionStarted(current.actionId, store)) {
-    if (agent.planProgress.recheck?.status === 'passed') return 'nothing';
+    if (agent.planProgress.recheck?.status === 'passed') return START_STEP;
     const passed = { id: newId(), status: 'passed', sinceMs: Date.now() } as const;
-    return ifAtSamePoint(agent, current, (changing) => setRecheck(changing, passed));
+    return changeIfAtSamePoint(agent, current, (changing) => setRecheck(changing, passed));
   }
   return continueRecheck(id, agent, current, store);
 }
@@ -68,14 +79,16 @@ export async function continueRecheck(
   current: CurrentStep,
   store: Store,
   outdated?: string,
-): Promise<BeforeStep> {
-  const before = await findNext(id, agent, current, store, outdated);
-  return typeof before === 'string' ? before : ifAtSamePoint(agent, current, before);
+): Promise<StepMove> {
+  const move = await findNext(id, agent, current, store, outdated);
+  return move.kind === 'change_agent' ? changeIfAtSamePoint(agent, current, move.change) : move;
 }
 
 /** An attempt that has timed out may still be running. */
-export function ifAtSamePoint(agent: AgentRecord, current: CurrentStep, change: Change): Change {
-  return (changing) => (isAtSamePoint(changing.agent, agent, current) ? change(changing) : undefined);
+export function changeIfAtSamePoint(agent: AgentRecord, current: CurrentStep, change: AgentChange): StepMove {
+  return changeAgent((changing) => {
+    if (isAtSamePoint(changing.agent, agent, current)) change(changing);
+  });
 }
 
 async function findNext(
@@ -84,27 +97,27 @@ async function findNext(
   current: CurrentStep,
   store: Store,
   outdated: string | undefined,
-): Promise<BeforeStep> {
+): Promise<StepMove> {
   const { recheck } = agent.planProgress ?? {};
   const nowMs = Date.now();
-  if (await hasLostTurn(id, agent)) return (changing) => failWorkflowTurn(changing, AHEAD_OF_DATABASE);
+  if (await hasLostTurn(id, agent)) return changeAgent((changing) => failWorkflowTurn(changing, AHEAD_OF_DATABASE));
 
   // People pause because something is changing.
   if (await isReadHeld(agent, current.step.action.kind, store)) {
     if (recheck !== undefined && recheck.status !== 'outdated')
-      return (changing) => changeRecheck(changing, { status: 'outdated' });
-    return noteStall(agent, PAUSED, nowMs) ?? retryLater(PAUSED.message);
+      return changeAgent((changing) => changeRecheck(changing, { status: 'outdated' }));
+    return changeAgent(noteStall(agent, PAUSED, nowMs) ?? retryLater(PAUSED.message));
   }
-  if (recheck?.status === 'reading') return awaitReads(id, agent, current, recheck, store);
+  if (recheck?.status === 'reading') return changeAgent(await awaitReads(id, agent, current, recheck, store));
   // A whole pause may fit into the agent's turn.
   const { mark: lastPause } = await findLastPause(agent, current.step.action.kind, store);
   const isCurrent = recheck?.status !== 'outdated' && recheck?.id !== outdated && recheck?.lastPause === lastPause;
   if (recheck === undefined || !isCurrent || isTooOld(recheck, nowMs))
-    return (changing) => startReading(changing, { id: newId(), sinceMs: nowMs, lastPause });
+    return changeAgent((changing) => startReading(changing, { id: newId(), sinceMs: nowMs, lastPause }));
   // The next attempt stops the plan.
   if (await new Redirections(agent, store, undefined).hasNewPlans()) retryLater('The agent has new instructions.');
-  if (recheck.status === 'passed') return 'nothing';
-  return hasTooManySlowTurns(recheck) ? failAfterSlowTurns : 'turn';
+  if (recheck.status === 'passed') return START_STEP;
+  return hasTooManySlowTurns(recheck) ? changeAgent(failAfterSlowTurns) : { kind: 'give_turn' };
 }
 
 function isAtSamePoint(now: AgentRecord, before: AgentRecord, current: CurrentStep): boolean {
@@ -129,7 +142,7 @@ async function awaitReads(
   current: CurrentStep,
   recheck: Recheck,
   store: Store,
-): Promise<Change> {
+): Promise<AgentChange> {
   if (hasWaitedTooLong(recheck, Date.now())) return (changing) => stopAfterWait(changing, current, recheck);
   const stall = findRecheckStall(recheck, Date.now());
   const noting = noteStall(agent, stall, Date.now());

@@ -26,6 +26,12 @@ export type SessionNeed =
       readonly after: string | undefined;
     };
 
+// A call has to use the session of another call, so that it notices when that session is lost. A turn's later calls
+// refer to its first. If the first call is retried after the second has run, it refers to the second.
+const FIRST_CALLS_OF_TURN = 2;
+// A step refers to the previous step of its plan, so the record only has to show that there was a session.
+const FIRST_CALLS_OF_PLAN = 1;
+
 export function findSessionNeed(agent: AgentRecord, call: AgentCall): SessionNeed {
   const { server, callId } = call;
   const step = findOwnStep(agent, callId);
@@ -58,10 +64,10 @@ export function addSessionCall(agent: AgentRecord, { server, callId }: AgentCall
   const owner = nameOwner(agent, step);
   const sessions = selectSessions(agent, owner) ?? { owner, executor, firstCalls: {} };
   const known = sessions.firstCalls[server] ?? [];
-  // With two, each of a turn's calls finds one that isn't itself. A step finds it in its plan.
-  const isKnown = known.includes(callId) || known.length >= (step === undefined ? 2 : 1);
-  if (isKnown && sessions.executor === executor) return agent;
-  const firstCalls = { ...sessions.firstCalls, [server]: isKnown ? known : [...known, callId] };
+  const wanted = step === undefined ? FIRST_CALLS_OF_TURN : FIRST_CALLS_OF_PLAN;
+  const addsCall = !known.includes(callId) && known.length < wanted;
+  if (!addsCall && sessions.executor === executor) return agent;
+  const firstCalls = { ...sessions.firstCalls, [server]: addsCall ? [...known, callId] : known };
   const sessionless = agent.sessionless && { sessionless: agent.sessionless.filter((each) => each !== server) };
   return { ...agent, ...sessionless, sessions: { ...sessions, executor, firstCalls } };
 }
