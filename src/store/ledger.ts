@@ -36,6 +36,9 @@ const BATCH = 100;
 const PAGE = 500;
 const SALT_BYTES = 16;
 
+// Repeats the condition of the index `ledger_clarified_plans`.
+const IS_CLARIFIED_PLAN = sql<boolean>`type || '' = 'plan.clarified'`;
+
 /** Thrown if a fact does not match its schema, or if its entry id belongs to another fact. */
 export class InvalidFact extends Error {
   override readonly name = 'InvalidFact';
@@ -57,7 +60,8 @@ export function createLedger(database: Database) {
       // `coalesce` keeps SQLite from using the indexes of agents and types. Within a run, the index of runs is faster.
       const inRun = run !== undefined;
       if (agent !== undefined) query = query.where(inRun ? sql`coalesce(agent, '')` : 'agent', '=', agent);
-      if (type !== undefined) query = query.where(inRun ? sql`coalesce(type, '')` : 'type', '=', type);
+      if (inRun && type === 'plan.clarified') query = query.where(IS_CLARIFIED_PLAN);
+      else if (type !== undefined) query = query.where(inRun ? sql`coalesce(type, '')` : 'type', '=', type);
       for (const [name, value] of Object.entries(fields))
         query = query.where(sqlContainsIgnoringCase(sql`body`, canonicalize({ [name]: value }).slice(1, -1)));
       if (limit !== undefined) query = query.limit(limit);

@@ -5,6 +5,7 @@ import { createRequestTable } from '../../../src/store/approval/request-table.ts
 import { createToolCalls } from '../../../src/store/call/tool-calls.ts';
 import type { Database } from '../../../src/store/database/database.ts';
 import { createLedgerSearch } from '../../../src/store/ledger-search.ts';
+import { createLedger } from '../../../src/store/ledger.ts';
 import { openDatabase } from '../../../src/store/open.ts';
 import { readPeriodReport } from '../../../src/store/operations/period-report.ts';
 import { createPruning } from '../../../src/store/operations/retention.ts';
@@ -69,6 +70,10 @@ describeOnSqlite('the time that a list takes', (fresh) => {
     [
       'requests_unasked',
       (database) => createRequestTable(database).list({ includeAllowed: true, until: '2020', agent: 'a', limit: 1 }),
+    ],
+    [
+      'ledger_clarified_plans',
+      (database) => createLedger(database).listEntries({ run: 'one', type: 'plan.clarified' }),
     ],
     ['tool_calls_by_call', (database) => createToolCalls(database).listDuplicates('identity', 'call-1')],
   ])('searches the index %s', async (index, work) => {
