@@ -3,6 +3,7 @@ import { RunContinuation, type RunInput } from '../../contract/run/run.ts';
 import { findRestartStage } from '../../policy/run/missed-actions.ts';
 import { findChangedStage, listPipelineChanges } from '../../policy/run/pipeline-changes.ts';
 import {
+  hasNamedPipeline,
   createRunContinuedFromStage,
   createStageRecord,
   type RunRecord,
@@ -43,8 +44,7 @@ export async function checkContinuation(
   const { data } = RunContinuation.safeParse(input);
   if (data === undefined) return undefined;
   const earlier = await requireEarlierRun(data, store);
-  const isNamed = earlier.isNamed ?? earlier.continuesNamed;
-  const request = isNamed ? await updateNamedRequest(earlier.request, store) : earlier.request;
+  const request = hasNamedPipeline(earlier) ? await updateNamedRequest(earlier.request, store) : earlier.request;
   requireReusableStages({ ...data, earlier }, request.pipeline);
   return createContinuation(data, earlier, request, store);
 }

@@ -178,3 +178,8 @@ export function createRunContinuedFromStage(from: string, earlier: RunRecord, fr
   const rest = fresh.stages.filter(({ path }) => !endsBeforeStart(path, first.path));
   return { ok: true, before, run: { ...fresh, stages: [...before, ...rest] } };
 }
+
+/** Returns whether the run's pipeline is one that the server lists, and not one that its requester has sent. */
+export function hasNamedPipeline({ isNamed, continuesNamed }: Pick<RunRecord, 'isNamed' | 'continuesNamed'>): boolean {
+  return isNamed === true || continuesNamed === true;
+}
