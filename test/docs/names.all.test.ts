@@ -10,7 +10,7 @@ const read = (file: string) => readFileSync(new URL(file, ROOT), 'utf8');
 
 // The upgrade guide also names what is gone.
 const MANUAL = readdirSync(new URL('docs', ROOT), { recursive: true, encoding: 'utf8' })
-  .filter((file) => file.endsWith('.md') && file !== 'operations/upgrade.md')
+  .filter((file) => file.endsWith('.md'))
   .map((file) => read(`docs/${file}`))
   .concat(read('README.md'))
   .join('\n');
