@@ -38,6 +38,7 @@ export interface Reader {
   /**
    * Lists the runs, requests, actions, sessions and standing approvals whose ids start with a prefix: at most ten of
    * each kind, or only what has exactly this id. All other methods need whole ids.
+   * @internal
    */
   findIds(query: IdQuery): Promise<readonly FoundId[]>;
   /** Returns the status of a run. Throws `UnknownRun`. */
@@ -53,7 +54,10 @@ export interface Reader {
    * `InvalidInput` if no agent has this stage.
    */
   log(runId: string, stage: string): Promise<string>;
-  /** Returns the open task for the pull request with this address, and the comments that delivered tasks have seen. */
+  /**
+   * Returns the open task for the pull request with this address, and the comments that delivered tasks have seen.
+   * @internal
+   */
   pullRequestTasks(url: string): Promise<PullRequestTasks>;
   /** Lists open requests: first those that a call of an agent waits for, then the most urgent. */
   inbox(filters?: InboxFilters): Promise<InboxRow[]>;
@@ -66,7 +70,10 @@ export interface Reader {
   draft(draftId: string): Promise<DispatchOutcome>;
   /** Lists the drafts with an unknown outcome. */
   unknowns(): Promise<DispatchOutcome[]>;
-  /** Counts the approved tool calls that no program has run for ten minutes, and lists the oldest. */
+  /**
+   * Counts the approved tool calls that no program has run for ten minutes, and lists the oldest.
+   * @internal
+   */
   unusedApprovals(): Promise<UnusedApprovals>;
   /** Names tool calls and formats their values for people. Leaves out IDs that aren't tool calls. */
   displayCalls(query: CallDisplayQuery): Promise<CallDisplay>;

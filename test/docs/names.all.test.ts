@@ -8,7 +8,6 @@ import { createApp } from '../../src/server/app.tsx';
 const ROOT = new URL('../../', import.meta.url);
 const read = (file: string) => readFileSync(new URL(file, ROOT), 'utf8');
 
-// The upgrade guide also names what is gone.
 const MANUAL = readdirSync(new URL('docs', ROOT), { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.md'))
   .map((file) => read(`docs/${file}`))
