@@ -110,6 +110,12 @@ async function findCandidates(
   return candidates;
 }
 
-export function countRequestBytes({ steps, knownIds: _knownIds, ...list }: StepList): number {
+/** Returns the list with the marked steps, or as it was if their warnings wouldn't fit into its request. */
+export function markStepsIfRoom(list: StepList, mark: (listed: ListedStep) => ListedStep): StepList {
+  const marked = { ...list, steps: list.steps.map(mark) };
+  return countRequestBytes(marked) <= MAX_LIST_BYTES ? marked : list;
+}
+
+function countRequestBytes({ steps, knownIds: _knownIds, ...list }: StepList): number {
   return countJsonBytes({ ...list, steps: steps.map(({ step }) => step) });
 }
