@@ -55,7 +55,7 @@ export async function startTestRun(
   if ((await session.store.runs.get(runId)) === undefined)
     await requireAdmission(session, runId, signRequest(token, runWorkflowId(runId), request));
   requireTimeLimits(session, listPossibleApprovals(request.pipeline, admitted, { id: runId, requester }), shortened);
-  const library = createMandate(client, omitUndefined({ token }));
+  const library = createMandate(client, { token });
   const { workflowId } = await library.start({ ...request, pipeline: shortened }, { runId });
   return createTestRun(session, workflowId);
 }

@@ -6,7 +6,6 @@ import {
   hasTemporalDatabase,
   type TemporalEnvironment,
 } from '../../dev/environment.ts';
-import { omitUndefined } from '../../values/omit-undefined.ts';
 import { getApiAccessRequiringToken } from './api.ts';
 import { referToTeam } from './team-laptop.ts';
 import { CommandError } from '../errors.ts';
@@ -93,7 +92,7 @@ async function createSession(environment: TemporalEnvironment, { token }: Config
   // Loaded last: it is slow, and an embedded server can start meanwhile.
   const { createMandate } = await import('../../client.ts');
   return {
-    mandate: createMandate(environment.client, omitUndefined({ token })),
+    mandate: createMandate(environment.client, { token }),
     environment,
     close: () => environment.close(),
   };

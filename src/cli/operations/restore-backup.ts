@@ -6,7 +6,6 @@ import { getStoreLocation, isTemporalConfigured, type Config } from '../../confi
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { readServerFile, requireServerUser, saveServerFile, SERVER_FILE_NAME } from '../../config/server-file.ts';
 import type { Gap } from '../../contract/global-stop.ts';
-import { omitUndefined } from '../../values/omit-undefined.ts';
 import { claimFolder, findDevServer, isFolderClaimed } from '../../dev/environment.ts';
 import { pollForLock } from '../../dev/lock.ts';
 import type { Database } from '../../store/database/database.ts';
@@ -35,7 +34,7 @@ export interface Restored extends Pick<Manifest, 'createdAt' | 'temporal' | 'led
   /** What was open in the backup. */
   readonly held: { readonly runs: number; readonly actions: number };
   /** The time that the backup lacks. The first comparison with Temporal removes the part that it knows. */
-  readonly gap?: Gap;
+  readonly gap?: Gap | undefined;
   /** Files of the data folder that stayed in place of the backup's, without artifacts. */
   readonly kept: readonly string[];
 }
@@ -218,7 +217,7 @@ async function install(installation: Installation): Promise<Restored> {
     await removeJournal(path.join(dataFolder, DATABASE));
     await rename(staged, path.join(dataFolder, DATABASE));
   }
-  return { createdAt, temporal, ledger, held, ...omitUndefined({ gap }), kept };
+  return { createdAt, temporal, ledger, held, gap, kept };
 }
 
 /** A restore is the only way in which the server of `mandate start` moves to another database or Temporal. */

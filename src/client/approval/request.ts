@@ -7,7 +7,6 @@ import { ApprovalRequest, type ApprovalRequestInput, type ApprovalResult } from 
 import { digestOf } from '../../contract/canonical.ts';
 import { approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
 import type { ApprovalSettings } from '../../contract/run/pipeline.ts';
-import { omitUndefined } from '../../values/omit-undefined.ts';
 import { validateRequestSize } from '../../contract/request-size.ts';
 import { validateApprovalRequest } from '../../policy/approval/opening.ts';
 import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';
@@ -36,7 +35,7 @@ export interface AskedRequest {
 export async function askApprovers(
   client: Client,
   request: ApprovalRequestInput,
-  { requestId = newId(), token }: { readonly requestId?: string; readonly token?: string } = {},
+  { requestId = newId(), token }: { readonly requestId?: string; readonly token?: string | undefined } = {},
 ): Promise<AskedRequest> {
   parseApprovalRequest(request);
   await precheckInput(client, 'checkRequest', {
@@ -90,7 +89,7 @@ export async function requestAgentPromotion(
   promotion: PromotionRequest,
   token?: string,
 ): Promise<AskedRequest> {
-  return askApprovers(client, createAgentPromotionRequest(promotion), omitUndefined({ token }));
+  return askApprovers(client, createAgentPromotionRequest(promotion), { token });
 }
 
 export function createAgentPromotionRequest(input: PromotionRequest): ApprovalRequestInput {
