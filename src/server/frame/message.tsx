@@ -41,9 +41,6 @@ export function Notice({ children, isBad = false, liveUpdateName: live, action }
   );
 }
 
-// Earlier versions stored this for an empty field.
-const LEGACY_NO_REASON = 'from the page';
-
 /** Returns the reason in a form. Every order needs one, so an empty field gets a placeholder. */
 export function readReason(given: unknown): string {
   return typeof given === 'string' && given.trim() !== '' ? given.trim() : NO_REASON;
@@ -51,8 +48,7 @@ export function readReason(given: unknown): string {
 
 /** Returns the end of a sentence about an order: its reason, or a full stop if the form had none. */
 export function endWithReason(reason: string): Html {
-  const isMissing = reason === NO_REASON || reason === LEGACY_NO_REASON;
-  return escapeMisleadingCharacters(isMissing ? '.' : `: ${ensureEndPunctuation(reason)}`);
+  return escapeMisleadingCharacters(reason === NO_REASON ? '.' : `: ${ensureEndPunctuation(reason)}`);
 }
 
 /** The notice of a page, and its HTTP status. */

@@ -133,9 +133,9 @@ describe('stored texts', () => {
   });
 
   it("in warnings get the reader's time zone", () => {
-    const stored = explainGap({ from: '2021-01-12T13:30:00.000Z', until: '2021-01-12T14:00:00.000Z' });
+    const gap = { from: '2021-01-12T13:30:00.000Z', until: '2021-01-12T14:00:00.000Z' };
 
-    expect(showWarning({ code: 'legacy', text: stored }, 'Europe/Berlin').text).toContain(
+    expect(showWarning({ code: 'gap', text: explainGap(gap), ...gap }, 'Europe/Berlin').text).toContain(
       '12 Jan 2021, 14:30 CET to 12 Jan 2021, 15:00 CET',
     );
   });

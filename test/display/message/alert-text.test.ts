@@ -45,7 +45,7 @@ const budgetAlert = (name: string, text: string) =>
 function overdueAlert(onTimeout: 'suspend' | 'reject' | 'approve') {
   const changes = createEmptyChanges();
   const subject = { title: 'Send a note', context: {}, priority: 'P1' as const, reminders: [] };
-  const question = { subject, approval: anApproval({ onTimeout }), remindedAtMs: 0, refused: 0 };
+  const question = { subject, approval: anApproval({ onTimeout }), askedAs: [], remindedAtMs: 0, refused: 0 };
   const asker = { requestId: 'q1', workflowId: 'approval/q1', createdAtMs: 0 };
   new ApprovalLifecycle(asker, question, changes).advanceTo(question.approval.deadlineMs);
   return { id: 'n1', ...changes.notices.find((each) => each.class === 'request_overdue')! };
@@ -60,23 +60,18 @@ it.each([
   ],
   ['a sum', budgetAlert('tool pay: input.amount', '10 of input.amount per 1m')],
   ['a suspended request', overdueAlert('suspend')],
-])('words an alert about %s without its message, and an old row of it alike', (_what, alert) => {
+])('words an alert about %s without its message', (_what, alert) => {
   for (const about of [SUBJECT, undefined]) {
     const reworded = operatorAlertMail({ ...alert, message: 'Other words.' }, about);
 
-    expect(reworded).toEqual(operatorAlertMail({ ...alert, wording: undefined }, about));
+    expect(reworded).toEqual(operatorAlertMail(alert, about));
   }
 });
 
-it('words an old row about an expired request like a new alert', () => {
-  const alert = overdueAlert('reject');
-  const message =
-    'Send a note: nobody decided in time. The request has ended as expired(reject). Create a new request if you still need a decision.';
+it('shows the message of an alert that has no wording', () => {
+  const stored = aNotification({ class: 'effect_unknown', subject: 'q1', message: 'tool_call q1 waits. Lost.' });
 
-  for (const about of [SUBJECT, undefined])
-    expect(operatorAlertMail({ ...alert, message, wording: undefined }, about)).toEqual(
-      operatorAlertMail(alert, about),
-    );
+  expect(operatorAlertMail(stored, SUBJECT).summary).toContain('tool_call q1 waits. Lost.');
 });
 
 it("doesn't suggest a new request after the timeout approved this one", () => {
@@ -96,35 +91,12 @@ it("leaves a sender's text alone if it resembles Mandate's", () => {
   expect(operatorAlertMail(alert).summary).toBe('The command "it was refused as spam: x" was refused: No.');
 });
 
-it('combines a new alert with an old row', () => {
+it('combines an alert with one that has no wording', () => {
   const { summary, text } = operatorAlertMail(
-    combineNotifications(refusal, [{ ...refusal, wording: undefined }], 2),
+    combineNotifications(refusal, [{ ...refusal, message: 'As stored.', wording: undefined }], 2),
     SUBJECT,
   );
 
   expect(summary).toBe('2 similar alerts. The first: A decision by eve on “Refund” was refused: No.');
-  expect(text).toContain('- A decision by eve on request q1 was refused: No.');
-});
-
-it.each([
-  [
-    'effect_unknown',
-    'The outcome of tool_call q1 is unknown: Lost. Check it.',
-    'The outcome of “Refund” is unknown. Check it.',
-  ],
-  ['effect_unknown', 'tool_call q1 waits. Lost.', '“Refund” waits. Lost.'],
-  [
-    'effect_refused',
-    'tool_call q1 was approved but not executed (expired): Late.',
-    "“Refund” was approved but didn't run: Late.",
-  ],
-  [
-    'effect_refused',
-    'A call of bot has expired without running: pay(). It was approved.',
-    '“Refund” has expired without running. It was approved.',
-  ],
-] as const)('names the call in an old %s row: %s', (type, message, summary) => {
-  const old = aNotification({ class: type, subject: 'q1', message, details: { kind: 'tool_call', error: 'Lost.' } });
-
-  expect(operatorAlertMail(old, SUBJECT).summary).toBe(summary);
+  expect(text).toContain('- As stored.');
 });

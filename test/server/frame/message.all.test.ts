@@ -6,6 +6,6 @@ it('records an empty reason the same way as the CLI', () => {
   expect(readReason(' ')).toBe(NO_REASON);
 });
 
-it.each([NO_REASON, 'from the page'])('hides the placeholder "%s"', async (reason) => {
-  expect(String(await endWithReason(reason))).toBe('.');
+it('hides the placeholder for an empty reason', async () => {
+  expect(String(await endWithReason(NO_REASON))).toBe('.');
 });
