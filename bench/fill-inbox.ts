@@ -44,6 +44,12 @@ function aRequest(requestId: string, nowMs: number): RequestState {
     reminders: [],
     run: `run-${number % 1_000}`,
   };
-  const question = { subject, approval: opened.state, remindedAtMs: nowMs, refused: 0 };
+  const question = {
+    subject,
+    approval: opened.state,
+    askedAs: [opened.state.terms.approvers],
+    remindedAtMs: nowMs,
+    refused: 0,
+  };
   return { requestId, workflowId: `approval/${requestId}`, createdAtMs: nowMs, question };
 }

@@ -3,7 +3,7 @@ import { redactSecretsIn } from '../values/secrets.ts';
 
 const DEFAULT_CODES: readonly Grounds['code'][] = ['rule_allows', 'rule_asks', 'rule_denies'];
 
-/** Returns the reason of a new judgement as it's stored or sent. Without grounds, it would be read like an old one. */
+/** Returns the reason of a new judgement as it's stored or sent. Without grounds, its entry would be read like one of 0.5.0. */
 export function toCodedReason({ because, grounds = { code: 'other' } }: VerdictReason): CodedReason {
   return { because, grounds };
 }

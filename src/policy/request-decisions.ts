@@ -52,8 +52,8 @@ function getDigestAfter({ accepted, digest }: ApprovalState, index: number): str
 
 /** A take-back is stored as a rejection of what the same person has approved. */
 function isTakeBack(approval: ApprovalState, index: number): boolean {
-  const { by = '', verdict, digest, reason = '' } = approval.accepted[index]?.decision ?? {};
-  if (verdict !== 'reject' || !takesBack(approval, { by, reason })) return false;
+  const { by = '', verdict, digest } = approval.accepted[index]?.decision ?? {};
+  if (verdict !== 'reject' || !takesBack(approval, { by })) return false;
   return approval.accepted
     .slice(0, index)
     .some(({ decision }, earlier) => decision.by === by && getDigestAfter(approval, earlier) === digest);

@@ -1,5 +1,4 @@
 import { isHookCall } from '../contract/dispatch/subject.ts';
-import { readGrounds } from '../policy/legacy-sentences.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { RequestAnswer } from '../contract/request-table.ts';
 import type { PastAnswer, PastToolCall } from '../contract/rules.ts';
@@ -23,7 +22,7 @@ export function toPastAnswer({ row, state }: ListedRequest): PastAnswer | undefi
   const result = RESULTS[row.answer];
   if (result === undefined) return undefined;
   const { draft, question } = state;
-  const grounds = isCall(state) ? readGrounds(state.draft.call) : question?.grounds;
+  const grounds = isCall(state) ? state.draft.call.grounds : question?.grounds;
   const isOverBudget = grounds?.code === 'over_budget' || undefined;
   const isFromPipeline =
     (typeof draft?.request.approval === 'object' && draft.ruling?.verdict === 'allow' && !isOverBudget) || undefined;

@@ -1,5 +1,5 @@
 import { AGENT_PROMOTION } from '../../contract/agent/trust.ts';
-import type { ApprovalTerms, Approver, ApproverList } from '../../contract/approval/terms.ts';
+import type { ApprovalTerms, Approver } from '../../contract/approval/terms.ts';
 import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { isRoutingUpdateWithoutRule } from '../../policy/approval/approval-rules.ts';
 import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
@@ -36,7 +36,7 @@ export async function findEntitled(
     required.push([...deps.standingApprovers.approvers, ...later.flat()]);
   const roles = isRoutingUpdateWithoutRule(deps.approvalRules, kind) ? ['operator'] : ['operator', 'person'];
   const { operators, auditors } = deps;
-  return listEntitled(terms, askedAs ?? (await guessAskedAs(terms, deps.store)), (id) => {
+  return listEntitled(terms, askedAs, (id) => {
     const person = people.get(id);
     const mayDecide =
       person &&
@@ -62,21 +62,4 @@ export async function readActivePeople(
     }),
   );
   return new Map(found.flat().map((person) => [person.id, person]));
-}
-
-/** Earlier versions kept only the members. A group counts as one of the database if the person has ever been in it. */
-async function guessAskedAs(terms: ApprovalTerms, { ledger }: Store): Promise<ApproverList[]> {
-  const levels = listLevels(terms);
-  if (levels.flat().every(({ groups }) => groups.length === 0)) return levels;
-  const memberships = new Set<string>();
-  for await (const { body } of ledger.streamEntries('principals')) {
-    const { principal, groups } = body;
-    if (Array.isArray(groups)) for (const group of groups) memberships.add(JSON.stringify([principal, group]));
-  }
-  return levels.map((people) =>
-    people.flatMap(({ id, groups }) => {
-      const named = groups.filter((group) => !memberships.has(JSON.stringify([id, group])));
-      return named.length > 0 || groups.length === 0 ? [{ id, groups: named }] : [];
-    }),
-  );
 }

@@ -7,7 +7,6 @@ import { isAction, type ActionRequest, type RequestState } from '../../policy/ap
 import { getCallStatus } from '../../policy/call/call-status.ts';
 import type { CallCorrection } from '../../policy/call/model-messages.ts';
 import { readGuidance, risksSecondEffect, sharesGist } from '../../policy/call/sent-back.ts';
-import { readErrorCause } from '../../policy/legacy-sentences.ts';
 import type { Store } from '../../store/open.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 
@@ -44,7 +43,7 @@ export async function findActionCorrection(
   store: AgentStore & Pick<Store, 'requests'>,
 ): Promise<CallCorrection | undefined> {
   // A model that repeats the action unchanged hears the same again. A twin that was already waiting doesn't.
-  const { rejectedIn } = state.question === undefined ? readErrorCause(state.draft ?? {}) : {};
+  const rejectedIn = state.question === undefined ? state.draft?.errorCause?.rejectedIn : undefined;
   const rejected = rejectedIn === undefined ? state : (await store.requests.get(rejectedIn))?.state;
   if (rejected === undefined || !isAction(rejected)) return undefined;
   const guidance = readGuidance(rejected);

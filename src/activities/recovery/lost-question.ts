@@ -4,7 +4,8 @@ import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { openApproval } from '../../policy/approval/opening.ts';
 import type { RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
-import { readErrorCause } from '../../policy/legacy-sentences.ts';
+import { listLevels } from '../../policy/approval/rights.ts';
+import { listPlainWarnings } from '../../policy/approval/warnings.ts';
 
 /** Closes the question about a draft that has started or ended. A rejection by people is restored, so that it binds again. */
 export function closeQuestion(
@@ -13,10 +14,9 @@ export function closeQuestion(
   changes: RequestChanges,
   endedMs: number,
 ): Pick<RequestState, 'question'> {
-  const { status, requestId, digest, digests = [digest] } = outcome;
-  const cause = readErrorCause(outcome);
+  const { status, requestId, digest, digests = [digest], errorCause: cause } = outcome;
   // `rejected_earlier` repeats the rejection of another request, which is restored by itself.
-  const isRejected = status === 'rejected' && requestId !== undefined && cause.code === 'rejected';
+  const isRejected = status === 'rejected' && requestId !== undefined && cause?.code === 'rejected';
   const rejections = isRejected ? (cause.rejections ?? []) : [];
   const question = state.question ?? rebuildRejectedQuestion(state, rejections);
   if (question === undefined) return {};
@@ -27,7 +27,7 @@ export function closeQuestion(
     const decisions = rejections.map((vote) => ({ ...vote, verdict: 'reject' as const, at: endedAt }));
     asked.restoreEnd(
       { status: 'rejected', action: question.approval.action, digest, digests, decisions, endedAt },
-      cause.takenBackBy,
+      cause?.takenBackBy,
     );
   }
   return { question: asked.question };
@@ -67,5 +67,8 @@ export function rebuildQuestion(
   }
   if (!opened.ok) return {};
   const subject = { title, context, priority, reminders, ...(run && { run }), ...(stage && { stage }) };
-  return { question: { subject, approval: opened.state, remindedAtMs: startedMs, refused: 0 } };
+  const approval = opened.state;
+  const warnings = listPlainWarnings(context);
+  const askedAs = listLevels(approval.terms);
+  return { question: { subject, approval, warnings, askedAs, remindedAtMs: startedMs, refused: 0 } };
 }

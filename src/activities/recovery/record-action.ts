@@ -12,6 +12,7 @@ import {
   type DraftState,
 } from '../../policy/dispatch/draft-state.ts';
 import { digestDispatchInput } from '../../policy/dispatch/ttl.ts';
+import { addErrorCause } from '../../policy/old-data/add-codes.ts';
 import { restoreProposal, toLostProposal } from '../../store/agent/earlier-actions.ts';
 import { NO_ANSWER } from '../../store/approval/requests.ts';
 import type { PastEffect } from '../../store/dispatch/claims.ts';
@@ -39,7 +40,7 @@ const EFFECTS: Partial<Record<DraftState['status'], PastEffect['outcome']>> = {
 
 /** Returns false if the action is still open, because its workflow ended without knowing of a lost claim. */
 export async function tryRecordingActionEnd(workflow: CompletedWorkflow, deps: RecoveryDeps): Promise<boolean> {
-  const outcome = RecoverableOutcome.parse(workflow.result);
+  const outcome = addErrorCause(RecoverableOutcome.parse(workflow.result));
   const knowsOfClaim = isEndedAfterExecution(outcome.status);
   const step: LostStep = {
     call: `restore/${workflow.execution}`,

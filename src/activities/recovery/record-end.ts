@@ -4,6 +4,7 @@ import { requestIdOf, runIdOf } from '../../contract/ids.ts';
 import { RunReport } from '../../contract/run/run.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { createEmptyChanges, type RequestState } from '../../policy/approval/request-state.ts';
+import { addStageCode } from '../../policy/old-data/add-codes.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import { NO_ANSWER } from '../../store/approval/requests.ts';
 import { isRequestClosed } from '../approval/request-change.ts';
@@ -92,7 +93,7 @@ async function tryRecordingRunEnd(workflow: CompletedWorkflow, deps: RecoveryDep
   const caller = { id: runId, seen: Infinity, call: `restore/${execution}`, nowMs: endedMs };
   await runs.upsert(caller, (current = known) => {
     const changing = new RunLifecycle(current, endedMs, newId);
-    changing.restoreEnd(report);
+    changing.restoreEnd({ ...report, stages: report.stages.map(addStageCode) });
     return { run: changing.run, facts: changing.facts, answer: null };
   });
   return true;

@@ -42,6 +42,6 @@ export type CodedReason = Readonly<z.infer<typeof CodedReason>>;
 
 export interface VerdictReason {
   readonly because: string;
-  /** A judgement without grounds is stored as `other`, so only data of 0.5.0 and earlier has none. */
+  /** A judgement without grounds is stored as `other`, so only erased calls and entries of 0.5.0 and earlier have none. */
   readonly grounds?: Grounds | undefined;
 }

@@ -82,7 +82,7 @@ export interface ActionError {
   readonly errorCause: ErrorCause;
 }
 
-/** An error in a row, a ledger entry or an answer. Those of 0.5.0 and earlier have no cause. */
+/** An error in a row, a ledger entry or an answer. Entries and results of 0.5.0 and earlier have no cause. */
 export interface StoredError {
   readonly error?: string | undefined;
   readonly errorCause?: ErrorCause | undefined;

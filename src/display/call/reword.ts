@@ -1,5 +1,4 @@
 import type { VerdictReason } from '../../contract/call/grounds.ts';
-import { readGrounds } from '../../policy/legacy-sentences.ts';
 
 // Programs and models read the stored reasons, so those keep their wording. People read these instead.
 
@@ -7,7 +6,8 @@ const MISSING = 'some information is missing or invalid';
 
 /** Rewords the stored reason for a verdict. A rule's own `because` stays as written. */
 export function rewordReason(reason: VerdictReason): string {
-  const { code, prefix = '', assumed, budget = '', approvedBy = 'an approver' } = readGrounds(reason);
+  if (reason.grounds === undefined) return reason.because;
+  const { code, prefix = '', assumed, budget = '', approvedBy = 'an approver' } = reason.grounds;
   switch (code) {
     case 'rule_allows':
       return `${prefix}the rules allow this`;

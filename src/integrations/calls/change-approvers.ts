@@ -15,7 +15,6 @@ import { openApproval } from '../../policy/approval/opening.ts';
 import { hasQuorum } from '../../policy/approval/quorum.ts';
 import { replaceApprovers, type AskedApprovers } from '../../policy/approval/replace-approvers.ts';
 import { createEmptyChanges, type ApprovalQuestion } from '../../policy/approval/request-state.ts';
-import { listLevels } from '../../policy/approval/rights.ts';
 import { isInSet } from '../../policy/approval/sets.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import type { CallDraft, CallRequest } from '../../policy/call/call-request.ts';
@@ -66,7 +65,7 @@ export async function changeApprovers(
   if (question === undefined || !followsRules(state)) return undefined;
   const edited = rules && followLines(draft, rules);
   const byLines = edited && (await askByLines(question, { draft, edited }, principals, deps));
-  const next = byLines ?? (await askAnew(question, readApprovers(draft, question, deps), principals, deps));
+  const next = byLines ?? (await askAnew(question, readApprovers(question), principals, deps));
   if (next === undefined) return undefined;
 
   const changes = createEmptyChanges();
@@ -133,17 +132,8 @@ function citeLine(person: Approver, { call }: CallDraft, ruling: Ruling | undefi
   return omitUndefined({ line: naming[0]?.line ?? ruling.line, rulesVersion: ruling.source?.loaded.version });
 }
 
-function readApprovers(draft: CallDraft, { askedAs, approval }: ApprovalQuestion, deps: CallDeps): AskedApprovers {
-  const { terms } = approval;
-  const kept = { quorum: terms.rule.quorum, ...omitUndefined({ sets: terms.sets }) };
-  if (askedAs !== undefined) return { ...kept, askedAs };
-  // Requests of earlier versions have only the members of their groups.
-  const { approvers, escalation = [] } = applyApprovalRules(draft, deps);
-  const lists = [approvers, ...escalation.map(({ to }) => to)];
-  return {
-    ...kept,
-    askedAs: listLevels(terms).map((people, level) => ApproverList.safeParse(lists[level]).data ?? people),
-  };
+function readApprovers({ askedAs, approval: { terms } }: ApprovalQuestion): AskedApprovers {
+  return { askedAs, quorum: terms.rule.quorum, ...omitUndefined({ sets: terms.sets }) };
 }
 
 /** A call before and after a change of its lines. */
@@ -155,7 +145,7 @@ function readEditedApprovers(
   { draft, edited }: Drafts,
   deps: CallDeps,
 ): AskedApprovers | undefined {
-  const { askedAs, sets, quorum } = readApprovers(draft, question, deps);
+  const { askedAs, sets, quorum } = readApprovers(question);
   const [approvers, ...levels] = askedAs;
   const next = keepRequirements(
     { byLines: draft.call.question, asked: { ...omitUndefined({ approvers, sets }), rule: { quorum } } },

@@ -8,7 +8,6 @@ import { getCallStatus, STATUS_MARKS } from '../../policy/call/call-status.ts';
 import { planRetry } from '../../policy/call/retry.ts';
 import { UNSTARTED } from '../../policy/call/unstarted.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
-import { isLegacyGiveBack, isLegacyLostClaim } from '../../policy/legacy-sentences.ts';
 import { createCaller } from '../../store/approval/create-caller.ts';
 import type { RequestUpdate } from '../../store/approval/requests.ts';
 import { addLaterCall, type NewLaterCall } from '../../store/call/later-calls.ts';
@@ -30,7 +29,7 @@ export const GIVEN_BACK = {
 
 /** Reads the stored status, because a restore also interrupts actions that were never claimed. */
 export function isGivenBack(draft: CallDraft): boolean {
-  return (draft.status === 'completed_with_error' && draft.call.isInterrupted === true) || isLegacyGiveBack(draft);
+  return (draft.status === 'completed_with_error' && draft.call.isInterrupted === true) || draft.isGivenBack === true;
 }
 
 /**
@@ -143,8 +142,7 @@ function describeInterruption({ failedAttempts, retryAtMs }: Partial<CallState>)
 /** The holder of a second claim in a restored database cannot know how the first one went. */
 function isOpenClaim(draft: CallDraft): boolean {
   const status = getCallStatus({ draft });
-  const hasLostClaim = draft.call.hasLostClaim === true || isLegacyLostClaim(draft);
-  return status === 'running' || (status === 'unknown' && !hasLostClaim);
+  return status === 'running' || (status === 'unknown' && draft.call.hasLostClaim !== true);
 }
 
 async function notifyTemporal(id: string, deps: OutcomeDeps): Promise<void> {

@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 import { listConcerns } from '../../policy/approval/warnings.ts';
-import { readGrounds } from '../../policy/legacy-sentences.ts';
 import { selectServerRules } from '../project-rules/laptop-rules.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { judgeExampleCalls } from '../coding-judge/corpus.ts';
@@ -127,8 +126,7 @@ function listNewlyInvited({ draft }: CallRequest, { listInvited }: CallDeps): { 
 
 function judgeHookCall({ draft, question }: CallRequest, call: RepeatedCall, loaded: LoadedRules): Ruling | undefined {
   const { rules } = loaded;
-  const { hookTerms, because } = draft.call;
-  const grounds = readGrounds(draft.call);
+  const { hookTerms, because, grounds } = draft.call;
   if (hookTerms !== undefined) {
     const { platform = inferPlatform(call.folder), hasCopy = false } = hookTerms;
     const [own] = judgeExampleCalls([{ ...call, platform }], selectServerRules(rules, hasCopy));

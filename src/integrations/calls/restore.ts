@@ -7,6 +7,7 @@ import { getCallStatus } from '../../policy/call/call-status.ts';
 import { UNSTARTED } from '../../policy/call/unstarted.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { toSettled } from '../../policy/dispatch/draft-state.ts';
+import { addRequestCodes } from '../../policy/old-data/add-codes.ts';
 import { createCaller } from '../../store/approval/create-caller.ts';
 import type { Charge } from '../../store/call/budgets.ts';
 import { NO_WORKFLOW } from '../../store/call/tool-calls.ts';
@@ -40,7 +41,8 @@ export async function restoreCall(activityId: string, deps: RecoveryDeps): Promi
     if (data !== undefined) await restoreAction(data, deps);
     return data !== undefined;
   }
-  const { state, version } = copy;
+  const { version } = copy;
+  const state = addRequestCodes(copy.state);
   const { requestId: draftId, draft } = state;
   const existing = (await store.requests.get(draftId))?.state;
   const known = existing !== undefined && isCall(existing) ? existing.draft : undefined;

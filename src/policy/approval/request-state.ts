@@ -52,10 +52,9 @@ export type Subject = Pick<
 export interface ApprovalQuestion {
   readonly subject: Subject;
   readonly approval: ApprovalState;
-  /** Read these with `listRequestWarnings`, because requests of 0.5.0 and earlier have only sentences. */
   readonly warnings?: readonly Warning[];
-  /** The approvers and each escalation level before groups were resolved. Missing in requests of earlier versions. */
-  readonly askedAs?: readonly ApproverList[];
+  /** The approvers and each escalation level before groups were resolved. */
+  readonly askedAs: readonly ApproverList[];
   /** The approval rules under which the request was opened. Missing in requests of 0.6.0 and earlier. */
   readonly approvalRulesDigest?: string;
   /** The approvers who were added to Mandate after the request was made, and have joined it since. */

@@ -2,7 +2,6 @@ import type { Action } from '../../contract/action.ts';
 import type { ApprovalStatus, ApprovalTerms, Approver, Decision, Verdict } from '../../contract/approval/terms.ts';
 import type { ActionError } from '../../contract/dispatch/error-cause.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { isLegacyTakeBack } from '../legacy-sentences.ts';
 
 /** The state of a question as plain JSON. */
 export interface ApprovalState {
@@ -32,8 +31,8 @@ export interface ApprovalState {
   /** The valid approvals in order. */
   readonly approvals: readonly Vote[];
   readonly rejections: readonly Vote[];
-  /** The approver whose rejection took an approval back, or null. Missing in requests of 0.5.0 and earlier. */
-  readonly takenBackBy?: string | null;
+  /** The approver whose rejection took an approval back, or null. */
+  readonly takenBackBy: string | null;
   /** All decisions ever accepted, including those that an edit has removed. */
   readonly accepted: readonly AcceptedDecision[];
 }
@@ -96,8 +95,8 @@ export function mergeApprovers(...lists: readonly (readonly Approver[])[]): Appr
 }
 
 /** Returns whether a rejection that counts has taken an approval back, in this request or in the one that it repeats. */
-export function takesBack({ takenBackBy }: ApprovalState, { by, reason }: Pick<Vote, 'by' | 'reason'>): boolean {
-  return takenBackBy === undefined ? isLegacyTakeBack(reason) : by === takenBackBy;
+export function takesBack({ takenBackBy }: ApprovalState, { by }: Pick<Vote, 'by'>): boolean {
+  return by === takenBackBy;
 }
 
 export function findTakeBack(approval: ApprovalState): Vote | undefined {

@@ -2,34 +2,28 @@ import type { JsonObject } from '../../contract/json.ts';
 import type { PossibleDuplicates, Warning } from '../../contract/warning.ts';
 import { asText } from '../../values/own-value.ts';
 import type { CallState } from '../call/call-state.ts';
-import type { DraftState } from '../dispatch/draft-state.ts';
-import { readLegacyWarnings } from '../legacy-sentences.ts';
 import type { ApprovalQuestion, RequestState } from './request-state.ts';
 
 /** Returns the warnings with which approvers were asked. */
-export function listRequestWarnings({ question, draft }: Pick<RequestState, 'question' | 'draft'>): readonly Warning[] {
-  if (question === undefined) return [];
-  const { concern, found } = question.subject.context;
-  return (
-    question.warnings ?? [...readLegacyWarnings(asText(concern), draft?.call), ...readLegacyWarnings(asText(found))]
-  );
+export function listRequestWarnings({ question }: Pick<RequestState, 'question'>): readonly Warning[] {
+  return question?.warnings ?? [];
 }
 
 /** Puts a warning first, both in the list and in the text that programs read. */
-export function prependWarning(question: ApprovalQuestion, warning: Warning, draft?: DraftState): ApprovalQuestion {
+export function prependWarning(question: ApprovalQuestion, warning: Warning): ApprovalQuestion {
   const { subject } = question;
   const other = asText(subject.context['concern']);
   const concern = other === undefined ? warning.text : `${warning.text} ${other}`;
   return {
     ...question,
     subject: { ...subject, context: { ...subject.context, concern } },
-    warnings: [warning, ...listRequestWarnings({ question, ...(draft && { draft }) })],
+    warnings: [warning, ...listRequestWarnings({ question })],
   };
 }
 
 /** Returns the warnings that make a call need approval, whatever rule or standing approval covers it. */
 export function listConcerns(call: CallState): readonly Warning[] {
-  return call.concerns ?? readLegacyWarnings(call.concern, call);
+  return call.concerns ?? [];
 }
 
 /** Returns whether a warning says that the same call has run, or may have. */

@@ -7,7 +7,7 @@ import { ownValue } from '../../values/own-value.ts';
 import { isRedacted } from '../../values/secrets.ts';
 import { citeRejection, UNTICKED_REASON } from '../approval/earlier-rejection.ts';
 import { TAKEN_BACK } from '../approval/state.ts';
-import { isLegacyTakeBack } from '../legacy-sentences.ts';
+import { isLegacyTakeBack } from '../old-data/sentences.ts';
 import { describeTakeBack, describeVerdict } from '../request-decisions.ts';
 import { REMOVED } from '../retention.ts';
 import { isErasedEntry, type RecordedRequest, type RequestEntry } from './recorded-request.ts';

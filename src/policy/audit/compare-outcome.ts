@@ -1,7 +1,7 @@
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import type { RequestOutcome } from '../../contract/request-table.ts';
 import type { UncheckedReason } from '../../contract/verification.ts';
-import { isLegacyUnstarted } from '../legacy-sentences.ts';
+import { isLegacyUnstarted } from '../old-data/sentences.ts';
 import { isErasedEntry, type RecordedRequest } from './recorded-request.ts';
 import type { RowCheck } from './row-check.ts';
 

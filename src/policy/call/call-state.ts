@@ -95,14 +95,12 @@ interface CallJudgement extends VerdictReason {
   readonly alias?: string | undefined;
   readonly hookTerms?: HookTerms | undefined;
   readonly question: CallQuestion;
-  /** Why people decide even if a standing approval covers the call. Read these with `listConcerns`. */
+  /** Why people decide even if a standing approval covers the call. */
   readonly concerns?: readonly Warning[] | undefined;
   /** Their sentences. */
   readonly concern?: string | undefined;
   /** Shown if the call needs approval for another reason. */
   readonly note?: Warning | undefined;
-  /** Up to 0.5.0, the part of `concern` that names possible duplicates. */
-  readonly repeatConcern?: string | undefined;
   /** The state of the call that this one may duplicate, when people were asked. */
   readonly earlier?: EarlierCall | undefined;
   /** Advice for the developer. */

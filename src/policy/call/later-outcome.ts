@@ -2,7 +2,6 @@ import type { LaterOutcome } from '../../contract/call/due.ts';
 import type { Json } from '../../contract/json.ts';
 import { truncate } from '../../contract/text.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { readErrorCause } from '../legacy-sentences.ts';
 import { explainActionEnd } from './answer.ts';
 import { findChanges, getArguments, type CallRequest } from './call-request.ts';
 import { getCallStatus, hasEndedWithdrawn } from './call-status.ts';
@@ -100,7 +99,7 @@ function describeEnding(later: LaterCall, action: CallRequest, status: Ending, c
     case 'denied':
     case 'failed':
       if (wasWithdrawn(later, action)) return describeWithdrawn(call);
-      if (readErrorCause(action.draft).code === 'facts_changed') return describeReplaced(call);
+      if (action.draft.errorCause?.code === 'facts_changed') return describeReplaced(call);
       // The error is the tool's, which the application may hide from its model.
       if (getCallStatus(action) === 'failed' || action.draft.call.retryAtMs !== undefined)
         return [explainFailed(call), TELL_FAILURE];

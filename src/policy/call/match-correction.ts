@@ -1,4 +1,3 @@
-import { readErrorCause } from '../legacy-sentences.ts';
 import type { CallRequest } from './call-request.ts';
 import { getCallStatus } from './call-status.ts';
 import { getDecidedAtMs, isSibling } from './sent-back.ts';
@@ -22,9 +21,7 @@ export function matchSentBack(
   between: readonly CallRequest[],
 ): CallRequest | undefined {
   // A repeat isn't a correction, and a call that expired or was replaced has left its draft unanswered.
-  const others = between.filter(
-    (other) => !isAbandoned(other) && readErrorCause(other.draft).code !== 'rejected_earlier',
-  );
+  const others = between.filter((other) => !isAbandoned(other) && other.draft.errorCause?.code !== 'rejected_earlier');
   let unanswered = sentBack;
   for (const other of others) {
     const closest = findClosest(other, unanswered);

@@ -3,7 +3,6 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { Warning } from '../../contract/warning.ts';
 import type { ActionRequest } from '../approval/request-state.ts';
 import { listConcerns, listRequestWarnings } from '../approval/warnings.ts';
-import { readErrorCause } from '../legacy-sentences.ts';
 import { getArguments, getTool, type CallRequest } from './call-request.ts';
 import { getCallStatus } from './call-status.ts';
 import { splitRemarks } from './remarks.ts';
@@ -48,7 +47,7 @@ function listGists({ draft }: ActionRequest): string[] {
 
 /** Returns what approvers have asked the agent to change, if they sent this call back. */
 export function readGuidance({ draft }: ActionRequest): string | undefined {
-  const { code, rejections = [] } = readErrorCause(draft);
+  const { code, rejections = [] } = draft.errorCause ?? {};
   return code === 'rejected' ? joinRequestedChanges(rejections) : undefined;
 }
 

@@ -1,7 +1,6 @@
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import type { ActionError, StoredError } from '../../contract/dispatch/error-cause.ts';
 import { toActionError } from '../dispatch/action-error.ts';
-import { readErrorCause } from '../legacy-sentences.ts';
 
 /** Unknown outcomes with the same agent, tool and error, which a person can settle together. */
 export interface UnknownGroup {
@@ -22,7 +21,7 @@ export function describeOverdue(timeoutSeconds: number): ActionError {
 
 /** Returns the option that would have avoided the unknown outcome of a call. */
 export function adviseOnUnknown(stored: StoredError, isFromMcp: boolean): string | undefined {
-  const { code } = readErrorCause(stored);
+  const code = stored.errorCause?.code;
   if (code === 'restored') return undefined;
   const reversible = 'If the tool can be undone, add "irreversible: false" to its rule.';
   if (isFromMcp) return code === 'report_overdue' ? undefined : reversible;

@@ -54,9 +54,9 @@ export function mayHaveRunBeforeRestore(
 }
 
 /** Adds a warning to the title, which each channel shows, and its cause to the concerns. */
-export function warnApprovers(question: ApprovalQuestion, cause: Warning, draft?: DraftState): ApprovalQuestion {
+export function warnApprovers(question: ApprovalQuestion, cause: Warning): ApprovalQuestion {
   const subject = { ...question.subject, title: addGapWarning(question.subject.title) };
-  return prependWarning({ ...question, subject }, cause, draft);
+  return prependWarning({ ...question, subject }, cause);
 }
 
 export function removeGapWarning(title: string): string {

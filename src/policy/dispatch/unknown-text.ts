@@ -1,6 +1,5 @@
 // What people read about the unknown outcome of an action that Mandate executes. Pages, terminals and alerts only lay it out.
 import type { ActionErrorCode, StoredError } from '../../contract/dispatch/error-cause.ts';
-import { readErrorCause } from '../legacy-sentences.ts';
 import type { DraftState } from './draft-state.ts';
 
 export interface UnknownExplanation {
@@ -79,8 +78,8 @@ export function isAttemptCode(code: ActionErrorCode): boolean {
 }
 
 export function describeUnknownOutcome(stored: StoredUnknown): UnknownExplanation {
-  // The ledger and older rows have no quote, so the stored sentence stands in for it.
-  const { code, quote = stored.error, lookUp } = readErrorCause(stored);
+  // The ledger has no quote, and neither has every cause. The stored sentence then stands in for it.
+  const { code = 'other', quote = stored.error, lookUp } = stored.errorCause ?? {};
   const { why, label, check = CHECK, isSent } = ATTEMPTS[code] ?? OTHERS[code] ?? UNCODED;
   const at = findSentAt(stored);
   return {
@@ -96,7 +95,7 @@ export function describeUnknownOutcome(stored: StoredUnknown): UnknownExplanatio
 
 /** Names the settings that would avoid this next time. It comes last, and only operators read it. */
 export function adviseOnSettings(draft: DraftState): string | undefined {
-  const { code } = readErrorCause(draft);
+  const code = draft.errorCause?.code ?? 'other';
   const isMcp = draft.adjustments?.pinDigest !== undefined;
   return [ATTEMPTS[code]?.advice, isMcp && MCP_ADVICE[code]].filter(Boolean).join(' ') || undefined;
 }

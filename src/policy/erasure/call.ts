@@ -31,7 +31,6 @@ const CALL: Erasure<CallState> = {
   concerns: 'drop',
   concern: 'drop',
   note: 'drop',
-  repeatConcern: 'drop',
   earlier: 'keep',
   warning: 'drop',
   shownFacts: 'keep',

@@ -4,7 +4,6 @@ import type { ActionApproval } from '../../contract/run/pipeline.ts';
 import { toActionError } from '../dispatch/action-error.ts';
 import type { DraftState, PlanApproval } from '../dispatch/draft-state.ts';
 import type { ActionRuling } from '../dispatch/ruling.ts';
-import { isLegacyGiveBack } from '../legacy-sentences.ts';
 import { REMOVED } from '../retention.ts';
 import { emptyCall } from './call.ts';
 import { emptyAction, eraseFields, type Erasure } from './fields.ts';
@@ -30,6 +29,7 @@ const DRAFT: Erasure<DraftState> = {
   receipt: 'keep',
   error: 'keep',
   errorCause: 'keep',
+  isGivenBack: 'keep',
   attemptError: 'drop',
   deferred: 'keep',
   waits: 'keep',
@@ -118,7 +118,6 @@ export function emptyDraft(draft: DraftState): DraftState {
 }
 
 /** Removes what a tool has returned, and texts that may quote its arguments. */
-function emptyOutcome(outcome: Pick<DraftState, 'receipt' | 'error' | 'errorCause'>): Partial<DraftState> {
-  const hasText = outcome.error !== undefined && !isLegacyGiveBack(outcome);
-  return { ...(outcome.receipt && { receipt: {} }), ...(hasText && REMOVED_ERROR) };
+function emptyOutcome({ receipt, error }: DraftState): Partial<DraftState> {
+  return { ...(receipt && { receipt: {} }), ...(error !== undefined && REMOVED_ERROR) };
 }

@@ -69,11 +69,11 @@ export function predictOtherApprovers(own: ApprovalState, plan: ApprovalState): 
 }
 
 /** Returns whether any votes that approve a request would also be enough for the plan. */
-function includesPlanApprovers({ approval, askedAs = [] }: ApprovalQuestion, plan: ApprovalQuestion): boolean {
+function includesPlanApprovers({ approval, askedAs }: ApprovalQuestion, plan: ApprovalQuestion): boolean {
   const { terms } = approval;
   // The request could outvote someone whose rejection would have ended the plan.
   if (allowsVeto(plan.approval.terms) && !allowsVeto(terms)) return false;
-  if (digestOf([askedAs, terms.rule]) === digestOf([plan.askedAs ?? [], plan.approval.terms.rule])) return true;
+  if (digestOf([askedAs, terms.rule]) === digestOf([plan.askedAs, plan.approval.terms.rule])) return true;
   const ownNeeds = listNeeds(approval, mergeApprovers(...listLevels(terms)));
   return listNeeds(plan.approval, currentApprovers(plan.approval)).every((need) => isImplied(need, ownNeeds));
 }
@@ -112,7 +112,7 @@ export function addPlanApprovers(own: ApprovalQuestion, plan: ApprovalQuestion):
   const opened = openApproval({ ...terms, ...joined, rule: joinedRule }, clockMs);
   if (!opened.ok) return opened.message;
 
-  const [first = approvers, ...later] = own.askedAs ?? listLevels(terms);
-  const askedForPlan = plan.askedAs?.slice(0, plan.approval.level + 1).flat() ?? added;
+  const [first = approvers, ...later] = own.askedAs;
+  const askedForPlan = plan.askedAs.slice(0, plan.approval.level + 1).flat();
   return { ...own, approval: opened.state, askedAs: [[...first, ...askedForPlan], ...later] };
 }

@@ -12,7 +12,7 @@ import { roleOf, toTrustedUnregisteredPerson, type Roles } from '../roles.ts';
 export function maySeeReads(
   id: string,
   account: Principal | undefined,
-  { approval, askedAs = [] }: ApprovalQuestion,
+  { approval, askedAs }: ApprovalQuestion,
   roles: Roles,
 ): boolean {
   if (account !== undefined && (account.kind !== 'person' || account.disabledAt !== null)) return false;

@@ -3,7 +3,6 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { StoredError } from '../../contract/dispatch/error-cause.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
 import { formatRejection } from '../approval/state.ts';
-import { readErrorCause } from '../legacy-sentences.ts';
 
 interface Vote {
   readonly verdict: DecisionRecord['verdict'];
@@ -37,13 +36,13 @@ export function hasRequestedChanges(votes: readonly Vote[]): boolean {
 
 /** Returns whether the error of an action repeats the decisions of its approvers. */
 export function repeatsDecision(stored: StoredError): boolean {
-  const { code } = readErrorCause(stored);
+  const code = stored.errorCause?.code;
   return code === 'rejected' || code === 'rejected_earlier';
 }
 
 /** Rewords the error of a rejected action as `by NAME: TEXT`. Returns undefined unless changes were requested. */
 export function readChangesInError(stored: StoredError): string | undefined {
-  const [first, ...others] = readErrorCause(stored).rejections ?? [];
+  const [first, ...others] = stored.errorCause?.rejections ?? [];
   if (first === undefined || joinRequestedChanges([first, ...others]) === undefined) return undefined;
   const changes = readRequestedChanges(first.reason);
   return changes && [`by ${first.by}: ${changes}`, ...others.map(formatRejection)].join('; ');

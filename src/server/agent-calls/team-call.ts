@@ -11,7 +11,7 @@ import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
 import { combineTerms, listApproverSets } from '../../judge/terms.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import { inferPlatform } from '../../integrations/coding-judge/windows/paths.ts';
-import { readGrounds } from '../../policy/legacy-sentences.ts';
+import { readGrounds } from '../../policy/old-data/sentences.ts';
 import { selectServerRules } from '../../integrations/project-rules/laptop-rules.ts';
 import { followRules, type JudgedCall } from './judge-call.ts';
 

@@ -39,7 +39,7 @@ export async function grantStandingApprovalForRun(
   try {
     const { rule, timeoutSeconds, escalation } = terms;
     // A person who was asked as a member of a group grants it as one, so that it ends when they leave.
-    const askedAs = state.question?.askedAs?.flat() ?? [];
+    const askedAs = state.question?.askedAs.flat() ?? [];
     const groups = askedAs.filter((each) => 'group' in each && approver.groups.includes(each.group));
     const isNamed = groups.length === 0 || askedAs.some((each) => 'id' in each && each.id === person);
     const approval = { approvers: isNamed ? [approver] : groups, rule, timeoutSeconds, escalation };

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { getMcpPath, readJson } from '../../config/mcp/files.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { identifyCall } from '../../policy/call/call-request.ts';
-import { readLegacyWarnings } from '../../policy/legacy-sentences.ts';
+import { readLegacyWarnings } from '../../policy/old-data/sentences.ts';
 import type { McpCallRow } from '../../store/call/mcp-calls.ts';
 import type { Store } from '../../store/open.ts';
 import { SentCalls } from './sent-calls.ts';

@@ -1,7 +1,6 @@
 import { sql, type Kysely, type Selectable } from 'kysely';
 import type { Warning } from '../../contract/warning.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
-import { readLegacyWarnings } from '../../policy/legacy-sentences.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 
@@ -159,13 +158,10 @@ export function createMcpCalls(database: Database) {
 
 type Query = ReturnType<typeof selectCalls>;
 
-interface Details extends Pick<
+type Details = Pick<
   McpCallRow,
-  'session' | 'lastSession' | 'definition' | 'exactInput' | 'follows' | 'retryGroup'
-> {
-  /** Only a sentence in calls of 0.5.0 and earlier. */
-  readonly concern: Warning | string | undefined;
-}
+  'session' | 'lastSession' | 'definition' | 'exactInput' | 'concern' | 'follows' | 'retryGroup'
+>;
 
 interface ActionColumns {
   readonly state: string | null;
@@ -205,10 +201,8 @@ function toRow(call: McpCallRow): Tables['mcp_calls'] {
 
 function toStored(row: Selectable<Tables['mcp_calls']> & ActionColumns): StoredMcpCall {
   const { id: key, scope, digest, identity, message } = row;
-  const { concern, ...details } = JSON.parse(row.details) as Details;
   return {
-    ...details,
-    concern: typeof concern === 'string' ? readLegacyWarnings(concern)[0] : concern,
+    ...(JSON.parse(row.details) as Details),
     gist: row.gist ?? undefined,
     key,
     scope,

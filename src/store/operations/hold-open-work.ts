@@ -50,8 +50,7 @@ export async function holdOpenWork(
           text: `The backup of ${backupAt} was restored. This action may have happened after it.`,
           backupAt,
         } as const;
-        const question =
-          before.draft.status === 'pending' && before.question && warnApprovers(before.question, cause, before.draft);
+        const question = before.draft.status === 'pending' && before.question && warnApprovers(before.question, cause);
         // The version stays, because workflows recognize a database that is older than Temporal by it.
         const state = { ...before, ...(question && { question }), draft: holdDraft(before.draft, backupAt) };
         await tx

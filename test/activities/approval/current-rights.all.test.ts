@@ -3,7 +3,6 @@ import { newId } from '../../../src/lib/new-id.ts';
 import type { RequestDeps } from '../../../src/activities/approval/request-deps.ts';
 import { standingApprovalAction } from '../../../src/contract/standing-approval.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
-import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';
 import type { PrincipalChange } from '../../../src/store/approval/principals.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
@@ -99,22 +98,6 @@ describeOnSqlite('the rights of approvers', (fresh) => {
 
     expect(await request.decide(approve('ben'))).toMatchObject({ outcome: 'NotAnApprover' });
     expect(await request.decide(approve('ana'))).toMatchObject({ status: 'approved' });
-  });
-
-  it('end for a request of an earlier version, which has only the members', async () => {
-    const request = await openOn(store, {
-      approvers: [...OWNERS, { id: 'dan', groups: ['legal'] }],
-      rule: { quorum: 2 },
-    });
-    await store.requests.updateRequest({ id: request.requestId, call: 'old', nowMs: Date.now() }, (current) => {
-      const { askedAs: _askedAs, ...question } = current!.state.question!;
-      return { state: { ...current!.state, question }, changes: createEmptyChanges(), createCallerAnswer: () => null };
-    });
-    await request.judge();
-    await change('ben', LEAVE);
-
-    expect(await request.decide(approve('ben'))).toMatchObject({ outcome: 'NotAnApprover' });
-    expect(await request.decide(approve('dan'))).toMatchObject({ outcome: 'accepted' });
   });
 
   it('withdraw a standing approval whose granter has left the group', async () => {

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { JsonObject } from '../../../src/contract/json.ts';
+import { MAY_BE_DUPLICATE } from '../../../src/judge/grounds.ts';
 import { findShow, judgeTool } from '../../../src/judge/tool-rules.ts';
 import { explainAsking, type AskingCall } from '../../../src/display/call/why-asked.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
@@ -12,9 +13,10 @@ const INPUT: JsonObject = { amount: 12_000, country: 'DE', rating: 2 };
 function explain(lines: readonly string[], more: Partial<AskingCall> = {}): string | undefined {
   const rules = parseCodingAgentRules('rules.yaml', ['version: 2', ...lines].join('\n'));
   const call = { tool: 'quote', input: INPUT, context: { isNew: true } };
-  const { because } = judgeTool(call, { rules });
+  const { because, grounds } = judgeTool(call, { rules });
   const show = findShow(call, rules);
-  return explainAsking({ call, rules, because, show, values: call, isEdited: false, doLinesSuffice: true, ...more });
+  const asking = { call, rules, because, grounds, show, values: call };
+  return explainAsking({ ...asking, isEdited: false, doLinesSuffice: true, ...more });
 }
 
 const UP_TO = 'The quote is 120.00 EUR; up to 100.00 EUR needs no approval';
@@ -85,7 +87,7 @@ it('promises nothing about smaller amounts if approval rules may require people 
 });
 
 it('keeps the recorded reason if the lines are not the cause', () => {
-  expect(explain([ALLOW, ASK], { because: 'the rules allow this call, but it may be a repeat' })).toBeUndefined();
+  expect(explain([ALLOW, ASK], MAY_BE_DUPLICATE)).toBeUndefined();
 });
 
 it('names a spent budget in words', () => {
@@ -94,7 +96,9 @@ it('names a spent budget in words', () => {
   const because = 'the call exceeds the budget of 50000 of input.amount per 30d for each context.customer.id';
   const show = parseCodingAgentRules('rules.yaml', ASK).lines[0]?.show ?? [];
 
-  expect(explain([allow], { because, show })).toBe(
+  const grounds = { code: 'over_budget', budget: because.replace('the call exceeds the budget of ', '') } as const;
+
+  expect(explain([allow], { because, grounds, show })).toBe(
     'The call exceeds the budget of 500.00 EUR per 30 days for each customer.',
   );
 });

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
@@ -16,6 +16,10 @@ import { pruneContent } from '../../support/erasure.ts';
 import { openOn, RequestOnStore } from '../../support/requests.ts';
 import { until } from '../../support/until.ts';
 import { forgeRequest, type Forged } from './tamper.ts';
+
+const FORMATS = readdirSync(new URL('../../store/database', import.meta.url)).flatMap(
+  (name) => /^format-(.+)\.db\.gz$/.exec(name)?.[1] ?? [],
+);
 
 const WEBHOOK = {
   draftId: randomUUID(),
@@ -65,22 +69,19 @@ describeOnSqlite('the data of a released format', (fresh) => {
     expect(await auditDatabase(store)).toMatchObject({ ok: true, signatures: { valid: 1 } });
   });
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, '9-plan', 10, '10-replan', '10-mcp', 11, '11-runs'])(
-    'verifies in format %s, before and after its erasure',
-    async (format) => {
-      const { store } = await openRecorded(fresh, format);
+  it.each(FORMATS)('verifies in format %s, before and after its erasure', async (format) => {
+    const { store } = await openRecorded(fresh, format);
 
-      const before = await auditDatabase(store);
-      await eraseEverything(store);
-      const after = await auditDatabase(store);
+    const before = await auditDatabase(store);
+    await eraseEverything(store);
+    const after = await auditDatabase(store);
 
-      expect(before).toMatchObject({ ok: true, erased: 0, report: { erasedRows: 0, differences: [] } });
-      expect(before.report?.rows).toBeGreaterThan(0);
-      expect(after).toMatchObject({ ok: true, report: { rows: before.report?.rows, differences: [] } });
-      // The recording of format 4 only has open requests, and two others only have open runs.
-      expect(after.report?.erasedRows === 0).toBe([4, '10-replan', '11-runs'].includes(format));
-    },
-  );
+    expect(before).toMatchObject({ ok: true, erased: 0, report: { erasedRows: 0, differences: [] } });
+    expect(before.report?.rows).toBeGreaterThan(0);
+    expect(after).toMatchObject({ ok: true, report: { rows: before.report?.rows, differences: [] } });
+    // The recording of format 4 only has open requests, and two others only have open runs.
+    expect(after.report?.erasedRows === 0).toBe(['4', '10-replan', '11-runs'].includes(format));
+  });
 
   it('has valid signatures in format 2, one of them for an edit', async () => {
     const { store } = await openRecorded(fresh, 2);
@@ -96,11 +97,29 @@ describeOnSqlite('the data of a released format', (fresh) => {
     await forgeRequest(await openDirectly({ file }), takeBack!.body['requestId'] as string, ({ question }) => {
       question.approval.accepted.at(-1)!.decision.reason = REMOVED;
       question.approval.rejections[0]!.reason = REMOVED;
+      // The migration finds no take-back in such a row.
+      Object.assign(question.approval, { takenBackBy: null });
     });
 
     const { ok, report } = await auditDatabase(store);
     expect(ok).toBe(true);
     expect(report?.unchecked).toContainEqual(expect.objectContaining({ column: 'answer', reason: 'erased' }));
+  });
+
+  it.each([
+    ['mark', ({ question }: Forged) => Object.assign(question.approval, { takenBackBy: null })],
+    ['author', ({ question }: Forged) => (question.approval.takenBackBy = 'eve')],
+    ['reason', ({ question }: Forged) => (question.approval.accepted.at(-1)!.decision.reason = 'too expensive')],
+  ])('shows a changed %s of a migrated take-back', async (_name, change) => {
+    const { store, file } = await openRecorded(fresh, 6);
+    const [takeBack] = await store.ledger.listEntries({ type: 'approval.taken_back' });
+
+    await forgeRequest(await openDirectly({ file }), takeBack!.body['requestId'] as string, change);
+
+    const { report } = await auditDatabase(store);
+    expect(report?.differences).toContainEqual(
+      expect.objectContaining({ column: expect.stringMatching(/^decisions/) }),
+    );
   });
 
   it.each([1, 6])('shows another requester in format %d', async (format) => {

@@ -14,7 +14,7 @@ function asked(terms: Parameters<typeof anApproval>[0] = {}, reminders: number[]
   const asker = { requestId: 'q1', workflowId: 'approval/q1', createdAtMs: 0 };
   const question = new ApprovalLifecycle(
     asker,
-    { subject, approval: anApproval(terms), remindedAtMs: 0, refused: 0 },
+    { subject, approval: anApproval(terms), askedAs: [], remindedAtMs: 0, refused: 0 },
     happened,
   );
   return {

@@ -3,6 +3,9 @@ import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { getCopyId } from '../../../src/activities/recovery/claim-copies.ts';
+import { tryRecordingActionEnd } from '../../../src/activities/recovery/record-action.ts';
+import { storeCopy } from '../../../src/integrations/calls/copy.ts';
+import { restoreCall } from '../../../src/integrations/calls/restore.ts';
 import { createCalls, type Calls } from '../../../src/integrations/calls/gate.ts';
 import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
@@ -83,6 +86,39 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     while ((await store.globalStops.getGlobalStop()) !== undefined)
       await store.globalStops.resumeNextStep({ ...order, orderId: randomUUID(), time: new Date().toISOString() });
   }
+
+  it('gives its codes to a claim that 0.5.0 has copied', async () => {
+    const { client, store } = world.mandate;
+    const { id = '' } = await world.call(aCall());
+    const { state, version } = (await store.toolCalls.get(id))!;
+    const lostId = randomUUID();
+    const { grounds, ...call } = { ...state.draft.call, identity: lostId };
+    const draft = { ...state.draft, call, request: { ...state.draft.request, draftId: lostId } };
+    const old = { ...state, requestId: lostId, workflowId: `action/${lostId}`, draft };
+    await storeCopy({ state: old, version }, createCallDeps(world.mandate));
+
+    await restoreCall(await getCopyId(lostId, store), { workflows: client.workflow, store, limits: NO_LIMITS });
+
+    expect(grounds).toEqual({ code: 'rule_allows' });
+    expect((await store.toolCalls.get(lostId))?.state.draft.call.grounds?.code).toBe(grounds?.code);
+  });
+
+  it('gives its cause and its votes to a rejection in a result of 0.5.0', async () => {
+    const { client, store } = world.mandate;
+    const draftId = randomUUID();
+    const action = { draftId, requestId: draftId, kind: 'webhook', target: {}, run: 'order', agent: 'packer' };
+    const result = { ...action, digest: 'a'.repeat(64), status: 'rejected', error: 'Rejected by ana: too much' };
+    const times = { startedMs: Date.now(), endedMs: Date.now() };
+    const workflow = { workflowId: `action/${draftId}`, execution: 'lost', input: undefined, result, ...times };
+
+    await tryRecordingActionEnd(workflow, { workflows: client.workflow, store, limits: NO_LIMITS });
+
+    const rejections = [{ by: 'ana', reason: 'too much' }];
+    expect((await store.requests.get(draftId))?.state).toMatchObject({
+      draft: { errorCause: { code: 'rejected', rejections } },
+      question: { approval: { rejections } },
+    });
+  });
 
   it('finds lost calls, and restores their outcomes and their budget', async () => {
     const [done, running] = [aCall('mail'), aCall()];

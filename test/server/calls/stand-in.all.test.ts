@@ -15,7 +15,6 @@ import type { JsonObject } from '../../../src/contract/json.ts';
 import type { LoadedRules } from '../../../src/judge/loaded-rules.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { advanceRequest } from '../../../src/policy/approval/deadline.ts';
-import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
 import { loadHookRules } from '../../../src/integrations/project-rules/hook-rules.ts';
 import type { PrincipalChange } from '../../../src/store/approval/principals.ts';
@@ -186,19 +185,6 @@ describe('a stand-in', () => {
       status: 'waiting',
       id: expect.not.stringContaining(ended.id),
     });
-  });
-
-  it('replaces an approver in a request of 0.3.0, which has only the members of its groups', async () => {
-    const { id, call } = await ask(toRules(LEA));
-    await world.mandate.store.requests.updateRequest({ id, call: 'old', nowMs: Date.now() }, (current) => {
-      const { askedAs: _askedAs, ...question } = current!.state.question!;
-      return { state: { ...current!.state, question }, changes: createEmptyChanges(), createCallerAnswer: () => null };
-    });
-    await edit('approvers: [max]\nask: [{ tool: refund }]');
-
-    expect(await tryApproval(id, 'lea')).toBe('NotAnApprover');
-    await approve(id, 'max');
-    expect(await world.call(call)).toMatchObject({ status: 'run', id });
   });
 
   it('joins no request as its agent, against an approval rule, by a faulty file, or after the deadline', async () => {

@@ -10,7 +10,7 @@ import type { AgentRecord } from '../../../policy/agent/record.ts';
 import { hasRounds } from '../../../policy/agent/rounds.ts';
 import { listSharedComments } from '../../../policy/approval/comments.ts';
 import type { DraftState } from '../../../policy/dispatch/draft-state.ts';
-import { readErrorCause } from '../../../policy/legacy-sentences.ts';
+import { addErrorCause } from '../../../policy/old-data/add-codes.ts';
 import { StoreUnavailable } from '../../../store/database/unavailable.ts';
 import type { Store } from '../../../store/open.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
@@ -87,7 +87,7 @@ async function readDecision(
   const proposed = state?.draft?.request.action.payload;
   return addMessage(
     { type: 'decision', proposal, outcome, ...details },
-    { cause: readErrorCause(end), hasRounds: hasRounds(agent), proposed, identical, sentBack, isAdopted },
+    { cause: end.errorCause, hasRounds: hasRounds(agent), proposed, identical, sentBack, isAdopted },
   );
 }
 
@@ -100,7 +100,7 @@ export async function readEndInTemporal(draftId: string): Promise<DraftEnd | und
   );
   if (isWorkflowOpen((await workflow.describe()).status.name)) return undefined;
   try {
-    return await workflow.result();
+    return addErrorCause(await workflow.result());
   } catch (error) {
     if (!(error instanceof WorkflowFailedError)) throw error;
     return { status: 'cancelled', error: error.cause?.message ?? error.message };

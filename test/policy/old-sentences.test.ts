@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readErrorCause, readGrounds, readRefusedEdit } from '../../src/policy/legacy-sentences.ts';
+import { readErrorCause, readGrounds } from '../../src/policy/old-data/sentences.ts';
 
 it.each([
   ['Withdrawn by agent support.', 'withdrawn'],
@@ -38,10 +38,4 @@ it.each([
 ])('reads the reason "%s" only if it has no grounds', (because, grounds) => {
   expect(readGrounds({ because })).toEqual(grounds);
   expect(readGrounds({ because, grounds: { code: 'other' } })).toEqual({ code: 'other' });
-});
-
-it("reads a refused edit from an older worker's message", () => {
-  const message = 'edits: the edited action is not allowed: Rule refund denies the edited arguments: too much.';
-
-  expect(readRefusedEdit({ message })).toEqual({ because: 'too much', grounds: { code: 'other' } });
 });

@@ -1,9 +1,10 @@
-import type { Grounds, VerdictReason } from '../contract/call/grounds.ts';
-import type { ActionErrorCode, ErrorCause, StoredError } from '../contract/dispatch/error-cause.ts';
-import type { Warning } from '../contract/warning.ts';
+import type { Grounds, VerdictReason } from '../../contract/call/grounds.ts';
+import type { ActionErrorCode, ErrorCause, StoredError } from '../../contract/dispatch/error-cause.ts';
+import type { Warning } from '../../contract/warning.ts';
 
-// Versions up to 0.5.0 stored and sent sentences without codes. This file recovers their meaning, and only for data that
-// has no code. Those sentences can no longer change, so don't add a pattern here or share one with a current message.
+// Versions up to 0.5.0 stored and sent sentences without codes. This file recovers their meaning for the migration of
+// rows, and where such data is read from the ledger or from Temporal, which can't be rewritten. Everything else reads
+// the codes. Those sentences can no longer change, so don't add a pattern here or share one with a current message.
 
 const TEMPORAL_AWAY = 'Mandate could not reach its Temporal server, so the tool was not started.';
 const UNSTARTED = 'The tool was not started, because its caller did not get the permission in time.';
@@ -113,7 +114,7 @@ export function readLegacyWarnings(
   return warnings;
 }
 
-export function hasGateExpired(errorCode: string | undefined, error = ''): boolean {
-  if (errorCode !== undefined) return errorCode === 'expired';
-  return error.startsWith('No approver decided before the deadline.');
+export function readGateCode(error = ''): 'expired' | 'rejected' | undefined {
+  if (error.startsWith('No approver decided before the deadline.')) return 'expired';
+  return error.startsWith('Rejected by ') ? 'rejected' : undefined;
 }
