@@ -7,7 +7,6 @@ import {
   parseDocument,
   Scalar,
   visit,
-  YAMLParseError,
   type Document,
   type Pair,
   type YAMLError,
@@ -15,8 +14,6 @@ import {
 } from 'yaml';
 import type { Fault } from '../contract/issues.ts';
 import { validateIntegerSize } from '../contract/large-integer.ts';
-import { BACKSLASH, describeMissingQuotes, describeYamlError, findCommonMistake, LOST_TEXT } from './yaml-errors.ts';
-import { addMissingQuotes } from './yaml-quotes.ts';
 import { listYamlWarnings, type FileFormat, type YamlWarning } from './yaml-warnings.ts';
 
 /** A parsed YAML text, with the positions of its parts. */
@@ -26,71 +23,36 @@ export interface ParsedYaml {
   locate(segments: Fault['segments']): string;
   /** Returns the source of an unquoted value that YAML does not read as text, such as `1.10`. Undefined for text. */
   getNonTextSource(segments: Fault['segments']): string | undefined;
-  /** Returns the error for a part that is valid YAML but lacks quotes, such as `{ because: too much, ask Lea }`. */
-  explainMissingQuotes(segments: Fault['segments']): string | undefined;
   listWarnings(format: FileFormat): YamlWarning[];
 }
 
-interface YamlOptions {
-  /** Whether an error may repeat a whole line. Leave it off for a file that can contain credentials. */
-  readonly showsLines?: boolean;
-  /** Returns the errors that would remain after the missing quotes are added, so that they are reported together. */
-  readonly checkCorrected?: (text: string) => string | undefined;
+interface Mistake {
+  readonly offset: number;
+  readonly message: string;
 }
 
 /** The limit of a file that has no lower one. Parsing it takes seconds, and Temporal accepts no larger input. */
 export const MAX_YAML_BYTES = 2_000_000;
 
-// More errors at once would not help.
-const MAX_FAULTS = 5;
-
-/** Reads YAML or JSON. Throws an Error with one line per fault, which starts with `file:line:column`. */
-export function parseYaml(
-  file: string,
-  content: string,
-  { showsLines = false, checkCorrected }: YamlOptions = {},
-): ParsedYaml {
+/** Reads YAML or JSON. Throws an Error for the first mistake, which starts with `file:line:column`. */
+export function parseYaml(file: string, content: string): ParsedYaml {
   // Some old programs end lines with only a carriage return.
-  const text = content.replace(/^\uFEFF/, '').replaceAll(/\r\n?/g, '\n');
+  const text = content.replaceAll(/\r\n?/g, '\n');
   const lineCounter = new LineCounter();
   const formatOffsetAsLineColumn = (offset: number): string => {
     const { line, col } = lineCounter.linePos(offset);
     return `${line}:${col}`;
   };
-  const document = readDocument(text, lineCounter);
-  const faults = [...document.errors, ...document.warnings].slice(0, MAX_FAULTS);
-  const changed = faults.length > 0 ? undefined : findMisreadValue(document, text);
-  const isValid = faults.length === 0 && changed === undefined;
-  const explainQuotes = (offset: number | undefined): string | undefined => {
-    const corrected = correctQuotes(text, offset);
-    if (corrected === text) return undefined;
-    const advice = describeMissingQuotes(file, text, corrected, showsLines);
-    const isRepaired = !isValid && findFirstFault(readDocument(corrected), corrected) === undefined;
-    const remaining = isRepaired ? checkCorrected?.(corrected) : undefined;
-    return remaining === undefined ? advice : `${advice}\n${remaining}`;
-  };
-  const missingQuotes = explainQuotes(faults.length > 0 ? findFirstFault(document, text) : changed?.offset);
-  if (missingQuotes !== undefined && showsLines) throw new Error(missingQuotes);
-  if (faults.length > 0) {
-    const slip = findCommonMistake(blankBlockTexts(document, text));
-    if (slip !== undefined) throw new Error(`${file}:${slip.line}:${slip.column}: ${slip.message}`);
-    // Within brackets, the parser reports several errors about "flow" collections, and none mentions quotes.
-    if (missingQuotes !== undefined && faults.some(({ message }) => /flow/i.test(message)))
-      throw new Error(missingQuotes);
-    const lines = faults.map((fault) => {
-      const { offset = fault.pos[0], message = describeYamlError(fault) } =
-        findSyntaxMistake(document, text, fault) ?? {};
-      return `${file}:${formatOffsetAsLineColumn(offset)}: ${message}`;
-    });
-    throw new Error([...new Set(lines)].join('\n'));
-  }
-  if (changed !== undefined) throw new Error(`${file}:${formatOffsetAsLineColumn(changed.offset)}: ${changed.message}`);
+  // Names are always text, even 1.10 or on.
+  const options = { uniqueKeys: false, stringKeys: true, merge: true, prettyErrors: false, lineCounter };
+  const document = parseDocument(text, options);
+  const mistake = findFirstMistake(document, text);
+  if (mistake !== undefined) throw new Error(`${file}:${formatOffsetAsLineColumn(mistake.offset)}: ${mistake.message}`);
   try {
     return {
       value: document.toJS(),
       locate: (segments) => formatOffsetAsLineColumn(findNearestEntryOffset(document, segments)),
       getNonTextSource: (segments) => findSourceOfNonTextValue(document, segments),
-      explainMissingQuotes: (segments) => explainQuotes(findNearestEntryOffset(document, segments)),
       listWarnings: (format) => listYamlWarnings(document, lineCounter, format),
     };
   } catch (cause) {
@@ -99,31 +61,38 @@ export function parseYaml(
   }
 }
 
-function readDocument(text: string, lineCounter = new LineCounter()): Document {
-  // Names are always text, even 1.10 or on.
-  const options = { uniqueKeys: false, stringKeys: true, merge: true, prettyErrors: false, lineCounter };
-  const document = parseDocument(text, options);
-  const duplicates = listDuplicateKeys(document);
-  if (duplicates.length > 0)
-    document.errors = [...document.errors, ...duplicates].toSorted((one, other) => one.pos[0] - other.pos[0]);
-  return document;
+/** Later mistakes often only follow from the first one. */
+function findFirstMistake(document: Document, text: string): Mistake | undefined {
+  const syntaxErrors = [...document.errors, ...document.warnings].map(describeSyntaxError);
+  const mistakes = [findMisreadValue(document, text), findDuplicateKey(document), ...syntaxErrors];
+  return mistakes.filter((each) => each !== undefined).toSorted((one, other) => one.offset - other.offset)[0];
+}
+
+const QUOTES_HINT = 'if a value contains punctuation such as : , [ { * or !, put it in quotes';
+
+function describeSyntaxError({ code, message, pos: [offset] }: YAMLError): Mistake {
+  // The parser's own message recommends one of its functions.
+  if (code === 'MULTIPLE_DOCS')
+    return { offset, message: 'the file contains a second YAML document; move the second document to its own file' };
+  return { offset, message: `${message.replaceAll(/\s*\n\s*/g, ' ')} (${QUOTES_HINT})` };
 }
 
 /** The parser's own check compares each key with all earlier ones, which takes minutes for a large map. */
-function listDuplicateKeys(document: Document): YAMLParseError[] {
-  const errors: YAMLParseError[] = [];
+function findDuplicateKey(document: Document): Mistake | undefined {
+  let found: Mistake | undefined;
   visit(document, {
-    Map(_, map) {
-      for (const pair of map.items) {
-        const { key } = pair;
-        const isDuplicate = isScalar(key) && typeof key.value === 'string' && findPair(map, key.value) !== pair;
-        if (!isDuplicate || errors.length === MAX_FAULTS) continue;
-        const offset = getNodeOffset(key) ?? 0;
-        errors.push(new YAMLParseError([offset, offset + 1], 'DUPLICATE_KEY', 'Map keys must be unique'));
-      }
+    Pair(_, pair, ancestors) {
+      const map = ancestors.at(-1);
+      const name = isScalar(pair.key) ? pair.key.value : undefined;
+      if (!isMap(map) || typeof name !== 'string' || findPair(map, name) === pair) return undefined;
+      found = {
+        offset: getNodeOffset(pair.key) ?? 0,
+        message: 'this field appears twice; merge it into the first one',
+      };
+      return visit.BREAK;
     },
   });
-  return errors;
+  return found;
 }
 
 const PAIRS = new WeakMap<YAMLMap, ReadonlyMap<string, Pair>>();
@@ -136,71 +105,9 @@ function findPair(map: YAMLMap, name: string | number): Pair | undefined {
   return pairs.get(String(name));
 }
 
-function findFirstFault(document: Document, text: string): number | undefined {
-  const offsets = [...document.errors, ...document.warnings].map(({ pos }) => pos[0]);
-  return offsets.toSorted((one, other) => one - other)[0] ?? findMisreadValue(document, text)?.offset;
-}
-
-/** Adds quotes at the fault at `offset` and at the following ones, for as long as that makes their entries valid. */
-function correctQuotes(text: string, offset: number | undefined, attempts = MAX_FAULTS): string {
-  const quoted = offset === undefined || attempts === 0 ? undefined : addMissingQuotes(text, offset);
-  if (quoted === undefined) return text;
-  const next = findFirstFault(readDocument(quoted.text), quoted.text);
-  const isStillInvalid = next !== undefined && next >= quoted.start && next <= quoted.end;
-  return isStillInvalid ? text : correctQuotes(quoted.text, next, attempts - 1);
-}
-
-interface Slip {
-  readonly offset: number;
-  readonly message: string;
-}
-
-/** Blanks block texts (`|` and `>`), which may contain anything. */
-function blankBlockTexts(document: Document, text: string): string {
-  let rest = text;
-  visit(document, {
-    Scalar(_, { type, range }) {
-      if ((type !== Scalar.BLOCK_LITERAL && type !== Scalar.BLOCK_FOLDED) || !range) return;
-      const [start, end] = range;
-      rest = rest.slice(0, start) + rest.slice(start, end).replaceAll(/[^\n]/g, ' ') + rest.slice(end);
-    },
-  });
-  return rest;
-}
-
-/** Returns the start of a syntax mistake that the parser reports elsewhere, with a clearer message. */
-function findSyntaxMistake(
-  document: Document,
-  text: string,
-  { code, pos: [start], message }: YAMLError,
-): Slip | undefined {
-  if (message.startsWith('Missing closing')) {
-    let offset = start;
-    visit(document, {
-      Scalar(_, scalar) {
-        if (scalar.type === Scalar.QUOTE_DOUBLE || scalar.type === Scalar.QUOTE_SINGLE)
-          offset = getNodeOffset(scalar) ?? start;
-      },
-    });
-    return { offset, message: 'the opening quote has no closing quote; add the closing quote' };
-  }
-  const line = text.slice(text.lastIndexOf('\n', start) + 1).split('\n')[0] ?? '';
-  if (/(?:[:[,-]\s*)[“”„‘’]/.test(line))
-    return { offset: start, message: 'the line has typographic quotes; use " or \'' };
-  if (code !== 'BLOCK_AS_IMPLICIT_KEY' && code !== 'MULTILINE_IMPLICIT_KEY') return undefined;
-  if (/^\s*(?:- +)?\w+:[^\s/]/.test(line))
-    return { offset: start, message: 'the name of a field needs a space after its colon' };
-  const before = text.slice(text.lastIndexOf('\n', start) + 1, start);
-  const next = /^[^\n]*\n *(?=[^\s#])/.exec(text.slice(start));
-  if (next === null || !/:\s+$/.test(before) || /:\s/.test(next[0])) return undefined;
-  // A field on the next line continues the text if it is indented further.
-  const advice = 'the line continues the text of the previous line; indent the line like the field above';
-  return { offset: start + next[0].length, message: advice };
-}
-
 /** Returns the first value that YAML reads differently than it is written, or the first alias without an anchor. */
-function findMisreadValue(document: Document, text: string): Slip | undefined {
-  let found: ReturnType<typeof findMisreadValue>;
+function findMisreadValue(document: Document, text: string): Mistake | undefined {
+  let found: Mistake | undefined;
   // `alias.resolve` would search the whole document for each alias.
   const anchors = new Set<string | undefined>();
   visit(document, {
@@ -223,11 +130,18 @@ function findMisreadValue(document: Document, text: string): Slip | undefined {
 }
 
 const LOST_NEGATION = "YAML drops a ! at the start of a value; quote the whole text, as in '!input.force'";
+const LOST_TEXT =
+  'the text after # would be a comment; quote the whole text, or put a space after # if you want a comment';
+const BACKSLASH =
+  'a backslash within double quotes starts an escape sequence; use single quotes, or write two backslashes';
+const WRONG_SPACE = 'the line has a no-break space or a similar character; replace that character with a normal space';
 
 // In a real comment, a space follows the #. In `Fix #12` or the channel `#general`, none does.
 const NUMBER_BEHIND = /^[ \t]+#\d/;
 const NAME_BEHIND = /^[ \t]*#[^\s#!]/;
 const WINDOWS_PATH = /^"[A-Za-z]:\\[^\\]/;
+// As indentation, or after a colon or hyphen, where YAML only accepts a normal space.
+const UNUSUAL_SPACE = /(?:^-?|:)[\u00a0\u2000-\u200b\u202f\u3000\ufeff]/u;
 
 function describeMisreadValue(
   { value, source = '', type, range }: Scalar,
@@ -243,11 +157,9 @@ function describeMisreadValue(
   if (type === Scalar.QUOTE_DOUBLE && WINDOWS_PATH.test(text.slice(start, start + 5))) {
     return BACKSLASH;
   }
-  // An unusual space character would become part of the name.
-  if (place === 'key' && type === Scalar.PLAIN) return findCommonMistake(source)?.message;
-  // A field whose colon is followed by an unusual space character is read as text.
-  const isAlone = place !== 'key' && place !== 'value' && type === Scalar.PLAIN;
-  return isAlone && typeof value === 'string' ? findCommonMistake(value)?.message : undefined;
+  // Such a space would become part of a name, or turn a whole field into text.
+  const hasWrongSpace = type === Scalar.PLAIN && place !== 'value' && UNUSUAL_SPACE.test(source);
+  return hasWrongSpace ? WRONG_SPACE : undefined;
 }
 
 function findNode(document: Document, segments: Fault['segments']): unknown {

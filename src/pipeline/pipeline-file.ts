@@ -36,7 +36,7 @@ export async function readPipelineFile(file: string): Promise<ParsedYaml> {
   const text = readPipelineText(file);
   try {
     if (/\.json$/i.test(file)) parseJsonWithUniqueNames(text);
-    const read = parseYaml(file, text, { showsLines: true });
+    const read = parseYaml(file, text);
     if (read.value !== null) return read;
   } catch (cause) {
     const isPlaced = !(cause instanceof InvalidJson);

@@ -58,7 +58,7 @@ describe('a pipeline that cannot run', () => {
     [
       'invalid YAML',
       `name: x\nstages: [\n`,
-      '3:1: Flow sequence in block collection must be sufficiently indented and end with a ]',
+      '3:1: Flow sequence in block collection must be sufficiently indented and end with a ] (if a value contains punctuation such as : , [ { * or !, put it in quotes)',
     ],
     [
       'a condition with an unknown name',

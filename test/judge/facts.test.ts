@@ -119,8 +119,8 @@ ask:
   });
 
   it.each([
-    ['ask:\n- tool: a\n  title: {{ input.order }} is refunded', /:3:.*needs quotes/],
-    ['ask:\n- tool: a\n  title: {{ input.order }}', /:3:.*needs quotes/],
+    ['ask:\n- tool: a\n  title: {{ input.order }} is refunded', /:3:.*in quotes/],
+    ['ask:\n- tool: a\n  title: {{ input.order }}', /:3:.*in quotes/],
     ['ask:\n- { tool: a, title: Refund {{ input.order }} }', /:2:.*quote/],
     ['ask:\n- tool: a\n  title: For {{ context.user.name }}', /:3:.*cannot read context/],
     ['ask:\n- tool: a\n  title: For {{ inputs.name }}', /did you mean input\?/],
