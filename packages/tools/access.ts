@@ -7,7 +7,7 @@ export interface Access {
 }
 
 const KEY_FILE = 'MANDATE_AGENT_KEY_FILE';
-const PATH_OF_KEY = 'the path of a file that contains only the key';
+const PATH_OF_KEY = 'the path of a file that contains only the key, saved as UTF-8';
 
 /** Returns Mandate's address and the agent key, from the options or the environment. */
 export function readAccess(options: GovernOptions): Access {
@@ -39,14 +39,18 @@ function readKeyFile(file: string): string {
   // An import would break bundles for runtimes without files.
   const fs = (process as Partial<NodeJS.Process>).getBuiltinModule?.('node:fs');
   if (fs === undefined) throw new SettingError(`MANDATE_AGENT_KEY isn't set, and this runtime can't read ${KEY_FILE}.`);
+  let bytes: Uint8Array;
   try {
-    const bytes = fs.readFileSync(file);
-    // Windows PowerShell's `>` writes UTF-16.
-    return bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8');
+    bytes = fs.readFileSync(file);
   } catch (error) {
     // The error's message quotes the path, which may be a key in the wrong variable.
     const { code = 'unknown error' } = error as NodeJS.ErrnoException;
     throw new SettingError(`${KEY_FILE} names a file that can't be read (${code}).`, PATH_OF_KEY);
+  }
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    throw new SettingError(`${KEY_FILE} names a file that isn't UTF-8 text.`, PATH_OF_KEY);
   }
 }
 

@@ -35,14 +35,14 @@ const TomlRegistries = z
 /** Returns what the sandbox has in place of the settings files with tokens, by their paths in the home folder. */
 export function readFilesWithoutTokens(home: string): Map<string, Buffer> {
   const names = listTokenFiles(home).filter((name) => SETTINGS_FILES.includes(name));
-  const texts = names.map((name) => [name, removeTokens(name, readSettingsFile(home, name))] as const);
+  const texts = names.map((name) => [name, removeTokens(name, readOptionalText(path.join(home, name)))] as const);
   return new Map(texts.filter(([, text]) => text !== '').map(([name, text]) => [name, Buffer.from(text)]));
 }
 
 /** Returns the addresses of the default registries in the files of package managers. */
 export function listFileRegistries(home: string): string[] {
   return SETTINGS_FILES.flatMap((name) => {
-    const text = readSettingsFile(home, name);
+    const text = readOptionalText(path.join(home, name));
     if (text === '') return [];
     if (name === MAVEN_SETTINGS) return listMirrors(text).map(({ url }) => url);
     if (TOML_FILE.test(name)) return listTomlRegistries(text);
@@ -57,10 +57,6 @@ function listTomlRegistries(text: string): string[] {
   // Cargo's other form is a git repository, whose host may take pushes too.
   const [, ofCargo] = /^sparse\+(.+)/.exec(source[mirror]?.registry ?? registries[mirror]?.index ?? '') ?? [];
   return [ofUv, ...index.map(({ url }) => url), install?.registry, ofCargo].filter((url) => url !== undefined);
-}
-
-function readSettingsFile(home: string, name: string): string {
-  return readOptionalText(path.join(home, name)).replace(/^\uFEFF/, '');
 }
 
 /** Keeps only what it has understood, so a secret in an unknown form is left out too. */

@@ -1,46 +1,30 @@
-/**
- * Returns the text of a file in UTF-8, or in UTF-16 as some Windows programs write it. Throws an Error with the number
- * of the first line in another encoding.
- */
-export function decodeTextFile(bytes: Uint8Array): string {
-  const encoding = detectEncoding(bytes);
-  if (encoding !== 'utf-8' || isUtf8(bytes)) return new TextDecoder(encoding).decode(bytes);
-  let line = 1;
-  for (let start = 0, end = 0; end !== -1; start = end + 1, line += 1) {
-    end = bytes.indexOf(0x0a, start);
-    if (!isUtf8(bytes.subarray(start, end === -1 ? undefined : end))) break;
+/** Thrown for a file in another encoding than UTF-8. */
+export class WrongEncoding extends Error {
+  constructor(name: string) {
+    super(`${name} is not UTF-8 text; save it as UTF-8`);
   }
-  throw new Error(`line ${line} is not in UTF-8; save the file in UTF-8`);
 }
 
-/** Decodes a stream in the same encodings. Throws a TypeError for any other. */
-export async function* decodeTextStream(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
-  // A pipe may deliver the two bytes that show the encoding one at a time.
-  let start = new Uint8Array();
-  for await (const chunk of chunks) {
-    if (decoder !== undefined) yield decoder.decode(chunk, { stream: true });
-    else if ((start = Buffer.concat([start, chunk])).length >= 2) {
-      decoder = new TextDecoder(detectEncoding(start), { fatal: true });
-      yield decoder.decode(start, { stream: true });
-    }
-  }
-  yield decoder === undefined ? new TextDecoder().decode(start) : decoder.decode();
+/** Returns the text of a file, without its byte order mark. Throws {@link WrongEncoding}. */
+export function decodeTextFile(name: string, bytes: Uint8Array): string {
+  return requireText(name, () => new TextDecoder('utf-8', { fatal: true }).decode(bytes));
 }
 
-function detectEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  // Without a byte order mark, a zero byte beside the first character means UTF-16.
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && second !== undefined)) return 'utf-16be';
-  return 'utf-8';
+/** Like {@link decodeTextFile}, for a file of any size. */
+export async function* decodeTextStream(name: string, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
+  const decoder = new TextDecoder('utf-8', { fatal: true });
+  for await (const chunk of chunks) yield requireText(name, () => decoder.decode(chunk, { stream: true }));
+  yield requireText(name, () => decoder.decode());
 }
 
-function isUtf8(bytes: Uint8Array): boolean {
+function requireText(name: string, decode: () => string): string {
+  let text: string;
   try {
-    new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-    return true;
+    text = decode();
   } catch (error) {
-    if (error instanceof TypeError) return false;
-    throw error;
+    throw error instanceof TypeError ? new WrongEncoding(name) : error;
   }
+  // UTF-16 without a byte order mark can be valid UTF-8, with a NUL beside each letter.
+  if (text.includes('\0')) throw new WrongEncoding(name);
+  return text;
 }

@@ -102,7 +102,8 @@ function readLimited(file: string, flags: number, maxBytes: number): Buffer {
 /** Returns the text of a settings file that need not exist, or an empty text for anything that cannot be read. */
 export function readOptionalText(file: string): string {
   try {
-    return readRegularFile(file).toString();
+    // Not fatal, because one stray byte must not hide a setting that its own program still reads.
+    return new TextDecoder().decode(readRegularFile(file));
   } catch {
     return '';
   }

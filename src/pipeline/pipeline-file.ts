@@ -33,8 +33,9 @@ export class InvalidPipelineFile extends Error {
 
 /** Reads YAML, or JSON if the file name ends in .json. Throws {@link InvalidPipelineFile}. */
 export async function readPipelineFile(file: string): Promise<ParsedYaml> {
-  const text = readPipelineText(file);
+  const bytes = readPipelineBytes(file);
   try {
+    const text = decodeTextFile(file, bytes);
     if (/\.json$/i.test(file)) parseJsonWithUniqueNames(text);
     const read = parseYaml(file, text);
     if (read.value !== null) return read;
@@ -46,10 +47,9 @@ export async function readPipelineFile(file: string): Promise<ParsedYaml> {
   throw new InvalidPipelineFile(`${file}: the file is empty. Create an example with: mandate new NAME`);
 }
 
-function readPipelineText(file: string): string {
-  let bytes: Uint8Array;
+function readPipelineBytes(file: string): Uint8Array {
   try {
-    bytes = readUserFile(file, MAX_FILE_BYTES);
+    return readUserFile(file, MAX_FILE_BYTES);
   } catch (cause) {
     const code = cause instanceof Error && 'code' in cause ? cause.code : '';
     const why =
@@ -60,11 +60,6 @@ function readPipelineText(file: string): string {
           : `the file cannot be read (${String(code)})`;
     const message = `${file}: ${why}. Pass a pipeline file in YAML or JSON.`;
     throw new InvalidPipelineFile(message, [createFault(['PIPELINE'], why)], { cause });
-  }
-  try {
-    return decodeTextFile(bytes);
-  } catch (cause) {
-    throw new InvalidPipelineFile(`${file}: ${errorMessage(cause)}.`, [], { cause });
   }
 }
 

@@ -23,7 +23,7 @@ export interface SavedWorkflow {
 }
 
 export async function readHistory(file: string): Promise<SavedWorkflow & { readonly history: History }> {
-  const history = parseHistory(JSON.parse(decodeTextFile(await readFile(file))));
+  const history = parseHistory(JSON.parse(decodeTextFile(file, await readFile(file))));
   const started = history.events?.[0]?.workflowExecutionStartedEventAttributes;
   if (!started)
     throw new Error(

@@ -66,8 +66,6 @@ describe('mandate ledger', () => {
   it.each([
     ['a byte order mark', (text: string) => Buffer.from(`\ufeff${text}\n`)],
     ['blank lines at its end', (text: string) => Buffer.from(`${text}\n\n\n`)],
-    ["PowerShell's UTF-16", (text: string) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}\r\n`, 'utf16le')],
-    ['big-endian UTF-16', (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
   ])('verifies an export with %s', async (_name, encode) => {
     const file = join(cli.folder, 'saved.jsonl');
     await writeFile(file, encode(lines.join('\n')));
@@ -75,11 +73,18 @@ describe('mandate ledger', () => {
     expect(await cli.json(['ledger', 'verify', file])).toMatchObject({ ok: true, entries: lines.length, head });
   });
 
-  it('names the encoding of an export that it cannot decode', async () => {
-    const file = join(cli.folder, 'latin.jsonl');
-    await writeFile(file, Buffer.from('{"reason":"café"}\n', 'latin1'));
+  it.each([
+    ['Latin-1', Buffer.from('{"reason":"café"}\n', 'latin1')],
+    ['UTF-16', Buffer.from('\ufeff{}\r\n', 'utf16le')],
+    ['UTF-16 without a mark', Buffer.from('{}\n', 'utf16le')],
+  ])("refuses an export in %s, and doesn't call it broken", async (_name, bytes) => {
+    const file = join(cli.folder, 'encoded.jsonl');
+    await writeFile(file, bytes);
 
-    expect((await cli.run(['ledger', 'verify', file])).stderr).toContain('is not valid UTF-8 or UTF-16');
+    expect(await cli.run(['ledger', 'verify', file])).toMatchObject({
+      stdout: '',
+      stderr: expect.stringContaining(`${file} is not UTF-8 text`),
+    });
   });
 
   it.each(['', '\ufeff\n'])('fails for the empty file %j', async (text) => {

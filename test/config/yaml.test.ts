@@ -10,19 +10,23 @@ const VALUE = { name: 'größe', tags: ['a', 'b'] };
 it.each([
   ['UTF-8', Buffer.from(TEXT)],
   ['UTF-8 with a mark', Buffer.from(`\uFEFF${TEXT}`)],
-  ['UTF-16 little-endian', Buffer.from(`\uFEFF${TEXT}`, 'utf16le')],
-  ['UTF-16 big-endian', Buffer.from(`\uFEFF${TEXT}`, 'utf16le').swap16()],
-  ['UTF-16 without a mark', Buffer.from(TEXT, 'utf16le')],
   ['Windows line ends', Buffer.from(TEXT.replaceAll('\n', '\r\n'))],
   ['old Mac line ends', Buffer.from(TEXT.replaceAll('\n', '\r'))],
 ])('reads a file in %s', (_, bytes) => {
-  expect(read(decodeTextFile(bytes))).toEqual(VALUE);
+  expect(read(decodeTextFile('f', bytes))).toEqual(VALUE);
 });
 
-it('names the first line in an encoding that it would have to guess', () => {
-  const bytes = Buffer.from(`title: x\n${TEXT}`, 'latin1');
+it.each([
+  ['Latin-1', Buffer.from(TEXT, 'latin1')],
+  ['UTF-16 little-endian', Buffer.from(`\uFEFF${TEXT}`, 'utf16le')],
+  ['UTF-16 big-endian', Buffer.from(`\uFEFF${TEXT}`, 'utf16le').swap16()],
+  ['UTF-16 without a mark, which is also valid UTF-8', Buffer.from('deny: [git push]\n', 'utf16le')],
+])('refuses a file in %s', (_, bytes) => {
+  expect(() => decodeTextFile('a.yaml', bytes)).toThrow('a.yaml is not UTF-8 text; save it as UTF-8');
+});
 
-  expect(() => decodeTextFile(bytes)).toThrow('line 2 is not in UTF-8; save the file in UTF-8');
+it('reads a text that an application has loaded with its byte order mark', () => {
+  expect(read(`\uFEFF${TEXT}`)).toEqual(VALUE);
 });
 
 it('keeps names unchanged, and merges the mappings that << refers to', () => {

@@ -54,7 +54,7 @@ it.each(['version: 2\n', ''])(
   },
 );
 
-it.each(['', ' \n\t\r\n', '# deny: [make release]\n', '\uFEFF', '---\n', Buffer.from('\uFEFF\r\n', 'utf16le')])(
+it.each(['', ' \n\t\r\n', '# deny: [make release]\n', '\uFEFF', '---\n'])(
   'treats a file that was emptied to %j like a deleted one',
   (content) => {
     const [project, data] = [createFolder({ [FILE]: LINES }), createFolder()];

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import os
 import re
 from pathlib import Path
@@ -12,7 +11,7 @@ from ._options import Options
 
 _KEY = re.compile(r"[!-~]+")
 _KEY_FILE = "MANDATE_AGENT_KEY_FILE"
-_PATH_OF_KEY = "the path of a file that contains only the key"
+_PATH_OF_KEY = "the path of a file that contains only the key, saved as UTF-8"
 
 
 def read_url(options: Options) -> str:
@@ -44,12 +43,12 @@ def read_key(options: Options) -> str:
 def _read_key_file(file: str) -> str:
     """Reads the file each time, so that a rotated key needs no restart."""
     try:
-        data = Path(file).read_bytes()
+        return Path(file).read_text(encoding="utf-8-sig")
     except OSError as error:
         # The error's message quotes the path, which may be a key in the wrong variable.
         raise _refuse(f"{_KEY_FILE} names a file that can't be read ({error.strerror}).", _PATH_OF_KEY) from None
-    # Windows PowerShell's `>` writes UTF-16.
-    return data.decode("utf-16" if data.startswith(codecs.BOM_UTF16_LE) else "utf-8-sig", "replace")
+    except UnicodeDecodeError:
+        raise _refuse(f"{_KEY_FILE} names a file that isn't UTF-8 text.", _PATH_OF_KEY) from None
 
 
 def _refuse(problem: str, value: str = "the value from: mandate keys create NAME") -> CallError:

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { parseActionWithItsKind } from '../../kinds/table.ts';
+import { decodeTextFile, WrongEncoding } from '../../files/decode-text.ts';
 import { describeReadError, readFileOrInput } from '../../files/read-file.ts';
 import { Action } from '../../contract/action.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
@@ -68,9 +69,9 @@ async function findRestrictedEffectsOfAction(actionFile: string): Promise<Classi
   const source = actionFile === '-' ? 'standard input' : actionFile;
   const createActionFileError = (why: string, cause?: unknown): Error =>
     invalidInput(`${source}: ${why}`, { field: 'action', given: actionFile, cause });
-  let content: string;
+  let bytes: Uint8Array;
   try {
-    content = (await readFileOrInput(actionFile)).toString();
+    bytes = await readFileOrInput(actionFile);
   } catch (cause) {
     throw createActionFileError(
       `the action ${describeReadError(cause)}. Use --action with a JSON file that has kind, target and payload.`,
@@ -79,9 +80,10 @@ async function findRestrictedEffectsOfAction(actionFile: string): Promise<Classi
   }
   let value: unknown;
   try {
-    value = parseStrictJsonInput(content);
+    value = parseStrictJsonInput(decodeTextFile('the action', bytes));
   } catch (cause) {
-    throw createActionFileError(`is not JSON: ${errorMessage(cause)}`, cause);
+    const why = cause instanceof WrongEncoding ? cause.message : `is not JSON: ${errorMessage(cause)}`;
+    throw createActionFileError(why, cause);
   }
   const action = Action.safeParse(value);
   if (!action.success) throw createActionFileError(summarizeIssues(action.error, value));

@@ -49,14 +49,8 @@ async function readInputFile(file: string): Promise<Uint8Array> {
 }
 
 function parseInputFile(name: string, bytes: Uint8Array): ParsedYaml {
-  let text: string;
   try {
-    text = decodeTextFile(bytes);
-  } catch (cause) {
-    throw invalidInput(`${name}: ${errorMessage(cause)}.`, { field: 'file', cause });
-  }
-  try {
-    return parseYaml(name, text);
+    return parseYaml(name, decodeTextFile(name, bytes));
   } catch (cause) {
     throw invalidInput(errorMessage(cause), { field: 'file', cause });
   }

@@ -25,7 +25,7 @@ export function followWrappedFiles(dataFolder: string, folders: readonly string[
 export function listLookalikes(all: readonly WrappedFile[], folder: string): WrappedFile[] {
   return all.filter(({ project, file, after }) => {
     const here = join(folder, relative(project, file));
-    const isSame = (): boolean => readOptionalText(here) === Buffer.from(after, 'base64').toString();
+    const isSame = (): boolean => readOptionalText(here) === new TextDecoder().decode(Buffer.from(after, 'base64'));
     return !existsSync(project) && !all.some((each) => each.file === here) && isSame();
   });
 }

@@ -183,7 +183,11 @@ describe.concurrent.each(LANGUAGES)('%s', (language) => {
     expect((await app.call(ALLOWED)).message).toContain("MANDATE_AGENT_KEY_FILE names a file that can't be read");
     writeFileSync(file, '\n');
     expect((await app.call(ALLOWED)).message).toContain("doesn't contain a key");
-    for (const content of [`${key}\n`, `\uFEFF${key}\r\n`, Buffer.from(`\uFEFF${key}\r\n`, 'utf16le')]) {
+    writeFileSync(file, `\uFEFF${key}\r\n`, 'utf16le');
+    expect((await app.call(ALLOWED)).message).toContain("isn't UTF-8 text");
+    writeFileSync(file, key, 'utf16le');
+    expect((await app.call(ALLOWED)).message).toMatch(/doesn't contain a key.*saved as UTF-8/);
+    for (const content of [`${key}\n`, `\uFEFF${key}\r\n`]) {
       writeFileSync(file, content);
       expect(await app.call(ALLOWED)).toMatchObject({ status: 'ok' });
     }

@@ -4,7 +4,6 @@ import { findRulesFile, loadRulesText } from '../../../rules/file.ts';
 import type { Config } from '../../../config/config.ts';
 import { loadHookRules } from '../../../integrations/project-rules/hook-rules.ts';
 import { errorMessage } from '../../../contract/text.ts';
-import { readOptionalText } from '../../../files/read-file.ts';
 import { nameFallback, type HookRules } from '../../../integrations/coding-judge/hook/faults.ts';
 import { describeRulesOff } from '../../../integrations/coding-judge/rule-set.ts';
 import { escapeControls } from '../../../values/plain-text.ts';
@@ -44,9 +43,8 @@ async function offerBuiltInRules(
   const name = relative(process.cwd(), file);
   const end = text.includes('\r\n') ? '\r\n' : '\n';
   const addition = `${text.endsWith('\n') ? '' : end}${EXTENDS}${end}`;
-  // The line would break a file in UTF-16, or one that is written as JSON.
-  const isUtf8 = readOptionalText(file).replace(/^\uFEFF/, '') === text;
-  if (!isUtf8 || loadRulesText(name, text + addition).faults !== undefined) return [warning];
+  // The line would break a file that is written as JSON.
+  if (loadRulesText(name, text + addition).faults !== undefined) return [warning];
   if (!isConfirmed && !process.stdin.isTTY) return [warning];
   print(warning);
   const question = escapeControls(`Add "${EXTENDS}" to ${name}?`);

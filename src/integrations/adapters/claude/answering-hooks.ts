@@ -16,7 +16,7 @@ const SETTINGS = ['settings.json', 'settings.local.json'];
 const DEFINITIONS = ['agents', 'commands', 'skills'];
 const MAX_DEPTH = 3;
 const HOOK = /\bPermissionRequest["']?\s*:/;
-const FRONT_MATTER = /^\uFEFF?---[^]*?\n---/;
+const FRONT_MATTER = /^---[^]*?\n---/;
 const BRINGS_HOOKS = /(?:^|\s)(--(?:settings|managed-settings|agents|plugin-(?:dir|url)|permission-prompt-tool))\b/;
 const PS_TIMEOUT_MS = 2_000;
 
@@ -78,7 +78,7 @@ function findPlugin(name: string, userFolder: string): string[] {
 
 function readJson<Shape>(file: string): Partial<Shape> {
   try {
-    return (JSON.parse(readOptionalText(file).replace(/^\uFEFF/, '')) as Partial<Shape> | null) ?? {};
+    return (JSON.parse(readOptionalText(file)) as Partial<Shape> | null) ?? {};
   } catch {
     return {};
   }

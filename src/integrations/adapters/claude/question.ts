@@ -20,7 +20,7 @@ const ASKING_MODES: readonly string[] = ['default', 'acceptEdits', 'auto', 'bypa
 
 /** Returns undefined for a message without a permission mode. It comes from another program that runs Claude Code's hooks. */
 export function readCallDetails(message: string): CallDetails | undefined {
-  const fields = JSON.parse(message.replace(/^\uFEFF/, '')) as Readonly<Record<string, unknown>>;
+  const fields = JSON.parse(message) as Readonly<Record<string, unknown>>;
   const { tool_use_id: id, transcript_path: transcript, agent_id: subagent, permission_mode: mode } = fields;
   if (typeof mode !== 'string') return undefined;
   return {

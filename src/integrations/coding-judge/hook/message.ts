@@ -90,8 +90,7 @@ export function readHookCall(client: AgentClient, text: string): HookCall {
 }
 
 function parseMessage(text: string): Message {
-  // Cursor on Windows writes a byte order mark.
-  const message: unknown = JSON.parse(text.replace(/^\uFEFF/, ''));
+  const message: unknown = JSON.parse(text);
   if (!isRecord(message)) throw faultOf('the hook message is not a JSON object');
   return message;
 }

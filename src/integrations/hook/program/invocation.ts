@@ -36,7 +36,8 @@ export function readInvocation(): HookInvocation {
     client,
     isForEvents: kind === 'event',
     isUserHook: argv.at(-1) === USER_HOOK,
-    text: readFileSync(0, 'utf8'),
+    // The decoder drops the byte order mark that Cursor writes on Windows.
+    text: new TextDecoder().decode(readFileSync(0)),
     // Without a shell, PWD is missing or outdated.
     sessionFolder: sessionVariable === 'PWD' ? process.cwd() : sessionVariable && env[sessionVariable],
     isAttended: env['CLAUDE_CODE_SESSION_ATTENDED'] === '1' || attended === 'always',

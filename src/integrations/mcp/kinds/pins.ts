@@ -49,7 +49,7 @@ export function readPins(folder: string): Pins {
   const file = path.join(folder, PINS_FILE);
   if (!existsSync(file)) return {};
   try {
-    const written: unknown = JSON.parse(decodeTextFile(readUserFile(file)));
+    const written: unknown = JSON.parse(decodeTextFile(PINS_FILE, readUserFile(file)));
     const { data, error } = Pins.safeParse(written);
     if (error !== undefined) throw new Error(summarizeIssues(error, written));
     return data;
