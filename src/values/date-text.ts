@@ -33,11 +33,11 @@ export function readDateValue(value: Json | undefined): DateValue | undefined {
 }
 
 /** Returns `3 Jun 2030, 14:05 CEST` for an ISO 8601 text or a Unix time, and undefined for other values. */
-export function formatDateValue(value: Json, timeZone: string | undefined, namesZone = true): string | undefined {
+export function formatDateValue(value: Json, timeZone: string | undefined): string | undefined {
   const date = readDateValue(value);
   if (date === undefined) return undefined;
   const options: Intl.DateTimeFormatOptions = date.isZoned
-    ? { ...TIME, timeZone, timeZoneName: namesZone ? 'short' : undefined }
+    ? { ...TIME, timeZone, timeZoneName: 'short' }
     : { ...(date.hasTime ? TIME : DATE), timeZone: 'UTC' };
   return new Date(date.ms).toLocaleString('en-GB', options).replaceAll(/\s/g, ' ');
 }

@@ -11,7 +11,8 @@ const MAX_FORMATS = 100;
 export function findZoneOffset(ms: number, timeZone: string | undefined): number {
   const format = FORMATS.get(timeZone) ?? new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
   if (FORMATS.size < MAX_FORMATS) FORMATS.set(timeZone, format);
-  return parseOffset(formatZone(format, ms)) ?? 0;
+  const name = format.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
+  return parseOffset(name) ?? 0;
 }
 
 export function isZone(name: string): boolean {
@@ -37,13 +38,4 @@ export function parseOffset(text: string): number | undefined {
 export function listMoments(wallMs: number, timeZone: string | undefined): number[] {
   const nearby = new Set([wallMs - DAY_MS, wallMs + DAY_MS].map((ms) => findZoneOffset(ms, timeZone)));
   return [...nearby].map((offset) => wallMs - offset).filter((ms) => ms + findZoneOffset(ms, timeZone) === wallMs);
-}
-
-/** Returns the name of a zone at a moment, such as CEST. */
-export function nameZone(ms: number, timeZone: string | undefined, locale = 'en-GB'): string {
-  return formatZone(new Intl.DateTimeFormat(locale, { timeZone, timeZoneName: 'short' }), ms);
-}
-
-function formatZone(format: Intl.DateTimeFormat, ms: number): string {
-  return format.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Json } from '../../src/contract/json.ts';
-import { formatDateValue } from '../../src/values/date-text.ts';
-import { parseTypedDate } from '../../src/values/typed-date.ts';
+import { readDateValue } from '../../src/values/date-text.ts';
+import { parsePickedDate, toPickerText } from '../../src/values/typed-date.ts';
 import { parseTypedMoney, refuseAmount } from '../../src/values/typed-money.ts';
 import { parseTypedNumber } from '../../src/values/typed-number.ts';
 
@@ -132,74 +132,51 @@ it.each<[Json, Json, string, boolean, RegExp | undefined]>([
   expect(refuseAmount(edited, before, { currency, isInCents }) ?? 'accepted').toMatch(problem ?? /^accepted$/);
 });
 
-describe('a typed date', () => {
-  const place = { zone: 'Europe/Berlin', nowMs: Date.parse('2020-12-29T09:00Z') };
+describe('a date picker', () => {
+  const zone = 'Europe/Berlin';
 
-  it.each<[string, string | RegExp]>([
-    ['12 Jan', '2021-01-12'],
-    ['31.12.', '2020-12-31'],
-    ['3. März', '2021-03-03'],
-    ['12. Januar 2022', '2022-01-12'],
-    ['12.1.2022', '2022-01-12'],
-    ['12.01.22', '2022-01-12'],
-    ['Jan 12, 2022', '2022-01-12'],
-    ['Wednesday, the 12th of January 2022', '2022-01-12'],
-    ['2022-01-12', '2022-01-12'],
-    ['13/2/2022', '2022-02-13'],
-    ['2/13/2022', '2022-02-13'],
-    ['morgen', '2020-12-30'],
-    ['1/2/2022', /^1\/2\/2022 is ambiguous. Type 1 Feb 2022 or 2 Jan 2022.$/],
-    ['31.2.', /^Feb 2021 has no day 31/],
-    ['29 Feb 2022', /has no day 29/],
-    ['1.13.2022', /no month 13/],
-    ['Mo, 12.1.2022', /is a Wednesday/],
-    ['12 Jan 14:00', /only a day/],
-    ['January 2022', /not a date/],
-    ['soon', /not a date/],
-    ['', /empty/],
-  ])('%j in place of 30 December 2020 is %s', (text, expected) => {
-    expect(parseTypedDate(text, '2020-12-30', place)).toEqual(toResult(expected));
+  it.each<[Value, string]>([
+    ['2021-01-05', '2021-01-05'],
+    ['2021-01-05 09:00:30', '2021-01-05T09:00'],
+    ['2021-01-05T23:30:59.123456Z', '2021-01-06T00:30'],
+    ['2021-07-05T09:00:00-0500', '2021-07-05T16:00'],
+    ['2021-10-31T01:30Z', '2021-10-31T02:30'],
+    ['1969-07-20T20:17:40Z', '1969-07-20T21:17'],
+    [1_609_837_200.5, '2021-01-05T10:00'],
+    [1_609_837_200_123, '2021-01-05T10:00'],
+  ])('shows %j as %s, and reads that as the same value', (value, text) => {
+    expect(toPickerText(readDateValue(value)!, zone)).toBe(text);
+    expect(parsePickedDate(text, value, zone)).toEqual({ value });
+  });
+
+  it.each(['9999-12-31T23:59:59Z', '0000-01-01'])("starts empty for %s, which it can't show", (value) => {
+    expect(toPickerText(readDateValue(value)!, zone)).toBe('');
   });
 
   it.each<[string, Value, Value | RegExp]>([
-    ['12 Jan', '2020-12-20', /Type 12 Jan 2021 or 12 Jan 2020/],
-    ['31 Dec', '2021-01-05', /year is ambiguous/],
-    ['20 Sep', '2021-01-05', '2021-09-20'],
-    ['12 Jan, 14:05', '2021-01-05T09:00:00Z', '2021-01-12T13:05:00Z'],
-    ['Jul 12, 2021 at 2:05 PM', '2021-01-05T09:00:00.000Z', '2021-07-12T12:05:00.000Z'],
-    ['12.1. um 14 Uhr', '2021-01-05T09:00Z', '2021-01-12T13:00Z'],
-    ['12.1. 14.30 Uhr', '2021-01-05 09:00', '2021-01-12 14:30'],
-    ['12 am', '2021-01-05T09:00', '2021-01-05T00:00'],
-    ['12pm', '2021-01-05T09:00', '2021-01-05T12:00'],
-    ['12 Jul', '2021-01-05T09:00:00+01:00', '2021-07-12T09:00:00+02:00'],
-    ['12 Jan 15:00', '2021-01-05T09:00:00-0500', '2021-01-12T09:00:00-0500'],
-    ['12 Jan 2021, 23:59', '2021-01-05T22:59:59Z', '2021-01-12T22:59:59Z'],
-    ['2021-01-12T10:00:00Z', 1_609_837_200, 1_610_445_600],
-    ['12 Jan 11:00', 1_609_837_200_000, 1_610_445_600_000],
-    ['5.1.2021 10:00 MEZ', 1_609_837_200.5, 1_609_837_200.5],
-    ['12 Jan 1971', 1_609_837_200, /Check the year/],
-    ['28 Mar 2021, 02:30', 1_609_837_200, /clocks skip 02:30/],
-    ['31 Oct 2021, 02:30', 1_609_837_200, /Type 02:30 CEST or 02:30 CET/],
-    ['31 Oct 2021, 02:30 CET', '2021-01-05T09:00Z', '2021-10-31T01:30Z'],
-    ['12 Jan 14:00 EST', 1_609_837_200, /not your time zone/],
-    ['12 Jan 14:00 UTC', '2021-01-05T09:00', /no time zone/],
-    ['12 Jan 10:00-11:00', 1_609_837_200, /looks like a period/],
-    ['12 Jan 05:00 UTC-5', 1_609_837_200, 1_610_445_600],
-    ['2021-01-12T05:00-05:00', 1_609_837_200, 1_610_445_600],
-    ['12 Jan 25:00', 1_609_837_200, /no valid time/],
-    ['12 Jan 14:00 pm', 1_609_837_200, /no valid time/],
-  ])('%j in place of %j is %s', (text, before, expected) => {
-    expect(parseTypedDate(text, before, place)).toEqual(toResult(expected));
-  });
-
-  it.each(LOCALES)('is read as Intl writes it for %s, and as the page does', (locale) => {
-    const formats = (['medium', 'long', 'full'] as const).map(
-      (dateStyle) => new Intl.DateTimeFormat(locale, { dateStyle, timeStyle: 'short', timeZone: place.zone }),
-    );
-    for (let month = 0; month < 12; month += 1) {
-      const ms = Date.UTC(2021, month, 3 + month, 2 * month, 5);
-      for (const text of [...formats.map((format) => format.format(ms)), formatDateValue(ms, place.zone) ?? ''])
-        expect([text, parseTypedDate(text, 1_609_837_200_000, place)]).toEqual([text, { value: ms }]);
-    }
+    ['2022-01-12', '2020-12-30', '2022-01-12'],
+    ['2021-01-12T14:05', '2021-01-05T09:00:00Z', '2021-01-12T13:05:00Z'],
+    ['2021-07-12T14:05', '2021-01-05T09:00:00.000Z', '2021-07-12T12:05:00.000Z'],
+    ['2021-01-12T14:30', '2021-01-05 09:00', '2021-01-12 14:30'],
+    ['2021-07-12T09:00', '2021-01-05T09:00:00+01:00', '2021-07-12T09:00:00+02:00'],
+    ['2021-01-12T15:00', '2021-01-05T09:00:00-0500', '2021-01-12T09:00:00-0500'],
+    ['2021-01-12T23:59', '2021-01-05T22:59:59Z', '2021-01-12T22:59:59Z'],
+    ['2021-01-02T23:59', '2021-01-05T22:59:59Z', '2021-01-02T22:59:59Z'],
+    ['2021-01-05T18:00', '2021-01-05T22:59:59Z', '2021-01-05T17:00:00Z'],
+    ['2021-01-12T11:00', '9999-12-31T23:59:59Z', '2021-01-12T10:00:00Z'],
+    ['2021-01-12T11:00', 1_609_837_200, 1_610_445_600],
+    ['2021-01-12T11:00', 1_609_837_200_000, 1_610_445_600_000],
+    ['2021-10-31T02:30', '2021-10-01T09:00Z', '2021-10-31T00:30Z'],
+    ['2021-10-31T02:30', '2021-11-01T09:00Z', '2021-10-31T01:30Z'],
+    ['2021-03-28T02:30', 1_609_837_200, /clocks skip 28 Mar 2021, 02:30/],
+    ['1971-01-12T10:00', 1_609_837_200, /Check the year/],
+    ['0027-01-12', '2020-12-30', /Check the year/],
+    ['', '2020-12-30', /^Choose a date.$/],
+    ['2021-02-31', '2020-12-30', /^Choose a date.$/],
+    ['2021-01-12T14:00', '2020-12-30', /^Choose a date.$/],
+    ['2021-01-12', 1_609_837_200, /^Choose a date and a time.$/],
+    ['2021-01-12T14:00Z', 1_609_837_200, /^Choose a date and a time.$/],
+  ])('reads %j in place of %j as %s', (text, before, expected) => {
+    expect(parsePickedDate(text, before, zone)).toEqual(toResult(expected));
   });
 });

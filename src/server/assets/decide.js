@@ -172,7 +172,7 @@ function saveDraft() {
 
 function restore(draft) {
   for (const field of decide.elements) {
-    if (field.matches('textarea')) field.value = draft.get(field.name) ?? field.value;
+    if (field.matches('textarea, [data-before]')) field.value = draft.get(field.name) ?? field.value;
     if (field.type === 'checkbox') field.checked = draft.has(field.name);
   }
   for (const field of edited) field.closest('details').open = isFieldChanged(field);

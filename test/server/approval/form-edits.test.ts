@@ -35,7 +35,7 @@ const payload = {
 function toSetting(editable = Object.keys(payload)): EditSetting {
   const facts = { context: { currency: 'KWD' }, read: [], time: '' };
   const item = { action: { kind: 'tool_call', target: {}, payload }, editable, facts };
-  return { item, show, zone: 'Europe/Berlin', nowMs: Date.parse('2020-12-29T09:00Z') };
+  return { item, show, zone: 'Europe/Berlin' };
 }
 
 /** Sends all fields, as a browser does. */
@@ -50,14 +50,14 @@ it('starts each field with the value as it is shown', () => {
     { name: 'items', hint: expect.stringContaining('smallest unit') },
     { name: 'items.0.price', before: '1.500', unit: 'KWD' },
     { name: 'items.0', kind: 'row' },
-    { name: 'due', before: '5 Jan 2021, 10:00', unit: 'Europe/Berlin' },
+    { name: 'due', picker: 'datetime-local', before: '2021-01-05T10:00', unit: 'Europe/Berlin' },
     { name: 'fee', before: '1.50' },
   ]);
 });
 
 it.each<[Record<string, string>, JsonObject]>([
   [{}, {}],
-  [{ amount: '120 €', due: '5.1.2021 10:00', count: '3,0', currency: 'EUR' }, {}],
+  [{ amount: '120 €', count: '3,0', currency: 'EUR' }, {}],
   [{ amount: '19,99' }, { amount: 1_999 }],
   [{ currency: 'JPY' }, { currency: 'jpy', amount: 120 }],
   [
@@ -77,7 +77,7 @@ it.each<[Record<string, string>, JsonObject]>([
     { fee: 0.799, total: '12.50' },
   ],
   [
-    { until: '12 Feb', count: '1 500', isUrgent: 'ja' },
+    { until: '2021-02-12', count: '1 500', isUrgent: 'ja' },
     { until: '2021-02-12', count: 1_500, isUrgent: true },
   ],
 ])('reads %j as the edits %j', (typed, edits) => {
@@ -96,6 +96,7 @@ it.each<[Record<string, string>, RegExp]>([
   [{ 'items.0.price': '2', items: '[]' }, /also changed this value in the JSON/],
   [{ items: '[{price: 1}]' }, /not valid JSON/],
   [{ on: '12 Jan' }, /Type it like 05.01.2021/],
+  [{ due: '' }, /Choose a date and a time/],
   [{ isUrgent: 'maybe' }, /neither true nor false/],
 ])('refuses %j', (typed, problem) => {
   expect(send(typed).problem).toEqual({ field: `edit.${Object.keys(typed)[0]}`, text: expect.stringMatching(problem) });
@@ -106,7 +107,15 @@ it('says what an amount in a list will be, if the list is edited as a whole', ()
 });
 
 it('says that a value stays, if other words for it were typed', () => {
-  expect(send({ due: '2021-01-05T10:00:30' }).notes.get('due')?.text).toBe('Stays 5 Jan 2021, 10:00 CET');
+  expect(send({ amount: '120 €' }).notes.get('amount')?.text).toBe('Stays 120.00 EUR');
+});
+
+it("leaves a date alone that its picker can't show", () => {
+  const setting = toSetting(['due']);
+  const action = { kind: 'tool_call', target: {}, payload: { due: '9999-12-31T23:59:59Z' } };
+  const { edits, problem } = send({ due: '' }, { ...setting, item: { ...setting.item, action } });
+
+  expect({ edits, problem }).toEqual({ edits: {}, problem: undefined });
 });
 
 it('keeps an untouched amount in a new currency, and promises no amount that it refuses', () => {

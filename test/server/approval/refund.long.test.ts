@@ -153,13 +153,40 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
     expect(await findPageFaults(page)).toEqual([]);
   });
 
-  it('reads an edited time as they typed it, while the stored title stays in UTC', async () => {
+  it('reads an edited time as they picked it, while the stored title stays in UTC', async () => {
     const { id } = await send({ tool: 'book', input: { at: '2021-01-12T09:00:00Z' } });
     await open(`/requests/${id}`);
-    await edit('Pickup', '14:30');
+    await edit('Pickup', '2021-01-12T14:30');
+    await page.reload();
+    await page.getByText('Will be 12 Jan 2021, 14:30 CET').waitFor();
+    expect(await findPageFaults(page)).toEqual([]);
 
     expect(await press(/^Approve/)).toContain('You approved Book 12 Jan 2021, 14:30 CET (edited).');
     expect((await world.client.request(id)).title).toBe('Book 12 Jan 2021, 13:30 UTC (edited)');
+  });
+
+  it.each(['2021-01-13T09:00:59.123456-05:00', '9999-12-31T23:59:59Z'])(
+    'approves %s unchanged after opening its picker',
+    async (at) => {
+      const { id } = await send({ tool: 'book', input: { at } });
+      await open(`/requests/${id}`);
+      await page.getByText('Edit', { exact: true }).click();
+
+      expect(await press(/^Approve/)).toMatch(/You approved Book [^(]+$/m);
+      expect((await world.client.request(id)).action.payload).toEqual({ at });
+    },
+  );
+
+  it("doesn't approve with Enter in a date picker, even if the page's scripts haven't loaded", async () => {
+    const { id } = await send({ tool: 'book', input: { at: '2021-01-14T09:00:00Z' } });
+    await page.route('**/*.js*', (route) => route.abort());
+    await open(`/requests/${id}`);
+    await edit('Pickup', '2021-01-14T11:00');
+    await Promise.all([page.waitForEvent('load'), page.keyboard.press('Enter')]);
+    await page.unrouteAll();
+
+    expect(await read()).toContain('Will be 14 Jan 2021, 11:00 CET');
+    expect((await readState(id))?.draft?.status).toBe('pending');
   });
 
   it.each(['A-2', 'A-final'])('reads why an edit of %s is refused once, at its field', async (order) => {

@@ -16,7 +16,7 @@ const show = parseShow({ Price: { money: 'input.lines.0.price', currency: 'EUR',
 const toAction = (lines: Json) => ({ kind: 'order', target: {}, payload: { lines } });
 
 function toSetting(lines: Json = LINES, more: Partial<EditSetting['item']> = {}): EditSetting {
-  return { item: { action: toAction(lines), editable: ['lines'], ...more }, show, zone: 'Europe/Berlin', nowMs: 0 };
+  return { item: { action: toAction(lines), editable: ['lines'], ...more }, show, zone: 'Europe/Berlin' };
 }
 
 /** Returns what a browser sends: every text with its own line ends, and only the ticked boxes. */

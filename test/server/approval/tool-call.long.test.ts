@@ -200,10 +200,10 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await page.keyboard.press('Enter');
     await page.getByText('Will be 99.90 EUR instead of 129.90 EUR').waitFor();
     await page.getByText('Edit', { exact: true }).last().click();
-    await type(page, 'Valid until', 'soon');
+    await page.getByLabel('Valid until').fill('');
     await page.getByRole('button', { name: 'Undo changes' }).last().click();
     await page.getByText('Edit', { exact: true }).last().click();
-    await type(page, 'Valid until', '12. März, 14 Uhr');
+    await page.getByLabel('Valid until').fill('2021-03-12T14:00');
     await page.getByText('Will be 12 Mar 2021, 14:00 CET').waitFor();
     await page.getByRole('button', { name: /^Approve/ }).click();
     await page.getByLabel('To approve, type').pressSequentially('approve');

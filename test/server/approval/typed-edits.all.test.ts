@@ -11,7 +11,7 @@ const payload = { to: [ANNA], subject: 'Renewal', tags: ['a'], ids: [1], none: [
 const action = { kind: 'tool_call', target: {}, payload };
 
 function toSetting(editable = [...Object.keys(payload), 'cc', 'limit']) {
-  return { item: { action, editable }, show: [], zone: 'UTC', nowMs: 0 };
+  return { item: { action, editable }, show: [], zone: 'UTC' };
 }
 
 /** Sends all fields, as a browser does. */
