@@ -38,6 +38,19 @@ describe('what the agent read about a step', () => {
     ]);
   });
 
+  it.each([
+    ['addresses', 'address_id'],
+    ['statuses', 'statusId'],
+    ['branches', 'branch_id'],
+    ['caches', 'cache_id'],
+    ['skus', 'sku_id'],
+    ['data', 'data_id'],
+  ])('is an item of the list of %s for its %s', (plural, argument) => {
+    const reads = [read(`crm/list_${plural}`, {}, [{ id: 4, name: 'Main' }])];
+
+    expect(find('crm/update_order', { [argument]: 4 }, reads)).toHaveLength(1);
+  });
+
   it('has the comments of the latest read of that subject', () => {
     const comments = [
       { user: { login: 'ben' }, body: 'Approved.' },

@@ -1,5 +1,6 @@
 import type { Json, JsonObject } from '../../../contract/json.ts';
 import { capitalizeAcronyms } from '../../../values/label.ts';
+import { splitName, toSingular } from '../../../values/name-words.ts';
 import { isRecord } from '../../../values/own-value.ts';
 import { REDACTED } from '../../../values/secrets.ts';
 
@@ -31,7 +32,7 @@ const MAX_OTHER = 40;
 const MAX_OTHER_WORDS = 4;
 const MAX_DEPTH = 4;
 
-// These match a name's last word, without a plural's "s".
+// These match a name's last word, in the singular.
 const PROSE = toSet(`
   answer body caption command comment content description detail diff explanation expression html instruction
   justification manifest markdown memo message msg note patch prompt query question rationale reason reply script sql
@@ -50,12 +51,6 @@ const METHOD = /^(?:action|method|operation)$/;
 const BOOKKEEPING = /^(?:idempotency|correlation|trace) (?:id|key)$/;
 // "Tag v1" says as much as "tag name v1", but "first Ana" doesn't.
 const SUFFIX = /(?<!\b(?:display|family|first|full|given|last|middle|new|old|short)) (?:id|iid|name|number)(s?)$/;
-
-/** Returns `['pull', 'number']` for `pullNumber`, `pull_number` and `pull-number`. */
-export function splitName(name: string): string[] {
-  const words = name.split(/[^\p{L}\p{N}]+|(?<=[a-z\d])(?=[A-Z])/u);
-  return words.filter((word) => word !== '').map((word) => word.toLowerCase());
-}
 
 /** Returns the arguments that are plain values or lists of them, without prose. `tool` has the words of its name. */
 export function listFields(values: JsonObject, tool: readonly string[]): Field[] {
@@ -144,10 +139,6 @@ function joinList(texts: readonly string[]): string {
 
 function findLastWord(name: string): string {
   return toSingular(splitName(name).at(-1) ?? '');
-}
-
-function toSingular(word: string): string {
-  return word.replace(/ies$/, 'y').replace(/(?<=ch)es$|(?<!s)s$/, '');
 }
 
 function toSet(words: string): ReadonlySet<string> {

@@ -1,8 +1,9 @@
 import type { McpKind } from '../../../contract/dispatch/mcp-server.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import { nameToolInWords } from '../../../values/label.ts';
+import { splitName } from '../../../values/name-words.ts';
 import { redactSecretsIn } from '../../../values/secrets.ts';
-import { listFields, listNestedFields, splitName, type Field } from './title-fields.ts';
+import { listFields, listNestedFields, type Field } from './title-fields.ts';
 
 // A request's title has 200 characters, and may end in " (edited)". Only identifiers make one that long.
 const MAX_TITLE = 190;
