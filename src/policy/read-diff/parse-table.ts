@@ -1,3 +1,4 @@
+import { CsvError, parse } from 'csv-parse/sync';
 import { REDACTED } from '../../values/secrets.ts';
 import { REDACTED_VALUE, namesSecret, toListValue, toRecordValue, toScalarValue, type ParsedResult } from './value.ts';
 
@@ -44,17 +45,12 @@ function splitCells(line: string, separator: string): string[] {
     const inner = line.trim().replace(/^\|/, '').replace(/\|$/, '');
     return inner.split(/(?<!\\)\|/).map((cell) => cell.trim());
   }
-  const cells: string[] = [];
-  let isInQuotes = false;
-  for (const piece of line.split(separator)) {
-    cells.push(isInQuotes ? `${cells.pop()}${separator}${piece}` : piece);
-    const hasOddQuotes = piece.includes('"') && piece.split('"').length % 2 === 0;
-    if (hasOddQuotes) isInQuotes = !isInQuotes;
+  const options = { delimiter: separator, record_delimiter: '\n', relax_quotes: true };
+  try {
+    return parse(line, options)[0] ?? [];
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error;
+    // The line ends within quotes, for example because the result was cut off.
+    return parse(`${line}"`, options)[0] ?? [];
   }
-  return cells.map(unquoteCell);
-}
-
-function unquoteCell(cell: string): string {
-  const isQuoted = cell.length > 1 && cell.startsWith('"') && cell.endsWith('"');
-  return isQuoted ? cell.slice(1, -1).replaceAll('""', '"') : cell;
 }

@@ -22,7 +22,7 @@ export async function listFirstFilesInArchive(bytes: Uint8Array): Promise<Archiv
   if (buffer.subarray(0, 2).equals(Buffer.of(0x1f, 0x8b)))
     return listFirstFilesInTar(Readable.from([buffer]).pipe(createGunzip()));
   if (buffer.toString('latin1', 257, 262) === 'ustar') return listFirstFilesInTar(Readable.from([buffer]));
-  return listFirstFilesInZip(buffer);
+  return buffer.toString('latin1', 0, 2) === 'PK' ? listFirstFilesInZip(buffer) : undefined;
 }
 
 async function listFirstFilesInTar(content: Readable): Promise<ArchiveListing | undefined> {
@@ -56,23 +56,25 @@ async function listFirstFilesInTar(content: Readable): Promise<ArchiveListing | 
   return failed || files.length === 0 ? undefined : { files, hasMore };
 }
 
-const END_OF_DIRECTORY = 0x06054b50;
-const DIRECTORY_ENTRY = 0x02014b50;
+const DIRECTORY_ENTRY = 'PK\x01\x02';
 
-/** Reads the directory at the end of a zip file. */
-function listFirstFilesInZip(buffer: Buffer): ArchiveListing | undefined {
-  const mark = Buffer.alloc(4);
-  mark.writeUInt32LE(END_OF_DIRECTORY);
-  const end = buffer.lastIndexOf(mark);
-  if (end < 0 || end + 22 > buffer.length || buffer.readUInt16LE(0) !== 0x4b50) return undefined;
+async function listFirstFilesInZip(buffer: Buffer): Promise<ArchiveListing | undefined> {
+  const { fromBufferPromise } = await import('yauzl');
   const files: ArchivedFile[] = [];
-  let at = buffer.readUInt32LE(end + 16);
-  const isAtZipEntry = (): boolean => at + 46 <= end && buffer.readUInt32LE(at) === DIRECTORY_ENTRY;
-  while (isAtZipEntry() && files.length < MAX_FILES) {
-    const nameLength = buffer.readUInt16LE(at + 28);
-    const path = buffer.toString('utf8', at + 46, at + 46 + nameLength);
-    if (!path.endsWith('/')) files.push({ path, size: buffer.readUInt32LE(at + 24) });
-    at += 46 + nameLength + buffer.readUInt16LE(at + 30) + buffer.readUInt16LE(at + 32);
+  try {
+    // Decoding would refuse a name such as ../../.bashrc, which an approver needs to see.
+    const zip = await fromBufferPromise(buffer, { decodeStrings: false, validateEntrySizes: false });
+    for await (const { fileNameRaw, uncompressedSize } of zip.eachEntry()) {
+      if (files.length === MAX_FILES) return { files, hasMore: true };
+      const path = fileNameRaw.toString();
+      if (!path.endsWith('/')) files.push({ path, size: uncompressedSize });
+    }
+    // Some programs also unpack the entries beyond the number that the archive declares.
+    const end = Number(zip.readEntryCursor);
+    const hasMore = buffer.toString('latin1', end, end + DIRECTORY_ENTRY.length) === DIRECTORY_ENTRY;
+    return files.length === 0 ? undefined : { files, hasMore };
+  } catch {
+    // The directory is missing or damaged.
+    return files.length === 0 ? undefined : { files, hasMore: true };
   }
-  return files.length === 0 ? undefined : { files, hasMore: isAtZipEntry() };
 }

@@ -22,6 +22,14 @@ it('lists the files of a zip archive', async () => {
   expect(await listFirstFilesInArchive(aZip(1))).toEqual({ files: [{ path: 'a.txt', size: 7 }], hasMore: false });
 });
 
+it.each(['../../.bashrc', '/etc/hosts', 'größe.txt'])('lists the name %s in a zip archive as it is', async (path) => {
+  expect(await listFirstFilesInArchive(aZip(1, { path }))).toMatchObject({ files: [{ path }] });
+});
+
+it.each([1, 3])('reports more files if a zip archive with 2 entries declares %i', async (declared) => {
+  expect(await listFirstFilesInArchive(aZip(2, { declared }))).toMatchObject({ hasMore: true });
+});
+
 it.each([
   ['tar', aTar],
   ['zip', aZip],
@@ -44,6 +52,7 @@ it.each([
   ['text', Buffer.from('Hello')],
   ['compressed text', gzipSync('Hello')],
   ['a broken archive', Buffer.from([0x1f, 0x8b, 1, 2, 3])],
+  ['a zip archive without its end', aZip(1).subarray(0, -5)],
 ])('takes %s for no archive', async (_what, bytes) => {
   expect(await listFirstFilesInArchive(bytes)).toBeUndefined();
 });
@@ -60,14 +69,15 @@ function aTarHeader(size: number): Buffer {
 }
 
 /** Creates an archive without data: a first header, the directory with files of 7 bytes, and its end. */
-function aZip(count: number): Buffer {
-  const entry = Buffer.alloc(46 + 5);
+function aZip(count: number, { path = 'a.txt', declared = count } = {}): Buffer {
+  const entry = Buffer.alloc(46 + Buffer.byteLength(path));
   entry.writeUInt32LE(0x02014b50, 0);
   entry.writeUInt32LE(7, 24);
-  entry.writeUInt16LE(5, 28);
-  entry.write('a.txt', 46);
+  entry.writeUInt16LE(Buffer.byteLength(path), 28);
+  entry.write(path, 46);
   const end = Buffer.alloc(22);
   end.writeUInt32LE(0x06054b50, 0);
+  end.writeUInt16LE(declared, 10);
   end.writeUInt32LE(4, 16);
   return Buffer.concat([Buffer.from('PK\x03\x04'), ...Array.from({ length: count }, () => entry), end]);
 }
