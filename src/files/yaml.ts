@@ -70,11 +70,16 @@ function findFirstMistake(document: Document, text: string): Mistake | undefined
 
 const QUOTES_HINT = 'if a value contains punctuation such as : , [ { * or !, put it in quotes';
 
+// Quotes don't help with these, and the parser's messages don't say what does.
+const CLEARER_MESSAGES: Readonly<Partial<Record<YAMLError['code'], string>>> = {
+  MULTILINE_IMPLICIT_KEY:
+    'the line is not a field such as "name: value"; correct it, or remove it if it is a Markdown fence or a // comment',
+  MULTIPLE_DOCS: 'the file contains a second YAML document; move the second document to its own file',
+  TAB_AS_INDENT: 'the line is indented with a tab; YAML needs spaces',
+};
+
 function describeSyntaxError({ code, message, pos: [offset] }: YAMLError): Mistake {
-  // The parser's own message recommends one of its functions.
-  if (code === 'MULTIPLE_DOCS')
-    return { offset, message: 'the file contains a second YAML document; move the second document to its own file' };
-  return { offset, message: `${message.replaceAll(/\s*\n\s*/g, ' ')} (${QUOTES_HINT})` };
+  return { offset, message: CLEARER_MESSAGES[code] ?? `${message.replaceAll(/\s*\n\s*/g, ' ')} (${QUOTES_HINT})` };
 }
 
 /** The parser's own check compares each key with all earlier ones, which takes minutes for a large map. */

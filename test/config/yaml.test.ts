@@ -35,8 +35,9 @@ it('keeps names unchanged, and merges the mappings that << refers to', () => {
 });
 
 it.each([
-  ['a:\n  b: 1\n\tc: 2', /^f:3:1: Tabs are not allowed as indentation/],
-  ['a: 1\n```yaml\nb: 2\n```', /^f:2:1: /],
+  ['a:\n  b: 1\n\tc: 2', 'f:3:1: the line is indented with a tab; YAML needs spaces'],
+  ['a: 1\n```yaml\nb: 2\n```', /^f:2:1: the line is not a field.*Markdown fence/],
+  ['// mine\n{ "a": 1 }', /^f:1:1: the line is not a field/],
   ['a: 1\n<<<<<<< HEAD\nb: 1\n=======\nb: 2\n>>>>>>> x', /^f:2:1: /],
   ['title: {{inputs.product}}', /^f:1:9: .* put it in quotes\)$/],
   ['title: Release: now?', /^f:1:8: .* put it in quotes\)$/],

@@ -171,7 +171,7 @@ describe.concurrent.each(LANGUAGES)('%s', (language) => {
     expect(app.listSent()).toEqual(['team']);
   });
 
-  it('reads the key from a file, however it was saved', async (context) => {
+  it('reads the key from a file in UTF-8, and refuses UTF-16', async (context) => {
     const file = join(world.mandate.folder, `${language}.key`);
     let key = '';
     const toEnv = (issued: string) => {
