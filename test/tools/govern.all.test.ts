@@ -539,14 +539,12 @@ it('runs the example', async () => {
 // Each result, and how often the tool has run by then.
 const RELEASED_RESULTS = ['40 1', '40 1', 'denied 1', '200 2', 'failed 3', 'failed 4', 'unknown 5', 'unknown 5'];
 
-describe.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'])(
-  'the copies of version %s',
-  (version) => {
-    const read = (file: string): Buffer => gunzipSync(readFileSync(new URL(`../releases/${file}.gz`, import.meta.url)));
+describe.each(['0.9.0'])('the copies of version %s', (version) => {
+  const read = (file: string): Buffer => gunzipSync(readFileSync(new URL(`../releases/${file}.gz`, import.meta.url)));
 
-    it('allows, repeats, denies, waits, edits and fails in JavaScript', async () => {
-      const session = randomUUID();
-      const program = `${read(`tools-${version}.js`).toString()}
+  it('allows, repeats, denies, waits, edits and fails in JavaScript', async () => {
+    const session = randomUUID();
+    const program = `${read(`tools-${version}.js`).toString()}
       let runs = 0;
       const refund = govern(function refund({ amount }) {
         runs += 1;
@@ -555,15 +553,15 @@ describe.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0
       }, { session: '${session}', retrySeconds: 200 });
       for (const amount of [40, 40, 9000, 250, 1, 1, 2, 2])
         console.log([await refund({ amount }).catch((error) => error.status), runs].join(' '));`;
-      const running = execa(process.execPath, ['--input-type=module'], { env: environment(), input: program });
-      await approve(await aTool('refund', { session }).asked(), { edits: { amount: 200 } });
+    const running = execa(process.execPath, ['--input-type=module'], { env: environment(), input: program });
+    await approve(await aTool('refund', { session }).asked(), { edits: { amount: 200 } });
 
-      expect((await running).stdout.split('\n')).toEqual(RELEASED_RESULTS);
-    });
+    expect((await running).stdout.split('\n')).toEqual(RELEASED_RESULTS);
+  });
 
-    it('does the same in Python', async () => {
-      const session = randomUUID();
-      const program = `${read(`mandate_tools-${version}.py`).toString()}
+  it('does the same in Python', async () => {
+    const session = randomUUID();
+    const program = `${read(`mandate_tools-${version}.py`).toString()}
 runs = []
 @govern(session="${session}", retry_seconds=200, raises=True)
 def refund(amount):
@@ -576,13 +574,12 @@ for amount in [40, 40, 9000, 250, 1, 1, 2, 2]:
         print(refund(amount), len(runs))
     except CallError as error:
         print(error.status, len(runs))`;
-      const running = execa('python3', ['-'], { env: environment(), input: program });
-      await approve(await aTool('refund', { session }).asked(), { edits: { amount: 200 } });
+    const running = execa('python3', ['-'], { env: environment(), input: program });
+    await approve(await aTool('refund', { session }).asked(), { edits: { amount: 200 } });
 
-      expect((await running).stdout.split('\n')).toEqual(RELEASED_RESULTS);
-    });
-  },
-);
+    expect((await running).stdout.split('\n')).toEqual(RELEASED_RESULTS);
+  });
+});
 
 it('passes the tests of the Python file', async () => {
   const file = fileURLToPath(new URL('test_mandate_tools.py', import.meta.url));

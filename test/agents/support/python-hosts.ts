@@ -31,7 +31,7 @@ export async function runPythonTests(name: string, packages: readonly string[]):
   const [python, world] = await Promise.all([installPythonPackages(packages), CallWorld.start({ rules: RULES })]);
   const folder = mkdtempSync(join(tmpdir(), 'mandate-python-'));
   onTestFinished(() => world.stop().finally(() => rmSync(folder, { recursive: true, force: true })));
-  const release = readFileSync(new URL('../../releases/mandate_tools-0.2.0.py.gz', import.meta.url));
+  const release = readFileSync(new URL('../../releases/mandate_tools-0.9.0.py.gz', import.meta.url));
   writeFileSync(join(folder, 'released.py'), gunzipSync(release));
   writeFileSync(join(folder, 'mandate_tools.py'), mergePythonPackage(join(PYTHON_SOURCE, 'mandate_tools')));
   const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, PYTHONPATH: folder };
