@@ -21,8 +21,7 @@ export function giveBackLater(asking: Asking): void {
 }
 
 function toReport({ options, call, described, attempt }: Asking): Report & { readonly text: string } {
-  // Remarks don't identify the attempt, and an older server would refuse them.
-  const text = stringify({ ...described, remarks: undefined, attempt, unstarted: true });
+  const text = stringify({ ...described, attempt, unstarted: true });
   const subject = `the report that ${call.tool} never started (session ${String(described['session'])})`;
   return { access: readAccess(options), path: '', text, subject };
 }

@@ -16,7 +16,7 @@ type Source = Pick<Reader, 'displayCalls'>;
 /** The names of calls, by the ID of their request or action. */
 export type CallNames = ReadonlyMap<string, string>;
 
-/** Never throws. Servers and workers up to 0.4.0 can't answer this, and commands then print the stored texts. */
+/** Never throws. An outage mustn't hide a decision that was just accepted, so commands then print the stored texts. */
 export function fetchDisplay(source: Source, query: CallDisplayQuery): Promise<CallDisplay> {
   const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   return source.displayCalls({ ...query, zone: isZone(zone) ? zone : undefined }).catch(() => ({ names: [] }));

@@ -71,7 +71,7 @@ export async function findId(
   const all = await withReader((reader) => reader.findIds(query), { prefersStore: true, config }).catch(
     (error: unknown) => {
       if (use === 'read' && isUnanswered(error)) throw error;
-      // Orders are stored without a worker, and a server of an earlier version cannot search.
+      // Orders are stored without a worker, and a text that can't be searched for is reported as unknown.
       return [];
     },
   );

@@ -73,7 +73,7 @@ const VIEWS = {
   },
 };
 
-/** Shows what a search does not find: new and refused work, and that of a server of an earlier version. */
+/** Shows what a search does not find: new and refused work. */
 async function showExact(reader: Reader, id: string): Promise<Shown> {
   const isSession = id.includes('/');
   for (const view of [...(isSession ? [VIEWS.session] : []), VIEWS.run, VIEWS.request]) {

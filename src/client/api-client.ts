@@ -1,6 +1,7 @@
 import { EventSourceParserStream } from 'eventsource-parser/stream';
 import { ApiError, OPERATIONS, type AnswerOf, type InputOf, type OperationName, type PathOf } from '../contract/api.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
+import { explainMismatch, PROTOCOL, PROTOCOL_HEADER } from '../contract/protocol.ts';
 import type { RequestRow, RequestRowsQuery } from '../contract/request-table.ts';
 import { toShownEntry } from '../policy/ledger-content.ts';
 import { MandateError } from './error.ts';
@@ -63,25 +64,10 @@ export async function* exportLedger(access: ApiAccess, run?: string): AsyncGener
 /** Starts an export of the table of requests. A refusal is thrown here, before the caller has printed anything. */
 export async function exportRequestRows(
   access: ApiAccess,
-  { includeAllowed, includeArguments, ...filters }: RequestRowsQuery,
+  query: RequestRowsQuery,
 ): Promise<AsyncIterable<RequestRow>> {
-  // An older server refuses a parameter that it doesn't know, even if it is false.
-  const query = {
-    ...filters,
-    ...(includeAllowed === true && { includeAllowed }),
-    ...(includeArguments === true && { includeArguments }),
-  };
-  try {
-    const { body } = await createRequestSender(access)('requestRows', {}, query);
-    return parseJsonLines(body, access.url);
-  } catch (cause) {
-    const faults = cause instanceof MandateError ? cause.faults : [];
-    const refused = faults.find(({ path }) => path === 'includeAllowed' || path === 'includeArguments');
-    if (refused === undefined) throw cause;
-    const what = refused.path === 'includeAllowed' ? 'allowed calls' : 'arguments';
-    const message = `The server at ${access.url} is too old to report ${what}. Upgrade it, or request the report without them.`;
-    throw new MandateError('InvalidInput', message, { cause });
-  }
+  const { body } = await createRequestSender(access)('requestRows', {}, query);
+  return parseJsonLines(body, access.url);
 }
 
 /** Splits at line feeds only. Newer versions of `readline` also split at U+2028, which JSON leaves unescaped. */
@@ -112,7 +98,8 @@ async function* parseRunEvents(
 }
 
 function createRequestSender({ url, token }: ApiAccess): Send {
-  return async (name, path, input, { headers, signal } = {}) => {
+  let hasSameVersion = false;
+  const send: Send = async (name, path, input, { headers, signal } = {}) => {
     const { method, path: template } = OPERATIONS[name];
     const place = template.replaceAll(/\{(\w+)\}/g, (_all, part: string) => encodeURIComponent(path[part] ?? ''));
     if (!/^https?:\/\//.test(url) || !URL.canParse(url)) {
@@ -124,10 +111,13 @@ function createRequestSender({ url, token }: ApiAccess): Send {
         if (value !== undefined) target.searchParams.set(key, String(value));
       }
     }
+    // A server without the version check would make the change before its answer gives it away.
+    if (method === 'post' && !hasSameVersion) await send('me', {}).then(({ body }) => body?.cancel());
     const response = await fetch(target, {
       method,
       headers: {
         Authorization: `Bearer ${createApiAccessProof(token)}`,
+        [PROTOCOL_HEADER]: String(PROTOCOL),
         ...(method === 'post' && { 'Content-Type': 'application/json' }),
         ...headers,
       },
@@ -138,9 +128,19 @@ function createRequestSender({ url, token }: ApiAccess): Send {
       signal?.throwIfAborted();
       throw createUnavailableError(url, cause);
     });
-    if (response.ok) return response;
-    throw await toMandateError(response, url);
+    const isWebPage = response.headers.get('Content-Type')?.startsWith('text/html') === true;
+    if (!response.ok || isWebPage) throw await toMandateError(response, url);
+    requireSameVersion(response);
+    hasSameVersion = true;
+    return response;
   };
+  return send;
+}
+
+/** Only for an answer that is Mandate's, because the error page of a proxy has no version either. */
+function requireSameVersion({ headers }: Response): void {
+  const mismatch = explainMismatch(PROTOCOL, Number(headers.get(PROTOCOL_HEADER)));
+  if (mismatch !== undefined) throw new MandateError('VersionMismatch', mismatch);
 }
 
 async function toMandateError(response: Response, url: string): Promise<MandateError> {
@@ -152,6 +152,8 @@ async function toMandateError(response: Response, url: string): Promise<MandateE
       `The server at ${url} answered ${response.status}, but not as Mandate does. Check the address, and any proxy in front of "mandate serve".`,
     );
   const { type, message, field } = data.error;
+  // The rate limit answers before the API does.
+  if (response.status !== 429) requireSameVersion(response);
   const first = field === undefined ? [] : [{ path: field, segments: [field], message }];
   const { faults = first } = data.error;
   return new MandateError(type as MandateError['type'], message, { faults });

@@ -19,6 +19,7 @@ export class MandateError extends Error {
     | 'NoWorker'
     | 'NotSignedIn'
     | 'NotAllowed'
+    | 'VersionMismatch'
     | 'Unavailable';
   /** The location of each mistake, for `InvalidInput`. */
   readonly faults: readonly Fault[];

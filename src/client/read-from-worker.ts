@@ -53,7 +53,7 @@ export async function precheckInput<Name extends keyof CheckActivities>(
   try {
     refusal = (await executeTransient(client, name, [input], CHECK_TIMEOUT)) as StartRefusal | null;
   } catch (error) {
-    // No worker is running, or one of an earlier version that does not have this check.
+    // No worker is running, or it has stopped during the check.
     if (error instanceof MandateError || error instanceof ActivityExecutionFailedError) return;
     throw error;
   }

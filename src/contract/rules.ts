@@ -54,11 +54,11 @@ export const ConfiguredKinds = z.object({
   unlisted: z.array(z.string()).readonly(),
   /** Your own kinds, if `rules.kinds` isn't set. The rules in force decide which of them are `ruled`. */
   implied: z.array(z.string()).readonly().exactOptional(),
-  /** The fields of the kinds in `ruled` and `implied`. Missing up to 0.7.0. */
+  /** The fields of the kinds in `ruled` and `implied`. */
   fields: z.record(z.string(), KindFields).exactOptional(),
   /** The names in `ruled` that are the `read` tools of MCP servers, and not kinds. */
   reads: z.array(z.string()).readonly().exactOptional(),
-  /** The Temporal activity of each activity kind. Missing up to 0.8.0. */
+  /** The Temporal activity of each activity kind. */
   activities: z.record(z.string(), z.string()).exactOptional(),
   /** The MCP servers by their names, so that a trial elsewhere protects the same files as the workers. */
   servers: z.record(z.string(), ServerPlace).exactOptional(),
@@ -139,7 +139,7 @@ export const SeenNames = z.object({
   facts: z.record(z.string(), z.array(z.string()).readonly()).exactOptional(),
   people: z.array(z.string()).readonly(),
   groups: z.array(z.string()).readonly(),
-  /** All people and agents. Missing up to 0.3.0. */
+  /** All people and agents. Commands leave them out if a rule may mean people of another database. */
   accounts: z.array(KnownAccount).readonly().exactOptional(),
 });
 export type SeenNames = z.infer<typeof SeenNames>;
@@ -192,7 +192,7 @@ export const PastToolCall = z.object({
   isAction: z.boolean().optional(),
   /** Set for a watched call that would not have run, because it duplicates one that had. */
   isRepeat: z.boolean().optional(),
-  /** Missing if people were not asked or have not answered yet, and from a server of 0.3.0. */
+  /** Missing if people were not asked or have not answered yet. */
   answer: PastAnswer.optional(),
 });
 export type PastToolCall = z.infer<typeof PastToolCall>;

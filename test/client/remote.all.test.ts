@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { createPersonalToken } from '../../src/activities/approval/decision-proof.ts';
 import { createMandate, type Mandate } from '../../src/client.ts';
+import { PROTOCOL, PROTOCOL_HEADER } from '../../src/contract/protocol.ts';
 import { digestOf } from '../../src/contract/canonical.ts';
 
 // Nothing is sent, because this token cannot sign.
@@ -52,7 +53,8 @@ describe('a client of the API', () => {
     };
     const broken = new Set<string>();
     const server = createServer(({ method, url = '' }, response) => {
-      if (method === 'POST' || broken.has(url)) return response.end(answers[url]);
+      response.setHeader(PROTOCOL_HEADER, PROTOCOL);
+      if (method === 'POST' || url === '/api/me' || broken.has(url)) return response.end(answers[url]);
       broken.add(url);
       response.writeHead(200, { 'content-length': '1000' });
       return response.write('{', () => response.destroy());

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { OPERATIONS, type Operation } from '../../src/contract/api.ts';
 
-// A server that lacks a new operation must answer 404, so that its client can say that the server is too old.
 it("gives no operation for agents a path that another one's pattern matches", () => {
   const paths = Object.values<Operation>(OPERATIONS).flatMap(({ agents, path }) => (agents === undefined ? [] : path));
   const matches = (pattern: string, path: string) =>

@@ -23,6 +23,7 @@ const CLIENT_ERRORS = {
   NoWorker: true,
   NotSignedIn: true,
   NotAllowed: true,
+  VersionMismatch: true,
   Unavailable: true,
 } satisfies Record<MandateError['type'], true>;
 

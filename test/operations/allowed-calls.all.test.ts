@@ -1,11 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { exportRequestRows } from '../../src/client/api-client.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ToolCallInput } from '../../src/contract/call/call.ts';
-import { listFaults, summarizeFaults } from '../../src/contract/issues.ts';
-import { RequestRow, RequestRowsQuery } from '../../src/contract/request-table.ts';
+import { RequestRow } from '../../src/contract/request-table.ts';
 import { REMOVED } from '../../src/policy/retention.ts';
 import { openCli, type Cli } from '../cli/support/mandate-cli.ts';
 import { CallWorld } from '../support/call-world.ts';
@@ -143,26 +139,6 @@ describe('mandate report --requests --include-allowed', () => {
       stderr: expect.stringContaining('Add --requests'),
     });
   });
-});
-
-it('says that a server of 0.4.0 is too old for allowed calls, and still gets its other rows', async () => {
-  const server = createServer((request, response) => {
-    const query = Object.fromEntries(new URL(request.url ?? '', 'http://localhost').searchParams);
-    const { error } = RequestRowsQuery.omit({ includeAllowed: true }).safeParse(query);
-    if (error === undefined) return void response.end();
-    const faults = listFaults(error, query);
-    const body = { error: { type: 'InvalidInput', message: summarizeFaults(faults), faults } };
-    response.writeHead(400).end(JSON.stringify(body));
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  onTestFinished(() => void server.close());
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const access = { url, token: await tokenFor(world.mandate.store, 'gus') };
-  const since = '2020-01-01T00:00:00Z';
-
-  await expect(exportRequestRows(access, { since, includeAllowed: true })).rejects.toThrow('too old');
-  await expect(exportRequestRows(access, { since: 'never' })).rejects.toThrow('since: ');
-  await expect(exportRequestRows(access, { since, includeAllowed: false })).resolves.toBeDefined();
 });
 
 describe('"Decided"', () => {

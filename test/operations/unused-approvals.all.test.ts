@@ -210,7 +210,12 @@ describeOnSharedDatabases('unused approvals', (useDatabase) => {
   it("leave out the calls of coding agents' hooks", async () => {
     const decision = { verdict: 'ask', rule: 'publish', because: 'it publishes' };
     const call = { tool: 'Bash', input: { command: 'npm publish' }, folder: '/shop', repository: 'shop', decision };
-    await world.post('/hook', { client: 'claude', session: 's1', call: { ...call, approvers: ['ana'] } });
+    await world.post('/hook', {
+      client: 'claude',
+      session: 's1',
+      rulesVersion: '',
+      call: { ...call, approvers: ['ana'] },
+    });
     const { requestId: id } = await until('a request', async () => (await world.client.inbox())[0]);
     await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
 

@@ -19,7 +19,7 @@ describeOnEachDatabase('the laptops of a team', (fresh) => {
       expect.stringMatching(/ana-laptop.*Current rules.*just now/),
       expect.stringMatching(/bo-thinkpad.*Current rules.*38 min ago/),
       expect.stringMatching(/chidi-macbook.*Outdated rules.*4 days ago/),
-      expect.stringMatching(/dana-laptop.*Receives no rules/),
+      expect.stringMatching(/dana-laptop.*Outdated rules/),
       expect.stringMatching(/emil-laptop.*No valid key.*No team rules/),
     ]);
     expect(await read('/agents')).toContain('/laptops');

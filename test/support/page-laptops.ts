@@ -14,16 +14,16 @@ export async function applyRules(store: Store, owner: string, text: string): Pro
 /** Adds laptops with current, outdated and no rules. Returns the paths of their screens. */
 export async function fillLaptops(store: Store): Promise<Record<string, string>> {
   const earlier = await applyRules(store, 'ana-laptop', 'deny: [make deploy]\n');
-  const add = async (agent: string, minutes: number, has?: string | null): Promise<void> => {
+  const add = async (agent: string, minutes: number, has?: string): Promise<void> => {
     await issueAgentKey(store, agent);
     const current = await applyRules(store, agent, 'deny: [make deploy, { read: customers/* }]\n');
     const seenAt = new Date(Date.now() - minutes * 60_000).toISOString();
-    await store.laptops.save({ agent, seenAt, rulesVersion: has === undefined ? current : has });
+    await store.laptops.save({ agent, seenAt, rulesVersion: has ?? current });
   };
   await add('ana-laptop', 0);
   await add('bo-thinkpad', 38);
   await add('chidi-macbook', 4 * 24 * 60, earlier);
-  await add('dana-laptop', 190, null);
+  await add('dana-laptop', 190, '');
   await store.laptops.save({
     agent: 'emil-laptop',
     seenAt: new Date(Date.now() - 9e8).toISOString(),

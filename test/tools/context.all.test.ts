@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { govern, NothingHappened, type ContextCall, type GovernOptions } from '../../packages/tools/index.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
-import { catchWarnings, createToolHelpers, errorOf, startServer, type Input } from './support.ts';
+import { catchWarnings, createToolHelpers, errorOf, type Input } from './support.ts';
 
 const RULES = `
 approvers: [ana]
@@ -152,20 +152,6 @@ describe('context', () => {
     const { call, spy } = aTool('cancel', { context: () => ({ order: undefined }) });
 
     expect(await errorOf(call({}))).toMatchObject({ status: 'denied' });
-    expect(spy).not.toHaveBeenCalled();
-  });
-
-  // The refusals are those of version 0.1.0.
-  it.each<[GovernOptions<Input>, string]>([
-    [{ context: {} }, 'context: unknown field; remove the field or correct its name'],
-    [{ context: refuse }, 'contextFailed: unknown field; remove the field or correct its name'],
-    [{ repeatable: 'ask' }, 'repeatable: must be true or false, given "ask"'],
-  ])('executes nothing if the server is too old for %j', async (options, message) => {
-    const refusal = JSON.stringify({ error: { type: 'InvalidInput', message } });
-    const url = await startServer((_, response) => void response.writeHead(400).end(refusal));
-    const { call, spy } = aTool('book', { ...options, url });
-
-    expect(await errorOf(call({}))).toMatchObject({ status: 'invalid', message: expect.stringContaining('too old') });
     expect(spy).not.toHaveBeenCalled();
   });
 });

@@ -5,7 +5,7 @@ import { createActivityEnvironment } from '../support/activity-environment.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';
 import { idOf, useChat } from './chat.ts';
-import { errorOf, startServer, type Input } from './support.ts';
+import { errorOf, type Input } from './support.ts';
 
 const RULES = `
 approvers: [ana]
@@ -308,70 +308,18 @@ describe('remarks', () => {
   });
 });
 
-it('reports a missing tool in a field, and without it if the server is older', async () => {
+it('reports a missing tool in a field', async () => {
   await approve(await idOf(govern(aSpy(), optionsOf())({ amount: 90 })));
   const reported: unknown[] = [];
-  const refusal = {
-    code: 400,
-    error: { message: 'no', faults: [{ path: 'isToolMissing', message: 'unknown field' }] },
-  };
   const url = await chat.startProxy((path, body) => {
-    if (path.endsWith('/release')) reported.push([body['isToolMissing'], body['error']]);
-    return 'isToolMissing' in body ? refusal : undefined;
+    if (path.endsWith('/release')) reported.push(body);
+    return undefined;
   });
 
   const { errors } = await runPass({}, { url });
 
-  const error = expect.stringContaining('has no governed tool ');
-  expect(reported).toEqual([
-    [true, error],
-    [undefined, error],
-  ]);
+  expect(reported).toMatchObject([{ isToolMissing: true, error: expect.stringContaining('has no governed tool ') }]);
   expect(errors).toHaveLength(1);
-});
-
-describe('a server of version 0.3.0', () => {
-  /** Refuses what that version does not know, in its words, and passes the rest on. */
-  async function startOlderServer(): Promise<string> {
-    return startServer((request, response) => {
-      void (async () => {
-        const path = (request.url ?? '').replace('/api', '');
-        const body = JSON.parse(Buffer.concat(await request.toArray()).toString()) as Input;
-        const faults = ['remarks', 'later', 'hints']
-          .filter((name) => name in body)
-          .map((name) => ({ path: name, message: 'unknown field; remove the field or correct its name' }));
-        const refuse = (code: number) =>
-          response.writeHead(code).end(JSON.stringify({ error: { message: 'no', faults } }));
-        if (path === '/calls/due') return refuse(404);
-        if (faults.length > 0) return refuse(400);
-        const answer = await chat.world.post(path, body, { key: chat.access.agentKey });
-        const { waitsFor: _, ...older } = (await answer.json()) as Input;
-        return response.writeHead(answer.status).end(JSON.stringify(older));
-      })();
-    });
-  }
-
-  it("runs a model's calls without remarks, warns once, and still says where to decide", async () => {
-    const options = { ...chat.access, url: await startOlderServer(), session: 'chat' };
-
-    expect(await runCall({ tool: 'ping', input: {} }, aSpy(), options)).toMatchObject({ result: 'refunded' });
-    const running = runCall({ tool: 'refund', input: {} }, aSpy(), options);
-    await approve(await until('the address', () => /mandate approve (\S+)/.exec(chat.warnings.join('\n'))?.[1]));
-    expect(await running).toMatchObject({ result: 'refunded' });
-    expect(chat.warnings).toEqual([expect.stringContaining('too old'), expect.stringContaining('needs approval')]);
-  });
-
-  it('is too old for the options later and remarks, and for runApproved', async () => {
-    const [url, spy] = [await startOlderServer(), aSpy()];
-    const call = (options: object) =>
-      govern(spy, { ...chat.access, url, session: 'chat', name: 'ping', ...options })({});
-
-    expect((await errorOf(call({ later: true }))).message).toContain('too old for the option later');
-    expect((await errorOf(call({ remarks: true }))).message).toContain('too old for the option remarks');
-    expect((await errorOf(runPass({}, { url }))).message).toContain('too old for runApproved');
-    expect(spy).not.toHaveBeenCalled();
-    expect(await call({ remarks: false })).toBe('refunded');
-  });
 });
 
 it('delivers the outcome of a repeat whose run is aborted while the tool runs', async () => {

@@ -201,12 +201,9 @@ describe('a temporary failure with later', () => {
   });
 });
 
-it('treats a temporary failure as final with a server of version 0.4.0, and warns once', async () => {
-  const url = await chat.startProxy((path, body) => {
-    const unknown = path.endsWith('/outcome') ? ['temporary', 'later'].filter((name) => name in body) : [];
-    const faults = unknown.map((name) => ({ path: name, message: 'unknown field' }));
-    return faults.length > 0 ? { code: 400, error: { message: 'no', faults } } : undefined;
-  });
+it('treats a temporary failure as final if its report is refused, and warns once', async () => {
+  const refusal = { code: 413, error: { message: 'The request is too large.' } };
+  const url = await chat.startProxy((_, body) => ('temporary' in body ? refusal : undefined));
   const toolOf = (later: boolean) => govern<Input, unknown>(throwOutage, optionsOf({ url, later }));
   const final = { status: 'failed', message: expect.not.stringContaining('temporary') };
 
@@ -214,5 +211,5 @@ it('treats a temporary failure as final with a server of version 0.4.0, and warn
   expect(await errorOf(toolOf(true)({ amount: 6 }))).toMatchObject(final);
   await chat.approve(await idOf(toolOf(true)({ amount: 250 })));
   expect(await runToEnd(toolOf(true))).toMatchObject([{ status: 'failed', error: 'The bank is down' }]);
-  expect(chat.warnings).toEqual([expect.stringMatching(/treated as final.*too old/)]);
+  expect(chat.warnings).toEqual([expect.stringMatching(/treated as final.*too large/)]);
 });

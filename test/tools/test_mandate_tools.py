@@ -8,7 +8,6 @@ import contextlib
 import dataclasses
 import datetime
 import decimal
-import functools
 import http.server
 import io
 import json
@@ -48,23 +47,17 @@ def governed(**options):
     return govern(**{"session": uuid.uuid4(), "name": "ping", "raises": True, "retry_seconds": 200, **options})
 
 
-class OlderServer(http.server.BaseHTTPRequestHandler):
-    """Refuses new fields and routes in the words of older versions, and passes anything else on to Mandate."""
+class Proxy(http.server.BaseHTTPRequestHandler):
+    """Passes everything on to Mandate."""
 
     def do_POST(self):
         data = self.rfile.read(int(self.headers["Content-Length"]))
         self.server.bodies.append(json.loads(data))
-        unknown = [f"{name}: unknown field" for name in self.server.new_fields if name in json.loads(data)]
-        if unknown or self.path.endswith(self.server.new_routes):
-            code, answer = 400 if unknown else 404, {"error": {"message": "; ".join(unknown)}}
-        else:
-            request = urllib.request.Request(os.environ["MANDATE_URL"] + self.path, data, dict(self.headers))
-            request.remove_header("Host")
-            with urllib.request.urlopen(request) as response:
-                code, answer = 200, json.load(response)
-            answer.pop("waitsFor", None)
-            answer.get("outcome", {}).pop("summary", None)
-        self.send_response(code)
+        request = urllib.request.Request(os.environ["MANDATE_URL"] + self.path, data, dict(self.headers))
+        request.remove_header("Host")
+        with urllib.request.urlopen(request) as response:
+            answer = json.load(response)
+        self.send_response(200)
         self.end_headers()
         self.wfile.write(json.dumps(answer).encode())
 
@@ -72,14 +65,14 @@ class OlderServer(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class LosingProxy(OlderServer):
+class LosingProxy(Proxy):
     """Passes everything on to Mandate, and loses its answers to the reports of outcomes."""
 
     def send_response(self, code, message=None):
         super().send_response(503 if self.path.endswith("/outcome") else code, message)
 
 
-class UnavailableServer(OlderServer):
+class UnavailableServer(Proxy):
     def do_POST(self):
         self.send_error(503)
 
@@ -101,10 +94,9 @@ class Case(unittest.TestCase):
             call(*args)
         return raised.exception
 
-    def start_older_server(self, new_fields=(), new_routes=(), handler=OlderServer):
+    def start_proxy(self, handler=Proxy):
         """Returns the options with which a call reaches it."""
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
-        server.new_fields, server.new_routes = new_fields, new_routes
         self.bodies = server.bodies = []
         threading.Thread(target=server.serve_forever, args=(0.01,)).start()
         self.addCleanup(server.server_close)
@@ -371,17 +363,6 @@ class Govern(Case):
         self.assertEqual([call_twice(), call_twice(remarks=False)], [(3, True), (3, False)])
         self.assertEqual([call_twice(remarks=True), call_twice(remarks=["why"])], [(2, False)] * 2)
 
-    def test_an_older_server_takes_all_but_the_new_options(self):
-        old = self.start_older_server(("remarks", "later"), ("/due",))
-        with contextlib.redirect_stderr(io.StringIO()) as printed:
-            run_call(ModelCall("ping", {}), self.tool, session=uuid.uuid4(), **old)
-            self.assertTrue(must_wait(ModelCall("refund", {"amount": 250}), session=uuid.uuid4(), **old))
-        for option in ("remarks", "later"):
-            error = self.error_of(governed(**{option: True}, **old)(self.tool))
-            self.assertIn(f"too old for the option {option}", error.message)
-        self.assertIn("too old", self.error_of(lambda: run_approved([], id, **old)).message)
-        self.assertEqual((printed.getvalue().count("too old"), len(self.runs)), (1, 1))
-
     def test_options_that_cannot_work_are_refused(self):
         self.assertRaisesRegex(TypeError, "later and pause", governed, later=True, pause=True)
         self.assertRaisesRegex(TypeError, "list of names", governed, remarks=[1])
@@ -549,16 +530,16 @@ class TemporaryFailures(Case):
         self.assertEqual(self.error_of(ping, *given).status, "waiting")
         self.assertEqual((self.next_outcome(ping).status, self.runs), ("done", [given] * 2))
 
-    def test_a_missing_tool_is_reported_in_a_field_unless_the_server_is_older(self):
+    def test_a_missing_tool_is_reported_in_a_field(self):
         ping = governed(session=self.session, later=True)(self.fail_once())
         action_id = self.error_of(ping).action_id
-        older, other = self.start_older_server(["isToolMissing"]), governed(name="note")(self.tool)
+        proxy, other = self.start_proxy(), governed(name="note")(self.tool)
         errors = []
         while not errors:
             time.sleep(0.1)
-            errors = [each for each in run_approved(other, id, **older).errors if each.action_id == action_id]
+            errors = [each for each in run_approved(other, id, **proxy).errors if each.action_id == action_id]
         reported = [each.get("isToolMissing") for each in self.bodies if "has no tool ping" in each.get("error", "")]
-        self.assertEqual((reported[-2:], len(errors)), ([True, None], 1))
+        self.assertEqual((reported[-1], len(errors)), (True, 1))
         self.assertEqual(self.next_outcome(ping).status, "done")
 
     def test_an_own_adapter_learns_of_the_delay_after_a_returned_error(self):
@@ -577,30 +558,12 @@ class TemporaryFailures(Case):
         self.assertEqual((run_approved(ping, id).delivered, len(self.runs)), ([], 1))
 
     def test_a_call_may_be_retried_if_every_answer_to_its_report_is_lost(self):
-        url = self.start_older_server(handler=LosingProxy)["url"]
+        url = self.start_proxy(LosingProxy)["url"]
         options, ping = {"session": self.session, "later": True}, self.fail_once()
         error = self.error_of(governed(**options, url=url, retry_seconds=1)(ping))
         self.assertEqual((error.status, error.is_tool_error), ("unreachable", False))
         self.assertIn("may still be tried again", error.message)
         self.assertEqual(self.next_outcome(governed(**options)(ping)).status, "done")
-
-    def test_the_failure_is_final_with_an_older_server(self):
-        old = self.start_older_server(("temporary",))
-        ping = governed(session=self.session, later=True, **old)(self.fail_once())
-        with contextlib.redirect_stderr(io.StringIO()) as printed:
-            error = self.error_of(ping)
-        self.assertEqual((error.status, "temporary" in error.message), ("failed", False))
-        self.assertIn("too old to retry", printed.getvalue())
-        self.assertEqual((list_waiting(session=self.session), ping()), ([], "paid"))
-
-    def test_an_older_servers_outcome_quotes_the_result_once(self):
-        old = self.start_older_server()
-        for number, result in enumerate(["paid", {"status": "paid"}]):
-            self.runs.clear()
-            ping = governed(session=self.session, later=True)(self.fail_once(result=result))
-            self.error_of(functools.partial(ping, number=number))
-            message = self.next_outcome(ping, **old).message
-            self.assertEqual((message.count("Result:"), message.count("paid")), (1, 1))
 
     def test_the_error_keeps_its_mark_when_it_is_pickled(self):
         errors = [NothingHappened("down", temporary=True), NothingHappened("no")]
@@ -650,17 +613,11 @@ class WaitingCalls(Case):
             withdraw(session=self.session, action_id="")
 
     def test_the_call_may_still_run_if_mandate_is_unreachable(self):
-        url = self.start_older_server(handler=UnavailableServer)["url"]
+        url = self.start_proxy(UnavailableServer)["url"]
         with contextlib.redirect_stderr(io.StringIO()):
             error = self.error_of(lambda: withdraw(session=self.session, url=url, retry_seconds=0))
         self.assertEqual((type(error), error.status), (CallError, "unreachable"))
         self.assertRegex(error.message, "^Not cancelled: .* may still run")
-
-    def test_an_older_server_names_the_missing_function(self):
-        old = self.start_older_server(new_routes=("/waiting", "/waiting/withdrawal"))
-        for function in (list_waiting, withdraw):
-            error = self.error_of(functools.partial(function, session=self.session, **old))
-            self.assertIn(f"too old for {function.__name__}.", error.message)
 
 
 unittest.main()

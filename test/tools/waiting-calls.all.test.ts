@@ -119,12 +119,6 @@ describe.each([
     await expect(send('chat' as never)).rejects.toThrow(`${name}({ session })`);
   });
 
-  it('names itself if the server is too old', async () => {
-    const url = await chat.startProxy(() => ({ code: 404, error: { message: 'no such route' } }));
-
-    expect((await errorOf(send({ ...inChat(), url }))).message).toContain(`too old for ${name}.`);
-  });
-
   it('throws, and prints the cause, if Mandate is unreachable', async () => {
     const url = await startServer(({ socket }) => void socket.destroy());
 

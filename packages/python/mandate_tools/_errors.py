@@ -44,7 +44,7 @@ class SetupError(CallError):
 
 
 class AccessError(SetupError):
-    """The address or the agent key is wrong. Unlike wrong arguments, this can be corrected for the same call."""
+    """The address, the agent key or the version is wrong. Unlike arguments, this can be fixed for the same call."""
 
 
 class NoRouteError(AccessError):

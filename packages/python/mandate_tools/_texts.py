@@ -42,8 +42,7 @@ def describe_failure(error: str, advice: str = CORRECT_OR_TELL) -> str:
 
 def read_reason(message: str) -> str:
     """Returns a refusal without the words that are only for the model."""
-    # Servers up to 0.4.0 write "Not executed".
-    reason = message.removeprefix(NOT_DONE).removeprefix("Not executed: ")
+    reason = message.removeprefix(NOT_DONE)
     return reason.removesuffix(f" {CORRECT_OR_TELL}").removesuffix(f" {TELL_NOT_DONE}")
 
 

@@ -55,7 +55,7 @@ export function describeAction(action: Action, call: ToolCall): CallAnswer {
     case 'approved':
       return { status: 'ready', ...named };
     case 'running':
-      return { status: 'waiting', ...named, message: explainRunning(id), waitsFor: 'call', isRunning: true };
+      return { status: 'waiting', ...named, message: explainRunning(id), waitsFor: 'call' };
     case 'unknown':
       return { status: 'unknown', ...named, error, message: explainUnknownOutcome(id, cause) };
     case 'done': {

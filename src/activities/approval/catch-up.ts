@@ -1,5 +1,5 @@
 import { Context } from '@temporalio/activity';
-import { QueryNotRegisteredError, WorkflowNotFoundError, type WorkflowHandle } from '@temporalio/client';
+import { WorkflowNotFoundError, type WorkflowHandle } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import { describeWorkflow } from '../../lib/read-workflows.ts';
@@ -111,8 +111,7 @@ async function readBacklog(workflowId: string, holds: (handle: WorkflowHandle) =
       return (await holds(client.workflow.getHandle(workflowId))) ? 'holds decisions' : 'none';
     });
   } catch (error) {
-    // A worker of an earlier version lacks the query, and takes no decisions for a run either.
-    if (error instanceof WorkflowNotFoundError || error instanceof QueryNotRegisteredError) return 'none';
+    if (error instanceof WorkflowNotFoundError) return 'none';
     throw error;
   }
 }

@@ -44,7 +44,6 @@ async function authorizeStart(input: unknown, run: RunRecord, call: Start, deps:
   }
 }
 
-/** Released clients only look for the earlier report after this type of failure. */
 function createRunExistsError({ runId }: RunRecord, reason: string): Error {
   return createInvalidRunError(explainExistingRun(runId, reason));
 }

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { PROTOCOL } from '../../contract/protocol.ts';
 import { findProjectFolder, findRulesFile } from '../../judge/project.ts';
 import { McpBacklog, REPORT_PATIENCE_MS } from '../../integrations/mcp/backlog.ts';
 import type {
@@ -13,6 +14,7 @@ import type {
   UnsentCall,
 } from '../../integrations/mcp/gate.ts';
 import { onEachLine, RPC_CODES, type Rpc } from '../../integrations/mcp/message.ts';
+import { OUTDATED } from '../../integrations/mcp/results.ts';
 import { reachMandate, type ReachOptions } from './reach.ts';
 
 // A request that ends Mandate would otherwise do so for ever.
@@ -24,13 +26,19 @@ const KEEP_MS = 24 * 3_600_000;
 const REPORTS = ['report', 'giveBack'];
 // Clients kill a pipe soon after they have left.
 const GOODBYE_MS = 1_500;
-const OLDER = 'The running Mandate is older than this command. Restart it with "mandate dev --stop" and "mandate dev".';
+const RESTART_MANDATE =
+  'The running Mandate is too old for this command. Restart it with "mandate dev --stop" and "mandate dev".';
+
+/** A message from Mandate, with its version of the protocol. */
+interface Reply extends Rpc {
+  readonly protocol?: number;
+}
 
 interface Question {
   readonly method: string;
   readonly params: object;
   sends: number;
-  readonly settle: (answer: Rpc) => void;
+  readonly settle: (answer: Reply) => void;
 }
 
 /** Asks the Mandate of the data folder. After a restart of Mandate, repeats the questions that have no answer. */
@@ -139,10 +147,11 @@ export class SocketGate implements RelayGate {
 
   private request<Result>(method: string, params: object): Promise<Result> {
     return new Promise((resolve, reject) => {
-      const settle = ({ result, error }: Rpc): void =>
-        error === undefined
-          ? resolve(result as Result)
-          : reject(new Error(error.code === RPC_CODES.method ? OLDER : error.message));
+      const settle = ({ result, error, protocol = 0 }: Reply): void => {
+        if (error === undefined) resolve(result as Result);
+        else if (protocol === PROTOCOL) reject(new Error(error.message));
+        else reject(new Error(protocol < PROTOCOL ? RESTART_MANDATE : OUTDATED));
+      };
       const question = { method, params, sends: 0, settle };
       this.lastId += 1;
       this.questions.set(this.lastId, question);
@@ -166,9 +175,11 @@ export class SocketGate implements RelayGate {
 
   private send(id: unknown, question: Question): void {
     const { method, params } = question;
+    // A Mandate without the version check doesn't know such a method, and so starts nothing. Every one takes a report.
+    const versioned = REPORTS.includes(method) ? method : `${method}@${PROTOCOL}`;
     question.sends += 1;
     if (question.sends > MAX_SENDS) this.fail(id, 'Mandate has ended several times during this request.');
-    else this.write({ id, method, params });
+    else this.write({ id, method: versioned, params });
   }
 
   private write(message: object): void {
@@ -176,10 +187,10 @@ export class SocketGate implements RelayGate {
   }
 
   private fail(id: unknown, message: string): void {
-    this.settle({ id, error: { code: RPC_CODES.internal, message } });
+    this.settle({ id, protocol: PROTOCOL, error: { code: RPC_CODES.internal, message } });
   }
 
-  private settle(answer: Rpc): void {
+  private settle(answer: Reply): void {
     this.questions.get(answer.id)?.settle(answer);
     this.questions.delete(answer.id);
   }
@@ -215,7 +226,7 @@ export class SocketGate implements RelayGate {
   private resume(socket: Socket): void {
     this.socket = socket;
     onEachLine(socket, (line = '{}') => {
-      const rpc = JSON.parse(line) as Rpc;
+      const rpc = JSON.parse(line) as Reply;
       if (rpc.method === 'fetch') void this.answerFetch(rpc, socket);
       else this.settle(rpc);
     });

@@ -27,7 +27,7 @@ export function warnAboutPause(choice: PauseChoice, config: Config): Promise<voi
 export function warnAboutRevocation(name: string, config: Config): Promise<void> {
   return printWarnings(config, (agents) => {
     // The revocation itself has added the name to the list.
-    const known = agents.filter(({ agent, activity }) => agent !== name || (activity?.sorts.length ?? 0) > 0);
+    const known = agents.filter(({ agent, activity }) => agent !== name || activity.sorts.length > 0);
     return [describeAgentTypo(name, known, 'agents revoke')];
   });
 }
@@ -48,7 +48,7 @@ async function listPauseWarnings(
   agents: readonly ListedAgent[],
   config: Config,
 ): Promise<Warnings> {
-  const watched = agents.filter((each) => each.activity?.watched !== undefined && (agent ?? each.agent) === each.agent);
+  const watched = agents.filter((each) => each.activity.watched !== undefined && (agent ?? each.agent) === each.agent);
   return [
     watched.length > 0 &&
       `calls from ${abbreviateNameList(watched.map((each) => each.agent))} still run, because they are only watched. Stop the application, or remove its "watch" option.`,

@@ -32,8 +32,8 @@ export const AgentActivity = z.object({
 });
 export type AgentActivity = Readonly<z.infer<typeof AgentActivity>>;
 
-/** An agent in a list. Servers before version 0.1.0 send no `activity`. */
-export const ListedAgent = AgentTrust.extend({ activity: AgentActivity.exactOptional() }).meta({ id: 'AgentTrust' });
+/** An agent in a list. */
+export const ListedAgent = AgentTrust.extend({ activity: AgentActivity }).meta({ id: 'AgentTrust' });
 export type ListedAgent = Readonly<z.infer<typeof ListedAgent>>;
 
 /** A session without a call for this long counts as idle, because most clients never report its end. */

@@ -54,7 +54,6 @@ const HookDecision = z.object({
   /** The agent's reason for requesting a denied call. */
   reason: Long.exactOptional(),
   isIrreversible: z.literal(true).exactOptional(),
-  // An earlier server refuses a list. It would ignore a further field, and with it a restriction.
   terms: z.union([HookTerms, z.array(HookTerms).min(1).max(MAX_APPROVERS)]).exactOptional(),
   budget: z.union([HookBudget, z.array(HookBudget).min(1).max(1_000)]).exactOptional(),
 });
@@ -75,7 +74,7 @@ export const LateDenial = z.object({
 
 /**
  * A message of a coding agent's hook to its team's server. Without `call` and `event`, it only checks the key, or
- * updates the laptop's copy. A server of 0.3.0 ignores the fields that it does not know.
+ * updates the laptop's copy.
  */
 export const HookMessage = z.object({
   client: Short,
@@ -85,7 +84,7 @@ export const HookMessage = z.object({
   event: z.enum(['turn ended', 'session ended']).exactOptional(),
   /** Whether a person sits at the client's terminal. */
   isAttended: z.boolean().default(false),
-  /** The version of the applied rules that the laptop has; empty for none. The answer then has `copy`. */
+  /** The version of the applied rules that the laptop has; empty for none. The answer then has `copy`. A call is refused without it. */
   rulesVersion: Short.exactOptional(),
   /** Denials that the server has missed. A repeated id is recorded once. */
   denials: z.array(JsonObject).max(1_000).exactOptional(),
@@ -98,7 +97,7 @@ export const HookMessage = z.object({
       isWhole: z.literal(true).exactOptional(),
       folder: Long,
       repository: Long,
-      /** The platform of the hook's machine. A hook of 0.3.0 sends none. */
+      /** The platform of the hook's machine. Default: `linux`. */
       platform: z.enum(PLATFORMS).exactOptional(),
       decision: HookDecision,
       /** The decision without the applied rules, if the laptop has any. */

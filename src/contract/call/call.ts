@@ -133,8 +133,6 @@ export const CallAnswer = z.discriminatedUnion('status', [
      * being executed.
      */
     waitsFor: z.enum(['person', 'limit', 'call']).exactOptional(),
-    /** The same as `waitsFor: 'call'`, for older clients. */
-    isRunning: z.literal(true).exactOptional(),
     /** With `unknown`: the error of the execution. `message` quotes it. */
     error: z.string().exactOptional(),
   }),

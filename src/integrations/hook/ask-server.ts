@@ -73,6 +73,5 @@ export async function askServer(server: HookServer, question: ServerQuestion): P
   const [, text] = /^(?:waiting [^\n]*\n)?mandate (.*)$/s.exec(answer?.text ?? '') ?? [];
   if (text !== undefined) return { text };
   if (answer?.status === 202) return 'must wait';
-  // An older server answers 400 for a client that it does not know.
-  return isSilent || answer?.status === 503 || answer?.status === 400 ? 'busy' : 'gone';
+  return isSilent || answer?.status === 503 ? 'busy' : 'gone';
 }

@@ -31,7 +31,7 @@ export interface RelayCaller {
   readonly signal: AbortSignal;
   /** Rejects if the agent key of a request over HTTP is no longer valid. */
   readonly checkCaller?: (() => Promise<void>) | undefined;
-  /** Calls a reading tool of the same server for the rules. Missing for the pipe of an earlier version. */
+  /** Calls a reading tool of the same server for the rules. Missing for Mandate's own tools. */
   readonly fetch?: ((request: FetchRequest) => Promise<FetchOutcome>) | undefined;
 }
 
@@ -41,7 +41,7 @@ export interface FetchRequest {
   readonly timeoutSeconds: number;
   /** The relay sends the call only if the tool has one of these definitions. Without them, any that only reads. */
   readonly accepted?: readonly Tool[] | undefined;
-  /** Set if the rules permit this fetch even if the tool isn't marked as read-only. Relays of 0.4.0 ignore it. */
+  /** Set if the rules permit this fetch even if the tool isn't marked as read-only. */
   readonly allowsUnmarked?: boolean;
 }
 

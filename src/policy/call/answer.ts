@@ -68,7 +68,7 @@ export function describeCall(request: CallRequest, reader: CallReader, result?: 
         ? { status: 'ready', ...action }
         : describeDelay(request, isLater, draft.deferred.reason);
     case 'executing':
-      return { status: 'waiting', ...action, message: explainRunning(id), waitsFor: 'call', isRunning: true };
+      return { status: 'waiting', ...action, message: explainRunning(id), waitsFor: 'call' };
     case 'needs_reconciliation':
       return { status: 'unknown', ...action, error: draft.error ?? '', message: explainUnknownOutcome(id, error) };
     case 'completed':

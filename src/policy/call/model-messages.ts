@@ -8,7 +8,7 @@ import type { EarlierCall } from './call-state.ts';
 // 1. Start with the state of the world, from the user's point of view.
 // 2. Never write "approved" or "executed" about something that hasn't happened, not even after "if" or "not".
 // 3. Say what to tell the user.
-// 4. Give one ID at most, at the end. Clients up to 0.3.0 take "request ID" to mean that a call waits for a person.
+// 4. Give one ID at most, at the end.
 
 const MAX_QUOTED_ARGUMENTS = 500;
 const MAX_LISTED_CALLS = 20;

@@ -10,7 +10,6 @@ import { prefixReason } from '../../judge/grounds.ts';
 import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
 import { combineTerms, listApproverSets } from '../../judge/terms.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
-import { inferPlatform } from '../../integrations/coding-judge/windows/paths.ts';
 import { readGrounds } from '../../policy/old-data/sentences.ts';
 import { selectServerRules } from '../../integrations/project-rules/laptop-rules.ts';
 import { followRules, type JudgedCall } from './judge-call.ts';
@@ -91,7 +90,7 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision
 }
 
 /** The server reads a command as the laptop's shell would, whatever platform it runs on itself. */
-function toExampleCall({ tool, input, client, folder, platform = inferPlatform(folder) }: TeamCall): ExampleCall {
+function toExampleCall({ tool, input, client, platform = 'linux' }: TeamCall): ExampleCall {
   return { tool, input, client, platform };
 }
 

@@ -2,13 +2,16 @@ import { Hono, type Context, type MiddlewareHandler } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { MandateError } from '../../client/error.ts';
 import { explainMissingServer } from '../../client/unavailable.ts';
-import { OPERATIONS, type AnswerOf, type ApiError, type Operation } from '../../contract/api.ts';
+import { OPERATIONS, type AnswerOf, type ApiError, type Operation, type OperationName } from '../../contract/api.ts';
 import { summarizeFaults, listFaults, toPlainFault } from '../../contract/issues.ts';
+import { PROTOCOL, PROTOCOL_HEADER } from '../../contract/protocol.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
+import { isRecord } from '../../values/own-value.ts';
 import type { AgentCallHandler } from '../agent-calls.ts';
 import { limitBodySize } from '../limit-body.ts';
 import { logToStderr } from '../log.ts';
 import { readStops } from '../agent-calls/laptops.ts';
+import { requireProtocol } from '../require-protocol.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { UsedRunId } from '../start-named.ts';
 import { streamJsonLines, SAY_EVERY_MS, STREAM_MS, streamEvents } from '../streams.ts';
@@ -22,6 +25,9 @@ import { createOpenApiDocument } from './document.ts';
 const MAX_BODY_BYTES = 1024 * 1024;
 
 const MAX_DISCARDED_BYTES = 128 * 1024 * 1024;
+
+// These say what has already happened, so no version check may refuse them.
+const REPORTS: readonly string[] = ['reportCall', 'watchCall', 'releaseCall'] satisfies OperationName[];
 
 export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler): Page {
   const api: Page = new Hono<PageEnv>();
@@ -42,6 +48,10 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
     const { id: agent } = error.holder;
     return sendErrorResponse(context, error, { agent, ...(await readStops(options.store, agent)) });
   });
+  api.use((context, next) => {
+    context.header(PROTOCOL_HEADER, String(PROTOCOL));
+    return next();
+  });
   const operations = Object.entries<Operation>(OPERATIONS);
   const agentAnswers = createAgentHandlers(options, hooks) as Readonly<
     Record<string, (request: AgentRequest<never>) => unknown>
@@ -50,7 +60,7 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
     if (operation.agents === undefined) continue;
     api.post(toRoute(operation), ...guardAgentBody(name, operation.agents.maxBytes), async (context) => {
       const { id: agent, keyId } = await findKeyHolder(context, name);
-      const input = (await readInput(context, operation)) as never;
+      const input = checkInput(await readAgentBody(context, name), operation) as never;
       const connection = { signal: context.req.raw.signal, checkCaller: () => checkAgentKey(keyId, options.store) };
       const request = { agent, path: context.req.param() as never, input, connection };
       return context.json((await agentAnswers[name]?.(request)) as object);
@@ -68,13 +78,14 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
   for (const [name, operation] of operations.filter(([, { agents }]) => agents === undefined)) {
     api.on(operation.method, toRoute(operation), async (context) => {
       context.header('Cache-Control', 'no-store');
+      requireProtocol(context.req.header(PROTOCOL_HEADER));
       const caller = await context.get('caller');
       requireAccess(caller, operation, options);
       const ending = new AbortController();
       const asking = {
         caller,
         path: context.req.param(),
-        input: await readInput(context, operation),
+        input: checkInput(await readInput(context, operation), operation),
         lastEventId: requireValidLastEventId(context),
         signal: ending.signal,
       };
@@ -137,8 +148,21 @@ async function discardBody(body: ReadableStream<Uint8Array> | null): Promise<voi
     if ((bytes += chunk.length) > MAX_DISCARDED_BYTES) return;
 }
 
-async function readInput({ req }: Context, { method, input, agents }: Operation): Promise<unknown> {
-  const given = method === 'get' ? req.query() : await requireValidJsonBody(await req.text());
+/** Checks the agent's version first, because the body of another version may not fit the schema. */
+async function readAgentBody({ req }: Context, operation: string): Promise<unknown> {
+  const given = requireValidJsonBody(await req.text());
+  if (!isRecord(given)) return given;
+  const { protocol = req.header(PROTOCOL_HEADER), ...body } = given;
+  const isReport = REPORTS.includes(operation) || body['unstarted'] === true;
+  if (!isReport) requireProtocol(protocol);
+  return body;
+}
+
+async function readInput({ req }: Context, { method }: Operation): Promise<unknown> {
+  return method === 'get' ? req.query() : requireValidJsonBody(await req.text());
+}
+
+function checkInput(given: unknown, { method, input, agents }: Operation): unknown {
   if (input === undefined) return undefined;
   const { data, error } = input.safeParse(given);
   if (error !== undefined) {
@@ -203,6 +227,7 @@ function streamEventsUntilTimeout(
 const STATUS: Readonly<Record<MandateError['type'], ContentfulStatusCode>> = {
   InvalidInput: 400,
   InvalidRequest: 400,
+  VersionMismatch: 400,
   NotSignedIn: 401,
   NotAllowed: 403,
   UnknownRun: 404,

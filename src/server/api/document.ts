@@ -13,6 +13,7 @@ import * as limits from '../../contract/dispatch/limits.ts';
 import * as grant from '../../contract/standing-approval.ts';
 import { JsonObject } from '../../contract/json.ts';
 import * as ledger from '../../contract/ledger.ts';
+import { PROTOCOL, PROTOCOL_HEADER } from '../../contract/protocol.ts';
 import * as order from '../../contract/run/order.ts';
 import * as pipeline from '../../contract/run/pipeline.ts';
 import * as rules from '../../contract/rules.ts';
@@ -86,8 +87,8 @@ export function createOpenApiDocument(): Schema {
     openapi: '3.1.1',
     info: {
       title: 'Mandate',
-      version: '1',
-      description: 'Start and follow runs of AI agents, and approve or reject their actions.',
+      version: String(PROTOCOL),
+      description: `Start and follow runs of AI agents, and approve or reject their actions. To be refused by a server of another protocol version, send the header ${PROTOCOL_HEADER}: ${PROTOCOL}.`,
     },
     servers: [{ url: '/api' }],
     security: [{ proof: [] }],

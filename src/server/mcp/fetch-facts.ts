@@ -51,7 +51,7 @@ async function fetchOne({ source, input, endMs }: OneFetch, called: CalledTool, 
   const { session, agent, fetch } = exchange;
   const { target } = called;
   const tool = `${target.name}/${source.tool}`;
-  if (fetch === undefined) throw new NotRead(`Not done. ${OUTDATED}`);
+  if (fetch === undefined) throw new Error('This session has no server.');
   if (await isPaused(session, agent, tool)) {
     const advice = leaveToPerson('end the pause, which "mandate status" shows');
     throw new FactFault(source, { cause: `${tool} or its agent is paused`, advice });

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import type { Socket } from 'node:net';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
+import { PROTOCOL } from '../../contract/protocol.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type {
   AskedCall,
@@ -13,6 +14,7 @@ import type {
 } from '../../integrations/mcp/gate.ts';
 import { OUTDATED } from '../../integrations/mcp/results.ts';
 import { onEachLine, parsePacket, RPC_CODES, type Rpc } from '../../integrations/mcp/message.ts';
+import { requireProtocol } from '../require-protocol.ts';
 import type { SessionGate } from './decide.ts';
 
 const LEFT = 'The client has ended during the call.';
@@ -29,7 +31,7 @@ export async function servePipe(socket: Socket, gate: SessionGate, isEnding: () 
   const working = new Set<Promise<unknown>>();
   const fetches = new Map<unknown, (answer: Rpc) => void>();
   const write = (message: object): boolean =>
-    socket.writable && socket.write(`${JSON.stringify({ jsonrpc: '2.0', ...message })}\n`);
+    socket.writable && socket.write(`${JSON.stringify({ jsonrpc: '2.0', protocol: PROTOCOL, ...message })}\n`);
   const fetchFor = (attempt: string, request: FetchRequest): Promise<FetchOutcome> =>
     new Promise((resolve, reject) => {
       if (!socket.writable) throw new Error(LEFT);
@@ -49,16 +51,19 @@ export async function servePipe(socket: Socket, gate: SessionGate, isEnding: () 
     await gate.report(reported, delivery.signal);
     deliveries.delete(attempt);
   };
-  const perform = async ({ method, params }: Rpc): Promise<unknown> => {
+  const perform = async ({ method: versioned = '', params }: Rpc): Promise<unknown> => {
+    const [method, protocol] = versioned.split('@');
+    requireProtocol(protocol);
     // Only the pipes of this user can open the socket.
     const given = params as never;
     switch (method) {
       case 'ask': {
         const { attempt, canFetch }: AskedCall & { readonly canFetch?: true } = given;
+        if (!canFetch) throw new Error(OUTDATED);
         const wait = new AbortController();
         setMaxListeners(0, wait.signal);
         waits.set(attempt, wait);
-        const fetch = canFetch && ((request: FetchRequest) => fetchFor(attempt, request));
+        const fetch = (request: FetchRequest): Promise<FetchOutcome> => fetchFor(attempt, request);
         const step = await gate.ask(given, { signal: wait.signal, fetch });
         if (step.do !== 'run') waits.delete(attempt);
         else if (socket.writable) permits.set(attempt, step.permit);

@@ -4,7 +4,7 @@ import type { ListedLaptop } from '../../store/agent/laptops.ts';
 import type { Store } from '../../store/open.ts';
 
 /** How the rules that a laptop had when it was last seen compare with those that are applied for it now. */
-export type RulesState = 'current' | 'outdated' | 'unsupported' | 'faulty' | 'none';
+export type RulesState = 'current' | 'outdated' | 'faulty' | 'none';
 
 export interface ShownLaptop extends ListedLaptop {
   readonly state: RulesState;
@@ -26,8 +26,8 @@ export async function compareRules(
 }
 
 function getRulesState({ rulesVersion }: ListedLaptop, loaded: LoadedRules | undefined): RulesState {
-  if (rulesVersion === null) return 'unsupported';
   if (loaded?.faults !== undefined) return 'faulty';
-  if (rulesVersion !== (loaded?.version ?? '')) return 'outdated';
-  return rulesVersion === '' ? 'none' : 'current';
+  const held = rulesVersion ?? '';
+  if (held !== (loaded?.version ?? '')) return 'outdated';
+  return held === '' ? 'none' : 'current';
 }

@@ -16,7 +16,6 @@ interface LaptopsProps {
 const LOOKS: Readonly<Record<RulesState, readonly [ResultKind, string]>> = {
   current: ['done', 'Current rules'],
   outdated: ['open', 'Outdated rules'],
-  unsupported: ['unknown', 'Receives no rules'],
   faulty: ['unknown', 'Invalid rules'],
   none: ['idle', 'No team rules'],
 };
@@ -24,7 +23,6 @@ const LOOKS: Readonly<Record<RulesState, readonly [ResultKind, string]>> = {
 const PLAIN_STATES: Readonly<Record<RulesState, string>> = {
   current: "It uses the team's latest rules.",
   outdated: 'It updates its rules on its next call.',
-  unsupported: 'Mandate needs to be updated on this laptop.',
   faulty: "It keeps its current rules until the team's rules are fixed.",
   none: "It only uses its projects' rules.",
 };
@@ -119,7 +117,6 @@ function explainRules({ state, rulesVersion, currentVersion }: ShownLaptop): str
   return {
     current: `Has ${has}.`,
     outdated: `Has ${has}, and ${gets} with its next call.`,
-    unsupported: 'It runs Mandate 0.3.0 or older. Update it, and run “mandate init” there.',
     faulty: `Keeps ${has} until the file is corrected.`,
     none: 'It only uses its projects’ rules. Add team rules with “mandate apply”.',
   }[state];

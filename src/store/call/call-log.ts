@@ -263,8 +263,7 @@ export async function saveCallRecord(tx: Transaction<Tables>, record: CallRecord
 async function saveFacts(tx: Transaction<Tables>, { changes, ...facts }: ActionFacts): Promise<void> {
   const { context, read, salt } = facts;
   await saveFactsRow(tx, facts, { context, read, salt });
-  // Version 0.3.0 reads this row as facts that a person saw, so it has their fields.
-  if (changes !== undefined) await saveFactsRow(tx, { ...facts, seenBy: CHANGES }, { context: {}, read: [], changes });
+  if (changes !== undefined) await saveFactsRow(tx, { ...facts, seenBy: CHANGES }, { changes });
 }
 
 async function saveFactsRow(

@@ -9,6 +9,7 @@ import { countLateDenials } from '../../../src/integrations/hook/team/backlog.ts
 import { updateCopy } from '../../../src/integrations/hook/team/exchange.ts';
 import { answerTeamCall } from '../../../src/integrations/hook/team/hook.ts';
 import { formatTeamFile } from '../../../src/integrations/hook/team/server.ts';
+import { PROTOCOL, PROTOCOL_HEADER } from '../../../src/contract/protocol.ts';
 import { DATABASE_COPY_FILE } from '../../../src/files/hook/database-copy.ts';
 import { newId } from '../../../src/lib/new-id.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
@@ -24,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(() => world.stop());
 
-type Reply = readonly [status: number, body: string];
+type Reply = readonly [status: number, body: string, headers?: Record<string, string>];
 /** What the network does with a message. `forward` passes it to the real server. */
 type Network = (forward: (body?: string) => Promise<Reply>, body: string) => Promise<Reply>;
 
@@ -79,11 +80,11 @@ class Laptop {
 
   private async relay(body: string, response: ServerResponse): Promise<void> {
     this.requests += 1;
-    const [status, text] = await this.network(async (sent = body) => {
+    const [status, text, headers] = await this.network(async (sent = body) => {
       const answer = await world.post('/hook', sent, { key: this.team.key });
-      return [answer.status, await answer.text()];
+      return [answer.status, await answer.text(), { [PROTOCOL_HEADER]: answer.headers.get(PROTOCOL_HEADER) ?? '' }];
     }, body);
-    response.writeHead(status).end(text);
+    response.writeHead(status, headers).end(text);
   }
 }
 
@@ -261,23 +262,46 @@ it('sends a laptop no titles, links or settings of the rules file', async () => 
   expect(answer).not.toContain('secret');
 });
 
-it('works with a server of 0.3.0, which ignores the new fields', async () => {
-  const old: Network = async (forward, body) => {
-    const { rulesVersion: _version, denials: _denials, ...known } = JSON.parse(body) as Record<string, unknown>;
-    const [status, text] = await forward(JSON.stringify(known));
-    return [status, text.replace(',"isRevoked":true', '')];
-  };
-  const laptop = await Laptop.connect();
-  await laptop.call('make deploy', DOWN);
+const WITHOUT_CHECK: Network = async (forward) => {
+  const [status, text] = await forward();
+  return [status, text];
+};
+const NEWER: Network = async () => [
+  400,
+  JSON.stringify({ error: { type: 'VersionMismatch', message: 'Upgrade.' } }),
+  { [PROTOCOL_HEADER]: String(PROTOCOL + 1) },
+];
 
-  expect(await laptop.call('ls', old)).toBe('');
-  expect(countLateDenials(laptop.hookFolder)).toBe(1);
-  await until('the record', async () => {
-    const [seen] = await world.mandate.store.laptops.list({ agent: laptop.agent, limit: 1 });
-    return seen?.rulesVersion === null;
-  });
-  await laptop.revokeKey();
-  expect(await laptop.call('ls', old)).toContain('was revoked');
+it.each([
+  ['too old', WITHOUT_CHECK, 'Upgrade the server'],
+  ['too new', NEWER, 'Upgrade Mandate on this machine'],
+])('refuses every call, even offline, until a server that is %s fits again', async (_, network, advice) => {
+  const laptop = await Laptop.connect();
+
+  expect(await laptop.call('ls', network)).toContain(advice);
+  expect(await laptop.call('ls', DOWN)).toContain(advice);
+  expect(existsSync(join(laptop.hookFolder, 'team', 'quiet'))).toBe(false);
+  expect(await laptop.call('ls')).toBe('');
+  expect(await laptop.call('ls', DOWN)).toBe('');
+  expect(await laptop.countDenials()).toBe(2);
+});
+
+it('opens no request on a server that it has found to be too old', async () => {
+  const laptop = await Laptop.connect();
+  await laptop.call('ls', WITHOUT_CHECK);
+
+  expect(await laptop.call('npm publish', WITHOUT_CHECK)).toContain('Upgrade the server');
+  expect(await world.client.inbox({ run: `session/${laptop.agent}/s1` })).toEqual([]);
+});
+
+it("answers a hook that can't receive the team's rules with a refusal, and not with an error", async () => {
+  const laptop = await Laptop.connect();
+  const decision = { verdict: 'allow', rule: '', because: '' };
+  const call = { tool: 'Bash', input: {}, folder: '/shop', repository: 'shop', decision };
+  const answer = await world.post('/hook', { client: 'claude', session: 's1', call }, laptop.team);
+
+  expect(answer.status).toBe(200);
+  expect(await answer.json()).toMatchObject({ output: expect.stringMatching(/"deny".*upgrade Mandate/) });
 });
 
 it('notes a laptop when its rules change, and not for each call', async () => {

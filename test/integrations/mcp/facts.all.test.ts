@@ -349,7 +349,7 @@ allow: [{ tool: shop/refund, when: size(context.order) > 0 && size(context.small
     expect(await shop.refund('hidden', 1)).toEqual(saying('Refunded 1'));
   });
 
-  it('tells the pipe of an earlier version to restart', async () => {
+  it('tells a pipe that cannot fetch to restart', async () => {
     const { folder } = world.addProject(RULES);
     const socket = connect(readAddress(world.cli.folder)?.socket ?? '');
     onTestFinished(() => void socket.destroy());

@@ -179,7 +179,7 @@ describe('the hook of a team', () => {
   function send(key: string, command: string, more: object = {}, waitSeconds = 0): Promise<Response> {
     const decision = { verdict: 'ask', rule: 'make', because: 'it deploys', ...more };
     const call = { tool: 'Bash', input: { command }, folder: '/shop', repository: 'shop', decision, waitSeconds };
-    const body = JSON.stringify({ client: 'claude', session: 's', call });
+    const body = JSON.stringify({ client: 'claude', session: 's', rulesVersion: '', call });
     return fetch(`${url}/api/hook`, { method: 'POST', headers: { Authorization: `Bearer ${key}` }, body });
   }
 

@@ -211,9 +211,11 @@ describeOnSharedDatabases('approved calls', (useDatabase) => {
       expect(await tryLease(bookId)).toBe('not_due');
     });
 
-    it('pass a call whose tool a library of 0.5.0 reports as missing', async () => {
+    it('pass a call whose tool a poller reports as missing', async () => {
       const [cancelId, bookId] = await approveBoth();
-      await (await leaseById(cancelId)).release({ error: 'tools has no governed tool named cancel' });
+      await (
+        await leaseById(cancelId)
+      ).release({ error: 'tools has no governed tool named cancel', isToolMissing: true });
 
       expect(await tryLease(bookId)).toBe('approved');
     });

@@ -474,7 +474,7 @@ describe("a stand-in in a project's rules", () => {
       decision: { verdict: 'ask', rule: 'make', because: 'it deploys' },
     };
     world.writeRules('ask: [{ run: make three, approvers: [fin] }]');
-    await world.post('/hook', { client: 'claude', session: 's', call });
+    await world.post('/hook', { client: 'claude', session: 's', rulesVersion: '', call });
     const id = await findRequest('MAKE three');
     await edit('ask: [{ run: make three, approvers: [fin, flo] }]');
 
@@ -497,7 +497,7 @@ describe("a stand-in in a project's rules", () => {
         decision,
         waitSeconds: 0,
       };
-      return (await world.post('/hook', { client: 'claude', session: 's', call })).text();
+      return (await world.post('/hook', { client: 'claude', session: 's', rulesVersion: '', call })).text();
     };
     world.writeRules('ask: [{ run: make two, approvers: [fin] }]');
     await send('lea');

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import type { Command } from 'commander';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -6,7 +5,6 @@ import { createProgram } from '../../../src/cli/commands.ts';
 import { proveDecision } from '../../../src/client/approval/prove-decision.ts';
 import { createApiAccessProof, proveOrder } from '../../../src/client/prove-order.ts';
 import { checkTeam } from '../../../src/integrations/hook/team/server.ts';
-import { createPrivateKeyFromSeed, exportPublicKey } from '../../../src/lib/ed25519.ts';
 import { parseAgentKey } from '../../../src/policy/approval/token.ts';
 import { createAgentCallHandler } from '../../../src/server/agent-calls.ts';
 import { createApp } from '../../../src/server/app.tsx';
@@ -116,19 +114,6 @@ it("decides nothing and gives no order through Temporal, even as the run's reque
   expect((await desk.client.operate(run.id, proveOrder(token, run.id, { order: 'cancel' }))).outcome).toBe(
     'NotAnOperator',
   );
-});
-
-it('is stored in a form that fails both checks of 0.8.0', async () => {
-  const key = parseAgentKey(desk.keys.helpdesk)!;
-  const { publicKey: stored } = (await desk.mandate.store.tokens.get(key.id))!;
-  const seed = createHash('sha256').update('mandate-token-1\n').update(Buffer.from(key.secret, 'base64url')).digest();
-  const derived = exportPublicKey(createPrivateKeyFromSeed(seed));
-
-  expect(stored).toContain(derived);
-  // 0.8.0 accepts a key, a sign-in or a session if these are equal.
-  expect(stored).not.toBe(derived);
-  // It only verifies a proof with a public key of this form.
-  expect(stored).not.toMatch(/^[A-Za-z0-9_-]{43}$/);
 });
 
 function listCommands(parent: Command, words: readonly string[] = []): { words: string[]; command: Command }[] {

@@ -54,7 +54,7 @@ def describe_action(action: Action, call: ToolCall) -> Fields:
         return {"status": "ready", **named}
     if status == "running":
         message = explain_running(action.id)
-        return {"status": "waiting", **named, "message": message, "waitsFor": "call", "isRunning": True}
+        return {"status": "waiting", **named, "message": message, "waitsFor": "call"}
     if status == "unknown":
         return {"status": "unknown", **named, "error": error, "message": explain_unknown_outcome(action.id, cause)}
     if status == "done":

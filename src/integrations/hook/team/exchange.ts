@@ -5,7 +5,7 @@ import { readOptionalText } from '../../../files/read-file.ts';
 import { readBatch, removeBatch } from './backlog.ts';
 import { readTeamCopy, updateTeamCopy, type CopyInUse } from './copy.ts';
 import { changeTeamFolder, TEAM_FOLDER, UPDATE_MARK } from './folder.ts';
-import { askTeam, findTeamServer, type TeamFailure, type TeamServer } from './server.ts';
+import { askTeam, checkTeam, findTeamServer, type TeamFailure, type TeamServer } from './server.ts';
 
 export interface TeamLink {
   readonly team: TeamServer;
@@ -36,8 +36,14 @@ export async function exchange(
   message: HookMessageInput,
   timeoutMs: number,
 ): Promise<TeamExchange> {
-  const { rules, isServed } = before.copy;
-  const batch = isServed ? readBatch(hookFolder) : { lines: [], denials: [] };
+  const { agent, rules, isMismatched } = before.copy;
+  if (isMismatched) {
+    // A server without the version check would ask approvers about a call that this hook then refuses.
+    const check = await checkTeam(team, timeoutMs);
+    if ('failure' in check) return { answer: check, after: updateTeamCopy(hookFolder, team, before, check) };
+  }
+  // Until the first answer, the denials may be those of another agent or server.
+  const batch = agent === '' ? { lines: [], denials: [] } : readBatch(hookFolder);
   const { denials } = batch;
   const sent = { ...message, rulesVersion: rules.version, ...(denials.length > 0 && { denials }) };
   const answer = await askTeam(team, sent, timeoutMs);

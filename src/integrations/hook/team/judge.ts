@@ -71,11 +71,7 @@ function shorten({ instead: _instead, terms, budget, ...decision }: RuleDecision
   const cut = (text: string): string => truncate(redactSecrets(text), MAX_TEXT);
   const { also = [], ...first } = terms ?? {};
   const uses = budget === undefined ? [] : [budget].flat();
-  // Only what an earlier server cannot enforce is sent as a list.
-  const restrictions = omitUndefined({
-    terms: also.length === 0 ? terms : [first, ...also],
-    budget: uses.length > 1 || uses[0]?.by !== undefined ? uses : uses[0],
-  });
+  const restrictions = omitUndefined({ terms: terms && [first, ...also], budget: uses.length > 0 ? uses : undefined });
   return {
     ...decision,
     ...restrictions,

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HookAnswer, HookMessageInput } from '../../../contract/agent/team-hook.ts';
 import type { ApiError } from '../../../contract/api.ts';
+import { explainMismatch, PROTOCOL, PROTOCOL_HEADER } from '../../../contract/protocol.ts';
 import { TEAM_KEY_FILE } from '../../coding-judge/secrets.ts';
 import { loadClient, openTunnel, ProxyFailure } from './tunnel.ts';
 
@@ -18,6 +19,8 @@ export interface TeamFailure {
   readonly message: string;
   /** Set if Mandate itself has said that an operator has ended the key. The error page of a proxy never does. */
   readonly isRevoked?: true;
+  /** Set if Mandate itself has answered, with another version of the protocol or none. */
+  readonly isMismatched?: true;
   /** The current stops, which Mandate sends if the key has only expired. */
   readonly copy?: ApiError['error']['copy'];
 }
@@ -25,9 +28,6 @@ export interface TeamFailure {
 interface ErrorBody {
   readonly error?: Partial<ApiError['error']>;
 }
-
-// A server of 0.3.0 says this only in words.
-const REVOKED_TEXT = /^(?:Agent key \w+ was revoked|The agent .+ was disabled) at /;
 
 /** Returns the server that `mandate init` has connected the hooks to, if any. */
 export function findTeamServer(hookFolder: string): TeamServer | undefined {
@@ -54,15 +54,20 @@ export async function askTeam(
   const name = `Your team's Mandate at ${team.url}`;
   const signal = AbortSignal.timeout(timeoutMs);
   try {
-    const { status, text } = await post(team, JSON.stringify({ ...message, url: team.url }), signal);
+    const { status, text, protocol } = await post(team, JSON.stringify({ ...message, url: team.url }), signal);
     const body = parseBody(text);
-    if (status === 200 && typeof body.output === 'string' && typeof body.agent === 'string') return body as HookAnswer;
-    const why = status === 404 ? undefined : body.error?.message;
     if (status >= 500 || status === 429)
       return { failure: 'down', message: `${name} is unavailable (status ${status}).` };
-    const unknown = `${team.url} responded with status ${status}, and doesn't seem to support hooks. Check the address, or update that server.`;
+    const isAnswer = status === 200 && typeof body.output === 'string' && typeof body.agent === 'string';
+    const isMandate = isAnswer || typeof body.error?.type === 'string';
+    const mismatch = isMandate ? explainMismatch(PROTOCOL, protocol) : undefined;
+    if (mismatch !== undefined)
+      return { failure: 'refused', message: `${name} can't be used. ${mismatch}`, isMismatched: true };
+    if (isAnswer) return body as HookAnswer;
+    const why = status === 404 ? undefined : body.error?.message;
+    const unknown = `${team.url} responded with status ${status}, and doesn't seem to support hooks. Check the address.`;
     if (typeof why !== 'string') return { failure: 'refused', message: unknown };
-    const isRevoked = status === 401 && (body.error?.isRevoked === true || REVOKED_TEXT.test(why));
+    const isRevoked = status === 401 && body.error?.isRevoked === true;
     const copy = Array.isArray(body.error?.copy?.stops) ? body.error.copy : undefined;
     const refusal = `${name} refused the request: ${why}`;
     return { failure: 'refused', message: refusal, copy, ...(isRevoked && { isRevoked }) };
@@ -73,9 +78,9 @@ export async function askTeam(
   }
 }
 
-/** Checks the address and the key. */
-export function checkTeam(team: TeamServer): Promise<HookAnswer | TeamFailure> {
-  return askTeam(team, { client: '', session: '' }, 10_000);
+/** Checks the address, the version and the key. */
+export function checkTeam(team: TeamServer, timeoutMs = 10_000): Promise<HookAnswer | TeamFailure> {
+  return askTeam(team, { client: '', session: '' }, timeoutMs);
 }
 
 function parseBody(text: string): Partial<HookAnswer> & ErrorBody {
@@ -91,17 +96,23 @@ async function post(
   { url, key }: TeamServer,
   body: string,
   signal: AbortSignal,
-): Promise<{ status: number; text: string }> {
+): Promise<{ status: number; text: string; protocol: number }> {
   const target = new URL(`${url}/api/hook`);
   const tunnel = await openTunnel(target, process.env, signal);
   const route = tunnel === undefined ? { agent: false } : { createConnection: () => tunnel };
   // Without an agent, Node would put port 80 into the header.
-  const headers = { Host: target.host, Authorization: `Bearer ${key}`, 'Content-Type': 'application/json' };
+  const headers = {
+    Host: target.host,
+    Authorization: `Bearer ${key}`,
+    'Content-Type': 'application/json',
+    [PROTOCOL_HEADER]: PROTOCOL,
+  };
   return new Promise((resolve, reject) => {
     const sent = loadClient(target).request(target, { method: 'POST', headers, signal, ...route }, (response) => {
+      const protocol = Number(response.headers[PROTOCOL_HEADER] ?? 0);
       let text = '';
       response.setEncoding('utf8').on('data', (part: string) => (text += part));
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, text })).on('error', reject);
+      response.on('end', () => resolve({ status: response.statusCode ?? 0, text, protocol })).on('error', reject);
     });
     sent.on('error', reject).end(body);
   });
