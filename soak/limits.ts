@@ -13,8 +13,8 @@ approvals:
 `;
 
 /** The limits in force in a part of the run: tight enough to be hit, loose enough to let drafts through again. */
-export const LIMITS = `${RULES}hardening:
-  alerts: [log]
+export const LIMITS = `${RULES}alerts: [log]
+hardening:
   cooldown: { seconds: 1 }
   hourlyCap: null
   breaker: { threshold: 3, recoverySeconds: 3, probeLeaseSeconds: 10 }

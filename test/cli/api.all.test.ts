@@ -74,12 +74,12 @@ describe('with MANDATE_URL and without Temporal and database', () => {
     const followed = await gus.run(['follow', runId]);
     const terms = ['--kind', 'github_comment', '--target', 'repo=acme/site', '--agent', 'packer', '--max-uses', '2'];
     const granted = await gus.json<{ mandateId: string }>(
-      ['grant', ...terms].concat(['--expires', '7d', '--reason', 'notes', '--approver', 'ana']),
+      ['standing', 'grant', ...terms].concat(['--expires', '7d', '--reason', 'notes', '--approver', 'ana']),
     );
     await ana.json(['approve', granted.mandateId]);
     const withdrawn = await until('the mandate', async () => {
-      const mandates = await gus.json<unknown[]>(['mandates']);
-      return mandates.length > 0 && gus.json(['withdraw', granted.mandateId, '--reason', 'over']);
+      const mandates = await gus.json<unknown[]>(['standing', 'list']);
+      return mandates.length > 0 && gus.json(['standing', 'withdraw', granted.mandateId, '--reason', 'over']);
     });
     const limits = await gus.json(['limits', 'pause', '--reason', 'lunch']);
     const resumed = await gus.json(['limits', 'resume', '--reason', 'back']);

@@ -6,13 +6,12 @@ import { runHosted } from './support/hosts.ts';
 
 const WIDTH = 80;
 const HEIGHT = 24;
-const ALIASES = /^(?:grant|mandates|withdraw) /;
 
 const VERBS =
   /^(add|allow|apply|approve|cancel|change|check|create|deactivate|decrypt|delete|find|follow|govern|link|list|manage|open|pause|print|promote|reactivate|record|reinstate|reject|request|reset|restore|resume|revoke|run|show|sign|start|stop|take|test|undo|update|validate|verify)\b/;
 
 const texts = await listStoredOutputs();
-const commands = Object.keys(texts).filter((words) => words.endsWith(' --help') && !ALIASES.test(words));
+const commands = Object.keys(texts).filter((words) => words.endsWith(' --help'));
 const leaves = commands.filter((words) => !texts[words]?.includes('\nCommands:\n'));
 
 describe('the help', () => {

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readConfig, type Config } from '../../src/config/config.ts';
-import { findImplicitLimits } from '../../src/config/implicit-limits.ts';
 import { BadConfiguration } from '../../src/config/configuration-errors.ts';
 
 let folder: string;
@@ -32,15 +31,14 @@ describe('the configuration file', () => {
 
   it('turns every layer on that it does not switch off', async () => {
     const { hardening, notifications } = await configOf(`
+alerts: [pager]
 hardening:
-  alerts: [pager]
   hourlyCap: null
   cooldown: { byTool: { webhook: 5 } }
   perAgent: { thermal: null, breaker: { threshold: 2 } }
 `);
 
     expect(hardening).toEqual({
-      alerts: ['pager'],
       cooldown: { seconds: 300, byTool: { webhook: 5 } },
       hourlyCap: null,
       breaker: { threshold: 3, recoverySeconds: 300, probeLeaseSeconds: 120 },
@@ -56,16 +54,13 @@ hardening:
   });
 
   it.each([
-    ['alerts: [pager]', undefined, false],
-    ['alerts: [pager]\nhardening: { hourlyCap: 20 }', 20, false],
-    ['hardening: { alerts: [pager], hourlyCap: 5 }', 5, false],
-    ['hardening: { alerts: [pager] }', 5, true],
-  ])('takes the channels of %j, with the hourly cap %s; it warns: %s', async (text, hourlyCap, warns) => {
+    ['alerts: [pager]', undefined],
+    ['alerts: [pager]\nhardening: { hourlyCap: 20 }', 20],
+  ])('takes the channels of %j, with the hourly cap %s', async (text, hourlyCap) => {
     const config = await configOf(text);
 
     expect(config.notifications.defaults).toEqual(['pager']);
     expect(config.hardening?.hourlyCap).toBe(hourlyCap);
-    expect(findImplicitLimits(config) !== undefined).toBe(warns);
   });
 
   it('has the approval rules of approvals, and none by default', async () => {
@@ -77,10 +72,10 @@ hardening:
 
   it.each([
     ['a section that is unknown', 'harden: {}', '1:1: harden: unknown field'],
-    ['a field that is unknown', 'hardening:\n  alerts: [log]\n  hourlycap: 3', '3:3: hardening.hourlycap: unknown'],
+    ['a field that is unknown', 'alerts: [log]\nhardening:\n  hourlycap: 3', '3:3: hardening.hourlycap: unknown'],
     [
       'a field of a layer that is unknown',
-      'hardening:\n  alerts: [log]\n  thermal: { window: 3 }',
+      'alerts: [log]\nhardening:\n  thermal: { window: 3 }',
       '3:14: hardening.therm',
     ],
     [
@@ -88,27 +83,18 @@ hardening:
       'hardening:\n  hourlyCap: 3',
       '1:1: hardening: limits need a channel for their alerts; add a line such as "alerts: [log]"',
     ],
-    ['alerts in two places', 'alerts: [log]\nhardening: { alerts: [log] }', '2:14: hardening.alerts: is also set'],
+    ['alerts among the limits', 'hardening: { alerts: [log] }', '1:14: hardening.alerts: unknown field'],
     ['no channel in alerts', 'alerts: []', '1:1: alerts: alerts to operators need at least one channel'],
-    [
-      'alerts to no channel',
-      'hardening:\n  alerts: []',
-      '2:3: hardening.alerts: alerts to operators need at least one channel, such as log, given []',
-    ],
-    [
-      'a channel that cannot be one',
-      'hardening:\n  alerts: [Log]',
-      '2:12: hardening.alerts[0]: a channel name must start with a letter',
-    ],
-    ['a cap of nought', 'hardening: { alerts: [log], hourlyCap: 0 }', '1:29: hardening.hourlyCap: '],
+    ['a channel that cannot be one', 'alerts: [Log]', '1:10: alerts[0]: a channel name must start with a letter'],
+    ['a cap of nought', 'alerts: [log]\nhardening: { hourlyCap: 0 }', '2:14: hardening.hourlyCap: '],
     [
       'the cooldown of a tool that no kind has',
-      'hardening:\n  alerts: [log]\n  cooldown: { byTool: { webhok: 5 } }',
+      'alerts: [log]\nhardening:\n  cooldown: { byTool: { webhok: 5 } }',
       '3:25: hardening.cooldown.byTool.webhok: webhok is not an action kind; allowed: deploy_publish',
     ],
     [
       'such a cooldown of each agent',
-      'hardening:\n  alerts: [log]\n  perAgent: { cooldown: { byTool: { constructor: 5 } } }',
+      'alerts: [log]\nhardening:\n  perAgent: { cooldown: { byTool: { constructor: 5 } } }',
       '3:37: hardening.perAgent.cooldown.byTool.constructor: constructor is not an action kind',
     ],
     [
@@ -153,7 +139,7 @@ hardening:
     ],
     [
       'a field given twice',
-      'hardening:\n  alerts: [log]\n  alerts: [log]',
+      'hardening:\n  hourlyCap: 3\n  hourlyCap: 3',
       '3:3: this field appears twice; merge it into the first one',
     ],
     ['a list', '- hardening', '1:1: must be an object'],

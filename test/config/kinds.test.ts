@@ -154,7 +154,8 @@ describe('a kind of the configuration file', () => {
     const text = `
 kinds: [{ name: refund, module: ./a.mjs }]
 approvals: { rules: { refund: { quorum: 2 } } }
-hardening: { alerts: [log], cooldown: { byTool: { refund: 5 } } }
+alerts: [log]
+hardening: { cooldown: { byTool: { refund: 5 } } }
 trust: { tiers: { T1: { kinds: [refund] }, T2: {}, T3: {}, T4: {} } }`;
 
     expect((await configOf(text)).approvalRules).toMatchObject({ refund: { quorum: 2 } });

@@ -38,5 +38,5 @@ it('SECURITY.md names each library that the build bundles', () => {
 });
 
 it("the Python package has the project's licence", () => {
-  for (const folder of ['packages/python', 'src/python']) expect(read(`${folder}/LICENSE`)).toBe(read('LICENSE'));
+  expect(read('packages/python/LICENSE')).toBe(read('LICENSE'));
 });

@@ -40,7 +40,7 @@ describe('configured channels', () => {
   });
 
   it('refuses alerts to unknown channels, or to none, at the start', async () => {
-    const hardened = await hardening({ alerts: ['ops', 'pager'] });
+    const hardened = await hardening({}, ['ops', 'pager']);
     const there = settings('ops https://example.org/ops', SECRET, hardened.env);
     await hardened.remove();
 

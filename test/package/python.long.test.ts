@@ -28,15 +28,6 @@ it("builds a small wheel from its path, with types, without dependencies, and wi
   expect(files).toContain('mandate_tools/py.typed');
 });
 
-it('builds the same package from its former folder', async () => {
-  const former = path.join(folder, 'former');
-  await buildWheel(path.join(ROOT, 'src', 'python'), former);
-  const listFiles = async (file: string) =>
-    (await execa('python3', ['-m', 'zipfile', '--list', file])).stdout.match(/^mandate_tools\S+/gm)?.sort();
-
-  expect(await listFiles(path.join(former, path.basename(wheel)))).toEqual(await listFiles(wheel));
-});
-
 it('gives pytest the fixture mandate, with which its tests and the guide pass', async () => {
   const file = path.join(ROOT, 'test', 'tools', 'testing', 'test_fake_mandate.py');
   const guide = await readFile(path.join(ROOT, 'docs', 'guides', 'testing.md'), 'utf8');

@@ -4,9 +4,9 @@ import { followPythonTutorial } from './python-tutorial.ts';
 
 const ROOT = new URL('../../', import.meta.url);
 
-it.each(['packages/python', 'src/python'])('does what the tutorial shows, with %s of a git URL', async (folder) => {
+it('does what the tutorial shows, with a git URL', async () => {
   const { stdout: commit } = await execa('git', ['rev-parse', 'HEAD'], { cwd: ROOT });
-  const source = `git+${ROOT.href.replace(/\/$/, '')}@${commit}#subdirectory=${folder}`;
+  const source = `git+${ROOT.href.replace(/\/$/, '')}@${commit}#subdirectory=packages/python`;
 
   expect(await followPythonTutorial(source)).toBeGreaterThan(0);
 });

@@ -170,20 +170,6 @@ describeOnPostgresql('PostgreSQL', (fresh) => {
     await proxy.close();
   });
 
-  it('lets the agent continue if the answer to the use of its approval is lost', async () => {
-    const { location } = await migrated(fresh);
-    const proxy = await startProxy(location);
-    const store = await openStore(proxy.location);
-
-    proxy.loseNextCommit();
-    const isAllowed = await store.usedApprovals.markUsed('request-1');
-
-    expect([proxy.lost(), isAllowed]).toEqual([1, true]);
-    expect(await store.usedApprovals.markUsed('request-1')).toBe(false);
-    await store.close();
-    await proxy.close();
-  });
-
   it('signs people in if the answer to saving their session is lost', async () => {
     const { location } = await migrated(fresh);
     const proxy = await startProxy(location);

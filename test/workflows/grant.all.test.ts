@@ -48,8 +48,6 @@ it('a standing approval is requested under its own id, reports its status, and c
   const granted = { ...pending, status: 'granted', grantedBy: ['ana'] };
   expect(await started.result()).toEqual(granted);
   expect(await started.fetchOutcome()).toEqual(granted);
-  // oxlint-disable-next-line typescript/no-deprecated
-  expect(await started.state()).toEqual(granted);
   const draft = await client.dispatch(aDispatch(`${receiver.url}/ok`, { agent: 'packer' }));
   expect(await draft.result()).toMatchObject({ status: 'completed', mandate: id });
   expect(await mandate.store.standingApprovals.get(id)).toMatchObject({ uses: 1 });

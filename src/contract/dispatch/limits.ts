@@ -53,8 +53,6 @@ export const AlertChannels = z.array(ChannelName).min(1, 'alerts to operators ne
 export const Hardening = Limits.extend({
   /** The same layers for each agent separately. */
   perAgent: Limits.optional(),
-  /** In place of the configuration file's own `alerts`. */
-  alerts: AlertChannels.optional(),
 });
 export type Hardening = z.infer<typeof Hardening>;
 

@@ -24,7 +24,7 @@ beforeEach(async () => {
   await database.close();
   await writeFile(
     join(cli.folder, 'mandate.yaml'),
-    'hardening:\n  alerts: [log]\n  hourlyCap: 3\n  breaker: { threshold: 1 }\n',
+    'alerts: [log]\nhardening:\n  hourlyCap: 3\n  breaker: { threshold: 1 }\n',
   );
 });
 afterEach(() => cli.remove());

@@ -72,7 +72,7 @@ it('allows only operators to change the database after the first token', async (
     ['pause', '--executors'],
     ['stop-all'],
     ['restored', '--accept'],
-    ['withdraw', 'granted-by-nobody-here', '--reason', 'x'],
+    ['standing', 'withdraw', 'granted-by-nobody-here', '--reason', 'x'],
     ['people', 'add', 'mallory'],
     ['people', 'change', 'ada', '--group', 'owners'],
     ['people', 'disable', 'ada'],

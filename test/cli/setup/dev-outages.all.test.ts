@@ -101,9 +101,9 @@ it('stays beyond its idle time while a request waits', async () => {
   expect(await dev.ended()).toMatchObject({ exitCode: 0 });
 });
 
-it("starts with another program's telemetry variables and implicit limits, and warns of both", async () => {
+it("starts with another program's telemetry variables, and warns of them", async () => {
   const program = await installWithoutInterceptors();
-  writeFileSync(join(cli.folder, 'mandate.yaml'), 'hardening: { alerts: [log] }');
+  writeFileSync(join(cli.folder, 'mandate.yaml'), 'alerts: [log]\nhardening: { hourlyCap: 5 }');
   const env = {
     PATH: process.env['PATH'],
     HOME: cli.folder,
@@ -117,14 +117,12 @@ it("starts with another program's telemetry variables and implicit limits, and w
   dev = startProcess(program, ['dev'], env, cli.folder);
   await dev.sees(/Ready\.|^mandate: /m);
   expect(dev.output.stderr).toMatch(/^Tracing is off:.*npm install @temporalio\/interceptors[^]*Ready\./);
-  expect(dev.output.stderr).toMatch(/^Allowed calls may be delayed:.* 5 actions an hour .*"alerts: \[log\]"/m);
   // This shell has no MANDATE_CONFIG.
   expect((await cli.run(['limits'])).stdout).toMatch(/hourly_cap .* 0 of 5 actions/);
 
   const { stdout } = await startProcess(program, ['doctor', '--json'], env, cli.folder).ended();
   const findings = JSON.parse(stdout) as Diagnosis[];
   expect(findings.find(({ check }) => check === 'traces')).toMatchObject({ status: 'warn' });
-  expect(findings.find(({ detail }) => detail.includes('"hardening"'))).toMatchObject({ status: 'warn' });
   expect(findings.find(({ check }) => check === 'server')).toMatchObject({ status: 'ok' });
 });
 

@@ -81,16 +81,6 @@ describe('mandate standing withdraw', () => {
   });
 });
 
-it.each([
-  ['mandates', 'list', ['--all'], 0],
-  ['withdraw', 'withdraw', ['absent', '--reason', 'x'], 1],
-  ['grant', 'grant', [...GRANT.slice(2), ...TERMS], 2],
-])('keeps the earlier command %s as an alias of standing %s', async (earlier, subcommand, args, exitCode) => {
-  const ended = await cli.run([earlier, ...args, '--json']);
-
-  expect(ended).toEqual({ ...(await cli.run(['standing', subcommand, ...args, '--json'])), exitCode });
-});
-
 describe('mandate standing grant', () => {
   it.each([
     ['a target without a field', ['--target', 'https://example.com'], { field: 'target' }],

@@ -1,7 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { digestOf } from '../../../src/contract/canonical.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 
@@ -47,38 +46,16 @@ it('asks the approvers of a line with its quorum', async () => {
   expect(await world.client.draft(requestId)).toMatchObject({ kind: 'tool_call', status: 'completed' });
 });
 
-/** Opens a request as the last release did. */
-async function askAsBefore(command: string): Promise<string> {
+it('ends a stored agent_call request with its decision, and asks about the call again', async () => {
+  const command = 'npm publish --tag a';
   const target = { tool: 'Bash', folder: world.project };
-  const digest = digestOf({ ...target, input: { command }, allowedFor: 'this call' });
-  const bytes = Buffer.from(digestOf({ digest, repetition: 0 }).slice(7, 43), 'hex');
-  const requestId = bytes.toString('base64url').replace(/^-/, '_');
   const action = { kind: 'agent_call', target, payload: { command, allowed_for: 'this call' } };
   const request = { requester: 'claude s1', approvers: [{ id: 'ana' }], title: command, editable: ['allowed_for'] };
-  await world.client.ask({ ...request, action }, { requestId });
-  await world.requestAbout(command);
+  const stored = await world.client.ask({ ...request, action });
   world.waitFor('1s');
-  return requestId;
-}
 
-it('joins a request of the last release, and uses its approval once', async () => {
-  const requestId = await askAsBefore('npm publish --tag a');
-  expect(await world.call('npm publish --tag a')).toContain(`Waiting for approval: request ${requestId}`);
-  await world.decide('npm publish --tag a', 'approve');
+  const requestId = await world.decide(command, 'approve');
 
-  expect(await world.call('npm publish --tag a')).toBe('mandate ');
-  expect(await world.call('npm publish --tag a')).toMatch(new RegExp(`Waiting for approval: request (?!${requestId})`));
-});
-
-it('keeps a rejection and an approval for a session from the last release', async () => {
-  await askAsBefore('npm publish --tag b');
-  await askAsBefore('npm publish --tag c');
-  await world.decide('npm publish --tag b', 'reject');
-  await world.decide('npm publish --tag c', 'approve', { allowed_for: 'claude/s1' });
-
-  expect(await world.call('npm publish --tag b')).toContain('because I say so');
-  expect([await world.call('npm publish --tag c'), await world.call('npm publish --tag c')]).toEqual([
-    'mandate ',
-    'mandate ',
-  ]);
+  expect(await stored.result()).toMatchObject({ status: 'approved' });
+  expect(await world.call(command)).toMatch(new RegExp(`Waiting for approval: request (?!${requestId})`));
 });

@@ -22,7 +22,7 @@ hardening:
   cooldown: { seconds: 0, byTool: { 'tool:limited': 3600 } }
   hourlyCap: null
   thermal: null
-  alerts: [log]
+alerts: [log]
 `;
 const PAST = '2021-03-01T12:00:00.000Z';
 const DAY_MS = 86_400_000;

@@ -31,9 +31,7 @@ describeOnEachDatabase('the navigation', (fresh) => {
   });
 
   it('lists the limits if they are configured', async () => {
-    const read = await openAsAna(
-      new PageWorld(await openFresh(fresh), { limits: Hardening.parse({ alerts: ['log'] }) }),
-    );
+    const read = await openAsAna(new PageWorld(await openFresh(fresh), { limits: Hardening.parse({}) }));
 
     expect(listPlaces(await read('/inbox'))).toContain('limits');
   });

@@ -358,7 +358,7 @@ ask:
 it('shows an open circuit breaker and a revocation as alarms', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'mandate-alarms-'));
   const file = join(folder, 'mandate.yaml');
-  writeFileSync(file, 'hardening: { alerts: [log], cooldown: null, hourlyCap: null, breaker: { threshold: 1 } }');
+  writeFileSync(file, 'alerts: [log]\nhardening: { cooldown: null, hourlyCap: null, breaker: { threshold: 1 } }');
   const world = await CallWorld.start({ rules: 'allow:\n  - tool: pay\n', env: { MANDATE_CONFIG: file } });
   onTestFinished(() => world.stop().then(() => rmSync(folder, { recursive: true })));
   const page = new PageWorld(world.mandate.store, { limits: world.mandate.config.hardening });

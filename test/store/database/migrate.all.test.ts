@@ -1,4 +1,3 @@
-import type { Migration } from 'kysely';
 import { expect, it } from 'vitest';
 import { MIGRATION_TABLE } from '../../../src/store/database/migration-table.ts';
 import { MIGRATIONS } from '../../../src/store/database/migrations.ts';
@@ -42,33 +41,6 @@ describeOnEachDatabase('schema', (fresh) => {
 
     await expect(store.requireCompatibleSchema()).rejects.toThrow(/changed by another version of Mandate.*9999_later/);
     await expect(store.migrate()).rejects.toThrow(SchemaMismatch);
-  });
-
-  it('allows programs of the previous release if the newer migration is compatible', async () => {
-    const database = await fresh({ isEmpty: true });
-    const { location } = database;
-    const newer = createDatabase(
-      'url' in location ? await openPostgresql(location.url) : await openSqlite(location.file),
-    );
-    const column: Migration = {
-      up: (db) => db.schema.alterTable('runs').addColumn('later', 'text').execute(),
-    };
-    const last = Object.keys(MIGRATIONS).at(-1) ?? '';
-    await migrate(newer, { ...MIGRATIONS, '9998_column': { ...column, worksFrom: last } });
-    const store = await database.open();
-
-    await store.requireCompatibleSchema();
-    expect(await store.migrate()).toEqual({ applied: [] });
-    const [entry] = await store.ledger.append([aFact()]);
-    expect(await store.ledger.getLastEntry()).toEqual(entry);
-
-    const next = {
-      '9998_column': { ...column, worksFrom: last },
-      '9999_next': { up: () => Promise.resolve(), worksFrom: '9998_column' },
-    };
-    await migrate(newer, { ...MIGRATIONS, ...next });
-    await newer.close();
-    await expect(store.requireCompatibleSchema()).rejects.toThrow(/changed by another version of Mandate.*9999_next/);
   });
 
   it('applies a migration that comes before one that is there already', async () => {

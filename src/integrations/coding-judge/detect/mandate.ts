@@ -22,7 +22,6 @@ export const HARMLESS_COMMANDS: readonly string[] = [
   'ledger verify',
   'limits show',
   'logs',
-  'mandates',
   'new',
   'paused',
   'people list',
