@@ -36,11 +36,10 @@ export interface DevServer {
   readonly uiAddress?: string;
   readonly pid: number;
   readonly pidNamespace?: string;
-  /** Set if the server holds the folder's lock for as long as it runs. Those of 0.5.0 and earlier don't. */
-  readonly holdsLock?: true;
-  /** The names of its environment variables, and its PATH. Older versions record neither. */
-  readonly variables?: readonly string[];
-  readonly searchPath?: string;
+  /** Says that the folder's lock, and not the process ID, tells whether the server still runs. */
+  readonly holdsLock: boolean;
+  /** The names of its environment variables. */
+  readonly variables: readonly string[];
 }
 
 /**
@@ -142,16 +141,23 @@ export async function findDevServer(config: Config): Promise<DevServer | undefin
   if (server === undefined) return undefined;
   // The lock and Temporal outlive a killed process for a moment, which is long enough to connect.
   if (server.pidNamespace === readPidNamespace() && !isProcessAlive(server.pid)) return undefined;
-  const isRunning = server.holdsLock ? await isFolderClaimed(config) : isProcessAlive(server.pid);
-  return isRunning ? server : undefined;
+  return (await isFolderClaimed(config)) ? server : undefined;
 }
 
-/** Makes this process the only one that may run a server on the data folder. Returns undefined if another one is. */
+/**
+ * Makes this process the only one that may run a server on the data folder. Returns undefined if another one is.
+ * @throws NoServer if a server runs there without the lock.
+ */
 export async function claimFolder(config: Config): Promise<FileLock | undefined> {
+  const file = getDevServerFilePath(config);
+  const server = await readDevServer(config);
+  if (server !== undefined && !server.holdsLock && isProcessAlive(server.pid))
+    throw new NoServer(
+      `Process ${server.pid} is using ${config.dataFolder}. Stop it, or delete ${file} if that process isn't Mandate.`,
+    );
   const lock = await (await import('./lock.ts')).tryFileLock(getLockPath(config));
-  if (lock === undefined) return undefined;
   // A killed server leaves its address behind, and would now seem to be running.
-  if ((await readDevServer(config))?.holdsLock) await rm(getDevServerFilePath(config), { force: true });
+  if (lock !== undefined) await rm(file, { force: true });
   return lock;
 }
 

@@ -39,6 +39,18 @@ it("ignores a killed server whose lock hasn't been released yet", async () => {
   lock?.release();
 });
 
+it('starts nothing beside a server that runs without the lock, until it has ended', async () => {
+  const file = join(cli.folder, 'dev.json');
+  writeFileSync(file, JSON.stringify({ pid: process.pid }));
+  const opening = openEnvironment({ config: config(), env: {}, onProgress: () => undefined });
+  await expect(opening).rejects.toThrow(`Process ${process.pid} is using`);
+
+  writeFileSync(file, JSON.stringify({ pid: UNKNOWN_PID }));
+  const lock = await claimFolder(config());
+  expect(lock).toBeDefined();
+  lock?.release();
+});
+
 it('starts after an interrupted first start, and holds the folder until it stops', async () => {
   writeFileSync(join(cli.folder, 'temporal.db'), '');
 

@@ -38,7 +38,6 @@ export async function ensureServer(config: Config, agent: Task['agent'], remoteU
 }
 
 function listLacks(server: DevServer, agent: Task['agent'], remoteUrl: string): string[] {
-  if (server.searchPath === undefined) return ['support for coding agents'];
   const variables = listClientVariables(TASK_CLIENTS[agent.adapter], process.env);
   const access =
     parseRemoteAddress(remoteUrl) === undefined ? [] : [...TOKENS, ...(remoteUrl.startsWith('http') ? [] : SSH_ACCESS)];

@@ -2,7 +2,6 @@ import type { DevServer } from '../../dev/environment.ts';
 
 /** Returns the variables that a running server lacks. A secret may also come from the file in `NAME_FILE`. */
 export function listMissingVariables({ variables }: DevServer, names: readonly string[]): string[] {
-  if (variables === undefined) return [];
   return [...new Set(names)].filter((name) => !variables.includes(name) && !variables.includes(`${name}_FILE`));
 }
 

@@ -13,14 +13,20 @@ export interface ServerSettings {
   /** The names in approval rules and cooldowns. Only the server can decide about the MCP tools that they match. */
   readonly restricted: readonly string[];
   readonly notifiesDenials: boolean;
-  /** Why the configuration keeps all questions in the inbox, or empty. An earlier release did not save this. */
-  readonly inboxCause?: string;
+  /** Why the configuration keeps all questions in the inbox, or empty. */
+  readonly inboxCause: string;
 }
+
+const UNSAVED: ServerSettings = {
+  restricted: [],
+  notifiesDenials: false,
+  inboxCause: 'Mandate has to start and read its configuration first',
+};
 
 /** Returns the saved settings. They are outdated if this environment would start Mandate with another configuration. */
 export function readServerSettings(hookFolder: string): ServerSettings & { readonly isOutdated: boolean } {
   const text = readOptionalText(join(hookFolder, SETTINGS_FILE));
-  const saved = text === '' ? { restricted: [], notifiesDenials: false } : (JSON.parse(text) as ServerSettings);
+  const saved = { ...UNSAVED, ...(JSON.parse(text || '{}') as Partial<ServerSettings>) };
   const source = identifyFile(expandHome(process.env['MANDATE_CONFIG'] ?? ''));
   return { ...saved, isOutdated: source !== undefined && source !== saved.source };
 }

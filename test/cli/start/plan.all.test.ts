@@ -87,13 +87,6 @@ it.each(['mandate.db', 'temporal.db', 'judge/hook.cjs'])(
   },
 );
 
-it("doesn't take over a folder while an earlier release runs there without the lock", async () => {
-  const server = createServerFolder();
-  server.write('dev.json', JSON.stringify({ pid: process.pid }));
-
-  await expect(server.plan({ url, adopt: true })).rejects.toMatchObject({ type: 'AlreadyRunning' });
-});
-
 it("doesn't leave the embedded Temporal because of a stray variable", async () => {
   const server = createServerFolder();
   await server.plan();

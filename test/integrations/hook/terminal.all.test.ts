@@ -1,6 +1,5 @@
 import { appendFileSync, existsSync, readdirSync, truncateSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { announceServerToHooks } from '../../../src/integrations/hook/hook-server.ts';
 import type { ShownStatus } from '../../../src/cli/status-text.ts';
 import type { AgentSessionView } from '../../../src/contract/agent/session.ts';
 import { until } from '../../support/until.ts';
@@ -162,16 +161,12 @@ it.each([
   expect(await call(home, './release.sh')).toContain('Mandate is not running');
 });
 
-it('leaves all calls to the inbox while a server of version 0.3.0 runs, which copies no rejection', async () => {
+it("leaves all calls to the inbox if the saved settings don't say that the terminal may ask", async () => {
   const home = createHome();
   home.write('data/judge/settings.json', '{"restricted":[],"notifiesDenials":false}');
-  const withdraw = announceServerToHooks(home.path('data'), 'http://127.0.0.1:1/agent-calls', 'secret');
-  const told = await home.init().finally(withdraw);
 
-  expect(told).toContain('because Mandate has not been restarted since its upgrade');
+  expect(await home.init()).toContain('because Mandate has to start and read its configuration first');
   expect(await call(home, './release.sh')).toContain('Mandate is not running');
-  await home.init();
-  expect(await call(home, './release.sh')).toBe('ask');
 });
 
 it('keeps a call in the inbox while its request is in force, and asks once after an approval', async () => {

@@ -1,9 +1,11 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { getStoreLocation, isTrustedNamespace, type Config } from '../../../config/config.ts';
 import type { AccessSettings } from '../../../store/approval/access-settings.ts';
 import { findMissingStorePath } from '../../access/store.ts';
 import { HOOK_FOLDER } from '../../../integrations/hook/hook-server.ts';
-import { mayReplaceSettings, saveServerSettings } from './save-settings.ts';
+import { SETTINGS_FILE } from '../../../integrations/hook/server-settings.ts';
+import { saveServerSettings } from './save-settings.ts';
 import { fetchTeamCopy } from './team.ts';
 
 /** Gives new hooks the settings and the stops that they need while Mandate is not running. */
@@ -12,7 +14,7 @@ export async function informHooks(config: Config): Promise<void> {
   await fetchTeamCopy(hookFolder);
   const access = await refreshStops(config);
   // A server may have run with another configuration than this shell has.
-  if (mayReplaceSettings(hookFolder, config))
+  if (!existsSync(join(hookFolder, SETTINGS_FILE)))
     saveServerSettings(hookFolder, config, isTrustedNamespace(config, process.env, access));
 }
 
@@ -24,7 +26,7 @@ async function refreshStops(config: Config): Promise<AccessSettings | undefined>
   const { openStore } = await import('../../../store/open.ts');
   const store = await openStore(getStoreLocation(local));
   try {
-    // The stops of an earlier release hold before its database is migrated.
+    // Stored stops must reach the hooks even if the database isn't migrated yet.
     await store.hookCopy.refresh().catch(async () => {
       await store.migrate();
       await store.hookCopy.refresh();

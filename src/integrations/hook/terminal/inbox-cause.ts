@@ -13,7 +13,6 @@ import { readServerSettings, restrictsTool } from '../server-settings.ts';
 /** Returns why all questions about calls in these folders go to the inbox, or undefined if the terminal may ask. */
 export function findInboxCause(hookFolder: string, folders: readonly string[]): string | undefined {
   const { isOutdated, inboxCause } = readServerSettings(hookFolder);
-  if (inboxCause === undefined) return 'Mandate has not been restarted since its upgrade';
   if (isOutdated) return 'Mandate has not read its configuration file since the last change';
   if (inboxCause !== '') return inboxCause;
   const copy = readDatabaseCopy(hookFolder);
