@@ -159,7 +159,9 @@ async function install({ folders, plans, gaps, errors }: Setup, options: InitOpt
   else if (findRulesFile(project) === undefined) changes.push(...planDefaultRules(project, options.shadow === true));
   printChanges(project, changes);
   for (const each of replaced)
-    print(`  ${nameFile(project, join(each, PERSONAL_HOOK)).padEnd(34)} will have its old hook removed`);
+    print(
+      `  ${nameFile(project, join(each, PERSONAL_HOOK)).padEnd(34)} will have its hook moved to your user settings`,
+    );
   const hasChanges = changes.length > 0 || replaced.length > 0;
   if (hasChanges && options.yes !== true && !(await confirmChanges('Write these files?'))) return;
   // With a configured Temporal server, people start the page with "mandate serve".

@@ -9,7 +9,7 @@ export const QUESTION_PLACES = ['terminal', 'inbox'] as const;
 /** Where Claude Code's questions appear if their only approver sits at it. */
 export type QuestionPlace = (typeof QUESTION_PLACES)[number];
 
-/** Returns undefined for hooks that an earlier release has installed, which keep their behaviour. */
+/** Returns undefined if `init` hasn't set up Claude Code for this user. Questions then go to the inbox. */
 export function readQuestionPlace(hookFolder: string): QuestionPlace | undefined {
   const text = readOptionalText(join(hookFolder, ASK_IN_FILE)).trim();
   return QUESTION_PLACES.find((place) => place === text);

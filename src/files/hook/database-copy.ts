@@ -40,7 +40,7 @@ export interface DatabaseCopy {
   readonly stops: readonly CopiedStop[];
   /** Whether people have given denied calls a route. Missing if the configuration file decides. */
   readonly notifiesDenials?: boolean | undefined;
-  /** Missing unless hooks may ask in the terminal, and an earlier release drops it. */
+  /** Missing unless hooks may ask in the terminal. */
   readonly inbox?: InboxCopy | undefined;
 }
 

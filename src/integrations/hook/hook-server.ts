@@ -33,8 +33,8 @@ export function ensureHookSecret(dataFolder: string): string {
 }
 
 /**
- * Writes the server's address for the hooks, as options for curl, which installed hooks may still use. Its first line has
- * the process ID, so that hooks do not ask a server that was killed. Returns a function that deletes the file.
+ * Writes the server's address for the hooks, in the format that `post.bash` reads. Its first line has the process ID, so
+ * that hooks do not ask a server that was killed. Returns a function that deletes the file.
  */
 export function announceServerToHooks(dataFolder: string, url: string, secret: string): () => void {
   const folder = join(dataFolder, HOOK_FOLDER);

@@ -181,7 +181,7 @@ it('lets reading tools pass without the judge, until a line restricts them', asy
   }
 });
 
-it('widens the hook of an earlier version, and leaves the other hooks of its group alone', async () => {
+it('widens a hook that matches only some tools, and leaves the other hooks of its group alone', async () => {
   const home = new HookHome('.claude');
   const hooks = [
     { type: 'command', command: 'sh /old/judge/hook.sh claude' },

@@ -13,7 +13,7 @@ const HOOK = '.claude/settings.local.json';
 const RULES_TEXT = 'version: 2\nextends: built-in\ndeny: [make release]\n';
 const WRAPPED = '{"mcpServers":{"shop":{"command":"mandate","args":["mcp","--for","shop"]}}}';
 
-/** Version 0.3.0 excluded its hook from git, and 0.2.0 did not. */
+/** Says whether the personal hook is excluded from git. */
 type SetUp = 'excluded' | 'not excluded' | 'wrapped';
 
 /** A person with unsaved work, and Mandate in the repository. Each text with "precious" exists only once. */

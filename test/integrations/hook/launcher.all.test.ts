@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, renameSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
@@ -53,8 +53,6 @@ it('follows upgrades by pnpm and npm and a moved package without init, and no ol
   expect(await findJudge(home)).toBe('1.10.0');
   expect(await run(home, stored('1.9.0'), 'init', '--yes')).toContain('keep using the newer Mandate 1.10.0');
   expect(await findJudge(home)).toBe('1.10.0');
-  // `init` of version 0.3.0 stops at this file.
-  expect(statSync(home.path('data/judge/hook-program.cjs')).mode & 0o200).toBe(0);
 
   renameSync(home.path(stored('1.10.0')), home.path('moved'));
   expect(await home.call(FORCED)).toContain(RULE);
@@ -71,9 +69,9 @@ it('follows upgrades by pnpm and npm and a moved package without init, and no ol
   expect(await findJudge(home)).toBe('1.9.0');
 });
 
-it('gives the hooks of version 0.3.0 the new judge with the first command, and leaves their settings alone', async () => {
+it('gives hooks without a launcher the current judge with the first command, and leaves their settings alone', async () => {
   const home = new HookHome('.claude');
-  home.restoreRelease();
+  home.restoreRelease('0.3.0');
   const files = ['shop/.claude/settings.local.json', 'home/.codex/hooks.json'];
   const before = files.map((file) => home.read(file));
 
@@ -85,20 +83,17 @@ it('gives the hooks of version 0.3.0 the new judge with the first command, and l
   expect([home.read('home/.claude/settings.json'), home.read('data/judge/start.json')]).toEqual([undefined, undefined]);
 });
 
-it.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'])(
-  'is found by a hook of %s right after an upgrade',
-  async (version) => {
-    const home = new HookHome('.claude');
-    home.restoreRelease(version);
-    const settings = home.read('home/.claude/settings.json');
+it('is found by a hook of 0.9.0 right after an upgrade', async () => {
+  const home = new HookHome('.claude');
+  home.restoreRelease('0.9.0');
+  const settings = home.read('home/.claude/settings.json');
 
-    await install(home, 'global/node_modules/mandate', '9.0.0');
+  await install(home, 'global/node_modules/mandate', '9.0.0');
 
-    expect(await findJudge(home)).toBe('9.0.0');
-    expect(await home.call(FORCED)).toContain(RULE);
-    expect(home.read('home/.claude/settings.json')).toBe(settings);
-  },
-);
+  expect(await findJudge(home)).toBe('9.0.0');
+  expect(await home.call(FORCED)).toContain(RULE);
+  expect(home.read('home/.claude/settings.json')).toBe(settings);
+});
 
 it('starts hooks and wrapped servers when their Node is gone or broken, and an old one is first on the PATH', async () => {
   const home = new HookHome('.claude');

@@ -73,11 +73,22 @@ it('does not take linked settings in a repository of dotfiles for the hook of th
   expect(files.map((file) => home.read(`home/${file}`))).toEqual(installed);
 });
 
-it('judges each call once beside the hooks of version 0.3.0, and replaces the personal one', async () => {
+/** Gives `shop` a personal hook, and `team` a shared and a personal one, as read-only user settings do. */
+async function installInProjects(): Promise<HookHome> {
   const home = new HookHome('.claude');
-  home.restoreRelease();
+  home.git('init', '--quiet', 'team');
+  home.write(USERS, '{}');
+  chmodSync(home.path(USERS), 0o444);
+  await home.init();
+  await home.init(['--shared'], { cwd: 'team' });
+  chmodSync(home.path(USERS), 0o644);
+  return home;
+}
+
+it('judges each call once beside the hooks in projects, and replaces the personal one', async () => {
+  const home = await installInProjects();
   home.write('team/web/a.js', '');
-  const kept = [PERSONAL, 'team/.claude/settings.json', 'home/.codex/hooks.json'];
+  const kept = [PERSONAL, 'team/.claude/settings.json'];
   const readCommand = (file: string): unknown => JSON.parse(home.read(file) ?? '').hooks.PreToolUse;
   const before = kept.map(readCommand);
   await home.init([], { cwd: 'team' });
@@ -93,14 +104,13 @@ it('judges each call once beside the hooks of version 0.3.0, and replaces the pe
   expect(await send(home, 'fix', FORCED, { cwd: 'team' })).toBe('');
   expect(await home.mandate(['status'])).toMatch(/^outdated +Claude Code: .*settings\.local\.json/m);
 
-  expect(await home.init([], { cwd: 'fix' })).toMatch(/settings\.local\.json +will have its old hook removed/);
+  expect(await home.init([], { cwd: 'fix' })).toMatch(/settings\.local\.json +will have its hook moved/);
   expect(home.read(PERSONAL)).toBeUndefined();
   expect(await send(home, 'shop', FORCED)).toContain(RULE);
 });
 
-it('keeps the hook of version 0.3.0 if the settings of the user are faulty, and removes it with --undo', async () => {
-  const home = new HookHome('.claude');
-  home.restoreRelease();
+it('keeps a personal hook if the settings of the user are faulty, and removes it with --undo', async () => {
+  const home = await installInProjects();
   await home.init([], { cwd: 'team' });
   // Claude Code ignores the whole file.
   home.write(USERS, `// mine\n${home.read(USERS)}`);

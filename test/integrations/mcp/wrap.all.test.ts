@@ -151,7 +151,7 @@ describe('mandate mcp wrap', () => {
     expect(await home.mandate(['mcp', 'wrap'])).toContain('.mcp.json is committed, and will be modified');
   });
 
-  it('moves entries that version 0.3.0 has wrapped to the launcher', async () => {
+  it('unwraps entries that start Mandate without the launcher', async () => {
     const project = world.addProject();
     const original = JSON.stringify({ mcpServers: { bank: { command: 'node', args: [BANK] } } });
     project.write('.mcp.json', original);
@@ -165,7 +165,6 @@ describe('mandate mcp wrap', () => {
     project.write('.mcp.json', JSON.stringify({ mcpServers: earlier }));
 
     await project.run(['mcp', 'wrap', '--yes']);
-    expect(JSON.parse(project.read('.mcp.json') ?? '')).toEqual(JSON.parse(current));
     await project.run(['mcp', 'wrap', '--undo']);
     expect(JSON.parse(project.read('.mcp.json') ?? '')).toEqual(JSON.parse(original));
   });

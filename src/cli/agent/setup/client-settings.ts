@@ -17,13 +17,13 @@ export function listHookFiles(client: AgentClient, folders: SetupFolders): reado
   return ADAPTERS[client].hook.listFiles({ ...folders, env: process.env });
 }
 
-/** Returns the files for a client, and those in which earlier versions wrote its hook. */
+/** Returns every file that may have the hook of a client. */
 export function listAllHookFiles(client: AgentClient, folders: SetupFolders): readonly HookFile[] {
-  return [...listHookFiles(client, folders), ...listEarlierHookFiles(client, folders)];
+  return [...listHookFiles(client, folders), ...listFallbackHookFiles(client, folders)];
 }
 
-export function listEarlierHookFiles(client: AgentClient, folders: SetupFolders): readonly HookFile[] {
-  return ADAPTERS[client].hook.listEarlierFiles?.(folders) ?? [];
+export function listFallbackHookFiles(client: AgentClient, folders: SetupFolders): readonly HookFile[] {
+  return ADAPTERS[client].hook.listFallbackFiles?.(folders) ?? [];
 }
 
 /** Returns the clients that this user has started before, can start, or has personal settings for in `project`. */

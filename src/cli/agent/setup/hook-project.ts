@@ -9,7 +9,7 @@ import type { PlannedFile } from './installation.ts';
 
 const MARK_TEXT = `# Written by "mandate init". Tells the hook of Claude Code that it applies here, also after the project has moved.\n*\n`;
 
-/** Returns the projects whose personal hook of version 0.3 runs in `project`. A worktree has that of its main checkout. */
+/** Returns the projects whose personal hook runs in `project`. A worktree has that of its main checkout. */
 export function listPersonalHookProjects(project: string): string[] {
   const projects = new Set([project, findRepository(project)?.main ?? project]);
   return [...projects].filter((each) => containsMandateHook(readOptionalText(join(each, PERSONAL_HOOK))));

@@ -1,8 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Addition } from '../../../integrations/adapters/shared/json-hooks.ts';
 import { listHookedProjects, PROJECTS_FILE } from '../../../integrations/coding-judge/hook/initialized.ts';
-import { RULES_FILE } from '../../../rules/file.ts';
 import { HOOK_FOLDER } from '../../../integrations/hook/hook-server.ts';
 import { readSettings } from './client-settings.ts';
 
@@ -32,19 +31,10 @@ const FILES = 'installed.json';
 export function readInstallation(dataFolder: string): Installation {
   const read = (name: string): unknown => JSON.parse(readSettings(join(dataFolder, HOOK_FOLDER, name)) || 'null');
   const files = (read(FILES) ?? {}) as Installation['files'];
-  const recorded = (read(PROJECTS_FILE) as string[] | null) ?? deriveProjects(Object.keys(files));
+  const recorded = (read(PROJECTS_FILE) as string[] | null) ?? [];
   // The hook itself adds the new path of a project that has moved.
   const hooked = listHookedProjects(join(dataFolder, HOOK_FOLDER));
   return { files, projects: [...new Set([...recorded, ...hooked])] };
-}
-
-/** Earlier versions recorded only files. */
-function deriveProjects(files: readonly string[]): readonly string[] {
-  const projects = files.flatMap((file) => {
-    if (basename(file) === RULES_FILE) return [dirname(file)];
-    return ['.claude', '.gemini'].includes(basename(dirname(file))) ? [dirname(dirname(file))] : [];
-  });
-  return [...new Set(projects)];
 }
 
 export function saveInstallation(dataFolder: string, { files, projects }: Installation): void {

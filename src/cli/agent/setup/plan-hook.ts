@@ -3,7 +3,7 @@ import { errorMessage } from '../../../contract/text.ts';
 import { isReadOnly } from '../../../files/read-only.ts';
 import { displayNameOfCodingAgent } from '../../../policy/approval/agent-call-request.ts';
 import {
-  listEarlierHookFiles,
+  listFallbackHookFiles,
   listHookFiles,
   readSettings,
   type HookFile,
@@ -14,7 +14,7 @@ import type { PlannedFile } from './installation.ts';
 
 export interface HookPlan {
   readonly changes: readonly PlannedFile[];
-  /** Whether the user's settings will have a hook that the client runs. Otherwise, an earlier hook must stay. */
+  /** Whether the user's settings will have a hook that the client runs. Otherwise, a personal hook must stay. */
   readonly hasUserHook: boolean;
   readonly errors: readonly string[];
   readonly warning?: string;
@@ -25,7 +25,7 @@ class ReadOnlySettings extends Error {}
 /** Returns the changes that give a client its hook, and an error for each file that cannot be changed. */
 export function planHook(client: AgentClient, folders: SetupFolders): HookPlan {
   const [users, ...others] = listHookFiles(client, folders);
-  const [personal] = listEarlierHookFiles(client, folders);
+  const [personal] = listFallbackHookFiles(client, folders);
   const errors: string[] = [];
   const planOrReport = (hook: HookFile): readonly PlannedFile[] => {
     try {

@@ -9,13 +9,11 @@ import { containsMandateHook, PROJECT_MARK } from '../../../files/hook/folder.ts
 import { escapeControls } from '../../../values/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';
-import { SCHEMA_FILE } from '../../rules/schema-file.ts';
-import { releaseHookFiles } from '../../../integrations/hook/launcher/install.ts';
 import {
   hasSharedHook,
   hasTeamHook,
   listAllHookFiles,
-  listEarlierHookFiles,
+  listFallbackHookFiles,
   readSettings,
   type HookFile,
   type SetupFolders,
@@ -38,12 +36,9 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
   const others = projects.filter((each) => existsSync(each));
   const hookFiles = CLIENT_IDS.flatMap((client) => listAllHookFiles(client, { ...folders, isShared: true }));
   const rules = { file: join(project, RULES_FILE), isUsers: false, removeHook: (text: string) => text };
-  const schema = { ...rules, file: join(project, SCHEMA_FILE) };
   const errors: string[] = [];
-  for (const each of [...hookFiles, ...listExclusions(project, others), ...(isLeaving ? [] : [rules, schema])]) {
+  for (const each of [...hookFiles, ...listExclusions(project, others), ...(isLeaving ? [] : [rules])]) {
     const { file, isUsers } = each;
-    // Earlier versions wrote the schema too, and a rules file that stays still names it.
-    if (each === schema && existsSync(rules.file)) continue;
     try {
       if (isUsers && others.length > 0) {
         if (file in files && !isLeaving)
@@ -64,23 +59,22 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
   saveInstallation(dataFolder, { files, projects });
   const hasRules = existsSync(rules.file) && !isEmptyRulesFile(loadRulesFile(rules.file));
   if (!isLeaving && !hasRules && existsSync(project)) forgetRules(rules.file, dataFolder);
-  if (others.length === 0) releaseHookFiles(dataFolder);
   // Hooks that remain, such as a team's, keep their server.
   if (others.length === 0 && !hasTeamHook(project)) saveTeam(dataFolder, undefined);
 }
 
-/** Removes the personal hook of Claude Code that version 0.3 wrote into a project. Returns the errors. */
+/** Removes the personal hook of Claude Code from a project, once the user's settings have a hook. Returns the errors. */
 export function removePersonalHook(folders: SetupFolders): readonly string[] {
   const errors: string[] = [];
   const installation = readInstallation(folders.dataFolder);
   const files = { ...installation.files };
-  for (const each of listEarlierHookFiles('claude', folders)) {
+  for (const each of listFallbackHookFiles('claude', folders)) {
     try {
       restoreFile(each, files[each.file]);
       delete files[each.file];
     } catch (error) {
       errors.push(
-        `Couldn't remove the old hook from ${each.file}: ${errorMessage(error)}. Fix the file, then run: mandate init`,
+        `Couldn't remove the hook from ${each.file}: ${errorMessage(error)}. Fix the file, then run: mandate init`,
       );
     }
   }

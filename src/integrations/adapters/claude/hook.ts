@@ -27,8 +27,8 @@ const HOOKS: JsonHooks = {
   ],
 };
 
-// These say whether a call ran after its question in the terminal. A team's settings lack them, because a colleague's
-// earlier release would take them for new calls.
+// These say whether a call ran after its question in the terminal. A team's settings don't need them, because the
+// user's hook reports this in every project.
 const USER_HOOKS: JsonHooks = {
   ...HOOKS,
   hooks: [
@@ -51,7 +51,7 @@ export const hook: HookAdapter = {
     return [users, shared, createOwnFile(join(home, DATA_FOLDER_FILE), shared.command, `${dataFolder}\n`)];
   },
 
-  listEarlierFiles: (folders) => [
+  listFallbackFiles: (folders) => [
     createJsonFile(HOOKS, join(folders.project, PERSONAL_HOOK), (kind) => {
       const command = createProjectHookCommand('claude', kind, folders);
       // Claude Code reads the team's settings only in their own folder, and the personal ones in subfolders too.

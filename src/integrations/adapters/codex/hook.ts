@@ -14,10 +14,10 @@ const HOOKS: JsonHooks = {
 
 export const hook: HookAdapter = {
   listFiles(folders) {
-    // Codex skips a changed hook until a person trusts it again, so the command of an earlier version stays.
-    const earlier = JSON.stringify(createScriptCommand(folders.dataFolder, 'codex', 'call'));
-    const isEarlier = readOptionalText(getUserHookFile('codex', folders.env, folders.home)).includes(earlier);
-    return [createUserFile('codex', HOOKS, folders, isEarlier ? createScriptCommand : createHookCommand)];
+    // Codex skips a changed hook until a person trusts it again, so an installed command without a fallback stays.
+    const plain = JSON.stringify(createScriptCommand(folders.dataFolder, 'codex', 'call'));
+    const isPlain = readOptionalText(getUserHookFile('codex', folders.env, folders.home)).includes(plain);
+    return [createUserFile('codex', HOOKS, folders, isPlain ? createScriptCommand : createHookCommand)];
   },
   advise: () => 'Start Codex, and trust the hook when prompted. Until you do, Codex ignores your rules.',
 };

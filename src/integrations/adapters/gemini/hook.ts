@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { isSameFile } from '../../../files/same-file.ts';
-import { containsMandateHook } from '../../../files/hook/folder.ts';
 import { createProjectHookCommand, yieldToHookIn, type HookKind } from '../shared/hook-command.ts';
 import {
   createJsonFile,
@@ -25,12 +24,10 @@ export const hook: HookAdapter = {
     const users = createUserFile('gemini', HOOKS, folders);
     const inProject = join(folders.project, '.gemini', 'settings.json');
     if (isSameFile(inProject, users.file)) return [users];
-    // Gemini CLI reads this file only in its own folder. Earlier versions of Mandate wrote personal hooks there.
-    const text = readSettings(inProject) ?? '';
-    if (!folders.isShared && !containsMandateHook(text)) return [users];
-    const owner = folders.isShared || hasSharedHook(text) ? undefined : folders;
+    if (!folders.isShared && !hasSharedHook(readSettings(inProject) ?? '')) return [users];
+    // Gemini CLI reads the team's file only in its own folder.
     const createFallback = (kind: HookKind): string =>
-      yieldToHookIn('${GEMINI_CLI_HOME:-$HOME}/.gemini/settings.json', createProjectHookCommand('gemini', kind, owner));
+      yieldToHookIn('${GEMINI_CLI_HOME:-$HOME}/.gemini/settings.json', createProjectHookCommand('gemini', kind));
     return [users, createJsonFile(HOOKS, inProject, createFallback)];
   },
 };

@@ -9,8 +9,8 @@ import { addHooks, removeHooks, requireStrictJson, type Addition, type JsonHook 
 export interface HookAdapter {
   /** Returns the files to write. The first has the hook that runs wherever the client starts. */
   listFiles(folders: SetupFolders & ClientVariables): readonly [HookFile, ...HookFile[]];
-  /** Returns the files in which earlier versions wrote the hook. They stand in for the first of `listFiles` if that is read-only. */
-  listEarlierFiles?(folders: SetupFolders): readonly HookFile[];
+  /** Returns the files that get the hook if the first of `listFiles` is read-only. */
+  listFallbackFiles?(folders: SetupFolders): readonly HookFile[];
   /** Returns what people must know after a change of these files. */
   advise?(folders: SetupFolders): string | undefined;
 }

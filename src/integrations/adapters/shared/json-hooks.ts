@@ -44,7 +44,7 @@ export function addHooks(text: string, hooks: readonly JsonHook[], isFlat: boole
 export function removeHooks(text: string, hooks: readonly JsonHook[], addition?: Addition): string | undefined {
   const [mark, settings] = splitByteOrderMark(text);
   const reverted = revertAddition(settings, addition) ?? settings;
-  // The text before an update has an older hook.
+  // If the hook was updated, the restored text has one too.
   const rest = hooks.reduce((changed, { event }) => removeOwnHooks(changed, event), reverted);
   const isEmpty = rest !== reverted && /^\s*\{\s*(?:"version": 1\s*)?\}\s*$/.test(rest);
   return isEmpty ? undefined : `${mark}${rest}`;

@@ -4,10 +4,7 @@ import { readOptionalText } from '../../../files/read-file.ts';
 import { findEvent, type HookEvent } from '../hook/message.ts';
 import type { EndEntry, TurnEntry } from './turns.ts';
 
-/**
- * The folder, within that of the hooks, with a log for each session. Parallel hooks only append to it. Version 0.3.0 kept
- * other files here, which expire with the logs.
- */
+/** The folder, within that of the hooks, with a log for each session. Parallel hooks only append to it. */
 export const TURNS_FOLDER = 'session-starts';
 export const LOG_SUFFIX = '.jsonl';
 /** The hook's script cannot read a log, so it marks an end with a file. That has the event's name and the turn's id. */

@@ -20,10 +20,7 @@ export function isWindowsPath(path: string): boolean {
   return ROOT.test(path.replaceAll('\\', '/'));
 }
 
-/**
- * Returns the platform of a call whose record names none, such as a call of an older hook. The session's folder still
- * tells whether that was Windows.
- */
+/** Returns the platform that a folder's path suggests, for a path or a stored call that names none. */
 export function inferPlatform(folder: string, otherwise: Platform = 'linux'): Platform {
   return isWindowsPath(folder) ? 'windows' : otherwise;
 }

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CODE_FOLDER, IS_SOURCE } from '../../../code-folder.ts';
 import { replaceFile } from '../../../files/replace-file.ts';
@@ -16,8 +16,6 @@ import { LAUNCHER_SCRIPT } from './script.ts';
 
 const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);
 const FIRST_CALL_TIMEOUT_MS = 5_000;
-// `init` of version 0.3 copies over the judge first. This mode makes it fail there, instead of downgrading all hooks.
-const JUDGE_MODE = process.platform === 'win32' ? 0o600 : 0o400;
 
 /**
  * Writes the launcher and the files of the hooks. With `hooksMayStartServer`, a call that needs Mandate starts it in
@@ -42,15 +40,6 @@ export function installLauncher(dataFolder: string): readonly string[] {
 export function getLauncherWords(dataFolder: string): readonly string[] {
   const folder = join(dataFolder, HOOK_FOLDER);
   return process.platform === 'win32' ? ['node', join(folder, LAUNCHER.program)] : [join(folder, LAUNCHER.script)];
-}
-
-/** Lets `init` of any version write the files of the hooks again. */
-export function releaseHookFiles(dataFolder: string): void {
-  const folder = join(dataFolder, HOOK_FOLDER);
-  const record = readLauncherRecord(folder);
-  if (record === undefined || !existsSync(join(folder, JUDGE_COPY))) return;
-  chmodSync(join(folder, JUDGE_COPY), 0o600);
-  saveRecord(folder, record);
 }
 
 function takeCharge(folder: string, withHooks: boolean): readonly string[] {
@@ -84,7 +73,7 @@ export function writeLauncher(folder: string, { withHooks }: { readonly withHook
   write(LAUNCHER.program, readBuilt('launcher/launch.js'));
   write(LAUNCHER.script, LAUNCHER_SCRIPT, 0o700);
   if (withHooks) {
-    write(JUDGE_COPY, readBuilt('hook-program.js'), JUDGE_MODE);
+    write(JUDGE_COPY, readBuilt('hook-program.js'));
     write('hook.cjs', readBuilt('hook.js'));
     write('post.bash', readBuilt('post.bash'));
     write('hook.sh', createHookScript(), 0o700);
@@ -92,8 +81,9 @@ export function writeLauncher(folder: string, { withHooks }: { readonly withHook
     if (existsSync(join(folder, START_FILE))) writeStartFile(folder, own.program);
   }
   const earlierFolders = readLauncherRecord(folder)?.commandFolders.filter((each) => existsSync(each)) ?? [];
-  const record = { ...own, commandFolders: [...new Set([...listCommandFolders(), ...earlierFolders])] };
-  saveRecord(folder, record);
+  const commandFolders = [...new Set([...listCommandFolders(), ...earlierFolders])];
+  const record = { ...own, commandFolders, copy: stampFile(join(folder, JUDGE_COPY)) };
+  write(LAUNCHER.record, JSON.stringify(record));
   return record;
 }
 
@@ -102,11 +92,6 @@ export function fillCodeCache(folder: string): void {
   const call = { cwd: dirname(folder), tool_name: 'Bash', tool_input: { command: 'cd . && true | cat' } };
   const options = { input: JSON.stringify(call), timeout: FIRST_CALL_TIMEOUT_MS, windowsHide: true };
   spawnSync(process.execPath, [join(folder, 'hook.cjs'), 'claude'], options);
-}
-
-function saveRecord(folder: string, record: LauncherRecord): void {
-  const copy = stampFile(join(folder, JUDGE_COPY));
-  replaceFile(join(folder, LAUNCHER.record), JSON.stringify({ ...record, copy }));
 }
 
 function writeStartFile(folder: string, program: string): void {

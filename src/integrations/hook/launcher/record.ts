@@ -26,7 +26,7 @@ export interface InstalledMandate {
 export interface LauncherRecord extends InstalledMandate {
   /** The folders of the person's PATH that had the command, because a client may have a shorter one. */
   readonly commandFolders: readonly string[];
-  /** Identifies the copy of the judge, which `init` of version 0.3 overwrites. */
+  /** Identifies the copy of the judge, so that the next command replaces one that was changed. */
   readonly copy?: string | undefined;
 }
 
