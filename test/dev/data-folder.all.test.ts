@@ -2,11 +2,13 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Database from 'libsql';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { readConfig } from '../../src/config/config.ts';
+import { getStoreLocation, readConfig } from '../../src/config/config.ts';
+import { getMcpPath, saveJson } from '../../src/config/mcp/files.ts';
 import { openEnvironment } from '../../src/dev/embedded-environment.ts';
 import { claimFolder, findDevServer } from '../../src/dev/environment.ts';
 import { readPidNamespace } from '../../src/dev/is-alive.ts';
 import { removeUnfinishedDatabase } from '../../src/dev/temporal-database.ts';
+import { openStore } from '../../src/store/open.ts';
 import { openCli, type Cli } from '../cli/support/mandate-cli.ts';
 import { withDev } from '../support/dev-session.ts';
 
@@ -59,6 +61,22 @@ it('starts after an interrupted first start, and holds the folder until it stops
   const lock = await claimFolder(config());
   expect(lock).toBeDefined();
   lock?.release();
+});
+
+it.each([
+  ['a server starts', () => withDev(cli, {}, () => Promise.resolve())],
+  ['the database is migrated', () => cli.json(['migrate'])],
+])('moves stored MCP calls into the database when %s', async (_when, run) => {
+  const call = { key: 'k', scope: '["mcp","bank"]', digest: 'd', session: 's', tool: 'bank/pay', definition: '' };
+  saveJson(getMcpPath(cli.folder, 'calls', 'k.json'), { ...call, message: 'm', changedMs: Date.now() });
+
+  await run();
+
+  const store = await openStore(getStoreLocation(config()));
+  const stored = await store.mcpCalls.get('k');
+  await store.close();
+  expect(stored).toMatchObject({ digest: 'd' });
+  expect(existsSync(getMcpPath(cli.folder, 'calls'))).toBe(false);
 });
 
 it("starts nothing if the folder became a team's server while it waited for the lock", async () => {

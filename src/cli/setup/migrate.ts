@@ -5,6 +5,7 @@ import { findEnvironment, isServiceStopped } from '../../dev/environment.ts';
 import { openStore } from '../../store/open.ts';
 import { prepareSearchAttributes } from '../../temporal/registration.ts';
 import { printAnswer, printToStderr } from '../output.ts';
+import { convertDataFolder } from './convert-data-folder.ts';
 
 export function addMigrateCommand(program: Command): void {
   program
@@ -32,7 +33,9 @@ async function migrateStore(): Promise<readonly string[]> {
   if ('file' in where) await prepareDataFolder(config.dataFolder, printToStderr);
   const store = await openStore(where);
   try {
-    return (await store.migrate()).applied;
+    const { applied } = await store.migrate();
+    await convertDataFolder(config.dataFolder, store);
+    return applied;
   } finally {
     await store.close();
   }

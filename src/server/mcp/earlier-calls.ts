@@ -20,7 +20,7 @@ interface EarlierCall extends Omit<McpCallRow, 'identity' | 'isAnswered' | 'last
   readonly isAnswered?: boolean;
 }
 
-/** Moves the calls of earlier releases into the database, and deletes their files. Several processes may do that. */
+/** Moves such calls into the database, and deletes their files. Several processes may do that. */
 export async function takeOverEarlierCalls(dataFolder: string, { mcpCalls }: Pick<Store, 'mcpCalls'>): Promise<void> {
   const folder = getMcpPath(dataFolder, 'calls');
   if (!existsSync(folder)) return;

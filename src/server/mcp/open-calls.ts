@@ -7,7 +7,6 @@ import { hasCallEnded, hasStarted } from '../../policy/call/call-status.ts';
 import { digestGist } from '../../policy/call/remarks.ts';
 import type { McpCallRow, StoredMcpCall } from '../../store/call/mcp-calls.ts';
 import type { Store } from '../../store/open.ts';
-import { takeOverEarlierCalls } from './earlier-calls.ts';
 import {
   findRetryGroup,
   hasFailedUnseen,
@@ -51,7 +50,6 @@ export interface OpenCall extends StoredMcpCall {
 export class OpenCalls {
   readonly sent: SentCalls;
   private readonly store: Store;
-  private readonly dataFolder: string;
   private readonly awaited = new Map<string, Pick<CallMessage, 'attempt' | 'signal'> & { turn: string }>();
   /** The last work on each group of calls that differ only in remarks. */
   private readonly turns = new Map<string, Promise<unknown>>();
@@ -59,7 +57,6 @@ export class OpenCalls {
 
   constructor({ store, dataFolder }: { readonly store: Store; readonly dataFolder: string }) {
     this.store = store;
-    this.dataFolder = dataFolder;
     this.sent = new SentCalls(dataFolder);
   }
 
@@ -123,7 +120,7 @@ export class OpenCalls {
     await Promise.all(this.turns.values());
   }
 
-  /** Takes over the calls of earlier releases, and from time to time removes those that are over. */
+  /** From time to time, removes the calls that are over. */
   tidy(): Promise<void> {
     const atMs = Date.now();
     if (this.tidied !== undefined && Math.abs(atMs - this.tidied.atMs) < ANSWERED_MS) return this.tidied.done;
@@ -216,7 +213,6 @@ export class OpenCalls {
 
   private async removeOver(nowMs: number): Promise<void> {
     const { store } = this;
-    await takeOverEarlierCalls(this.dataFolder, store);
     const before = (ms: number): string => new Date(nowMs - ms).toISOString();
     await store.mcpCalls.removeOver(before(ANSWERED_MS), before(MISSED_MS));
     for (const sent of this.sent.list()) {

@@ -6,7 +6,6 @@ import { errorMessage } from '../../contract/text.ts';
 import { removeFolder } from '../../files/remove-folder.ts';
 import { newId } from '../../lib/new-id.ts';
 import { findDuePeriod, type RetentionPeriod } from '../../policy/retention.ts';
-import { takeOverEarlierCalls } from '../../server/mcp/earlier-calls.ts';
 import type { Store } from '../../store/open.ts';
 import type { PruneOptions, Pruning } from '../../store/operations/retention.ts';
 import { listDueWorkspaces, measureFolder } from './workspaces.ts';
@@ -44,7 +43,7 @@ type Settings = Pick<Config, 'retention' | 'dataFolder'>;
 
 /** Removes what is past its retention, and records the counts in the ledger. */
 export async function prune(
-  store: Pick<Store, 'pruning' | 'ledger' | 'mcpCalls'>,
+  store: Pick<Store, 'pruning' | 'ledger'>,
   settings: Settings,
   request: PruneRequest,
 ): Promise<Pruned> {
@@ -56,8 +55,6 @@ export async function prune(
   );
   const pruner = new FilePruner(pruning, settings.dataFolder, request);
   const { counts } = pruner.result;
-  // Their files have arguments, and stay if no MCP client connects after an upgrade.
-  if (parts.includes('files') && !isDryRun) await takeOverEarlierCalls(settings.dataFolder, store);
   if (parts.includes('files') && workspaces) await pruner.removeWorkspaces(workspaces);
   if (parts.includes('rows') && sessions) Object.assign(counts, await pruning.pruneSessions(sessions, request));
   const periods = [sessions, content].filter((period) => period !== undefined);

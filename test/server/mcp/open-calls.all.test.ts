@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { convertDataFolder } from '../../../src/cli/setup/convert-data-folder.ts';
 import { getStoreLocation } from '../../../src/config/config.ts';
 import { getMcpPath, saveJson } from '../../../src/config/mcp/files.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
@@ -326,6 +327,7 @@ ask: [{ tool: bank/pay, when: input.amount > 100, editable: [amount], irreversib
     const { id = '' } = await world.calls.govern('mcp', given);
     saveEarlierCall(key, unknown, { requestId: id, sent: [id], attempt });
     saveEarlierCall(randomUUID(), lost, { requestId: 'lost', sent: ['lost'], isUnknown: true });
+    await convertDataFolder(world.mandate.folder, world.mandate.store);
     const mcp = start();
 
     expect(read(await mcp.ask('pay', unknown))).toMatch(new RegExp(`Outcome unknown.*${id}`));
