@@ -1,4 +1,3 @@
-import { canCopy } from './copyable.ts';
 import { toWellFormed } from './json.ts';
 import { isObject, tryTo, type Fields } from './values.ts';
 
@@ -12,7 +11,10 @@ export function applyEdits(input: unknown, edits: Fields | undefined): unknown {
   return copyArguments(toArguments(input) === input ? { ...(input as Fields), ...edits } : edits['input']);
 }
 
-/** Copies arguments with their types, so that a program that reuses its object cannot change a judged call. */
+/**
+ * Copies plain data, so that a program that reuses its object cannot change a judged call. Any other object may have
+ * private state, and stays shared. If it has changed by the time the call may run, the tool doesn't start.
+ */
 export function copyArguments(input: unknown): unknown {
   const copies = new Map<object, object>();
   const copy = (value: unknown): unknown => {
@@ -20,7 +22,7 @@ export function copyArguments(input: unknown): unknown {
     if (!isObject(value)) return value;
     const prototype = Object.getPrototypeOf(value) as object | null;
     if (prototype === Date.prototype) return new Date(Number(value));
-    if (copies.has(value) || !canCopy(value)) return copies.get(value) ?? value;
+    if (copies.has(value) || !isPlainData(value)) return copies.get(value) ?? value;
     const made = Object.setPrototypeOf(Array.isArray(value) ? [] : {}, prototype) as object;
     copies.set(value, made);
     for (const name of Reflect.ownKeys(value)) {
@@ -34,4 +36,12 @@ export function copyArguments(input: unknown): unknown {
   };
   // Arguments that are nested too deeply are refused when they are sent.
   return tryTo(() => copy(input)) ?? input;
+}
+
+/** Also accepts the objects of another realm, such as a test's sandbox, which has its own `Object.prototype`. */
+function isPlainData(value: Fields): boolean {
+  if (Array.isArray(value)) return true;
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return false;
+  return !Object.values(value).some((each) => typeof each === 'function');
 }

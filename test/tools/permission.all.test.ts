@@ -67,15 +67,21 @@ it('executes the arguments that were judged, although the program reuses their o
   expect(tool.mock.calls.map(([{ to }]) => String(to)).sort()).toEqual(['ana', 'ben']);
 });
 
-it('does not start a tool after a change of an argument that cannot be copied', async () => {
-  const { call, tool } = aTool('mail');
-  const link = new URL('https://example.com/judged');
-  const running = call({ link });
-  link.pathname = '/other';
+class Link {
+  pathname = '/judged';
+}
 
-  await expect(running).rejects.toMatchObject({ status: 'failed', message: expect.stringContaining('changed') });
-  expect(tool).not.toHaveBeenCalled();
-});
+it.each([new URL('https://example.com/judged'), new Link()])(
+  'does not start a tool after a change of %o',
+  async (link) => {
+    const { call, tool } = aTool('mail');
+    const running = call({ link });
+    link.pathname = '/other';
+
+    await expect(running).rejects.toMatchObject({ status: 'failed', message: expect.stringContaining('changed') });
+    expect(tool).not.toHaveBeenCalled();
+  },
+);
 
 it('does not start a tool whose key is missing', async () => {
   const { call, tool } = aTool('mail', { key: () => undefined });
