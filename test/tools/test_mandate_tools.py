@@ -335,6 +335,22 @@ class Govern(Case):
             self.assertEqual([self.error_of(ping).status for _ in range(2)], ["failed"] * 2)
         self.assertEqual(len(self.runs), 8)
 
+    def test_an_exception_reaches_the_log_and_not_the_model(self):
+        for options, start in [({}, "Outcome unknown"), ({"nothing_happened": ConnectionError}, "Not done")]:
+            ping = governed(raises=False, **options)(self.hang_up)
+            with contextlib.redirect_stderr(io.StringIO()) as printed:
+                messages = [ping(), ping()]
+            for message in messages:
+                self.assertRegex(message, f"^{start}")
+                self.assertNotIn("hang up", message)
+            self.assertRegex(printed.getvalue(), "hang_up raised ConnectionError: socket hang up.*raises=True")
+
+    def test_a_model_reads_why_nothing_happened(self):
+        def ping():
+            raise NothingHappened("There is no order A-1.")
+
+        self.assertIn("There is no order A-1.", governed(raises=False)(ping)())
+
     def test_other_errors_stay_unknown_and_are_quoted(self):
         for test in [KeyError, lambda error: "yes", lambda error: 1 / 0]:
             ping = governed(nothing_happened=test)(self.hang_up)

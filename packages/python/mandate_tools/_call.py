@@ -66,6 +66,8 @@ class Call(ModelCall):
     """Runs the tool's own validators, which may be async, on the edited arguments. Raises if they refuse them."""
     find_error: Callable[[Any], Exception | None] | None = None
     """Finds an error that the tool returns. It is recorded like a raised one, and the caller gets it as it is."""
+    hides_errors: bool = False
+    """Whether messages leave out the text of an exception, because no handler of the application can filter them."""
     is_from_model: bool = False
     """Whether a model has written the call, and so may repeat it in other words."""
     is_retried: bool = False

@@ -595,11 +595,11 @@ class InLangChain(EachHost, Case):
             self.pay()
             raise ToolException("password hunter2 refused")
 
-        for made in (self.make(refund), self.host.make(self.govern(refund, session=new_id()))):
-            made.handle_tool_error = "Sorry."
-            first, second = (self.tool_call(made, {}).content for _ in range(2))
-            self.assertEqual((first, "Outcome unknown" in second, "hunter2" in second), ("Sorry.", True, False))
-        self.assertEqual(len(self.runs), 2)
+        made = self.make(refund)
+        made.handle_tool_error = "Sorry."
+        first, second = (self.tool_call(made, {}).content for _ in range(2))
+        self.assertEqual((first, "Outcome unknown" in second, "hunter2" in second), ("Sorry.", True, False))
+        self.assertEqual(len(self.runs), 1)
 
     def test_the_decorator_records_a_returned_error(self):
         def refund():
@@ -767,19 +767,6 @@ class InOpenAi(EachHost, Case):
         self.assertEqual((second[1:], len(self.runs)), (first, 1))
         self.assertIn("Already ran", second[0]["text"])
 
-    async def test_the_decorator_quotes_an_error_unless_the_application_handles_it(self):
-        def call(**handling):
-            @agents.function_tool(**handling)
-            @govern(session=self.session + str(list(handling)), **PATIENT)
-            def refund():
-                raise ValueError("password hunter2 refused")
-
-            return self.host.call(refund, {})
-
-        self.assertIn("hunter2", await call())
-        first, second = [await call(failure_error_function=lambda *_: "Sorry.") for _ in range(2)]
-        self.assertEqual((first, "Outcome unknown" in second, "hunter2" in second), ("Sorry.", True, False))
-
     @needs(agents.FunctionTool, "needs_approval")
     async def test_a_pause_inside_an_agent_that_is_a_tool_asks_under_the_tools_name(self):
         def tidy():
@@ -787,16 +774,6 @@ class InOpenAi(EachHost, Case):
 
         outer = agents.tool_context.ToolContext(None, tool_name="sub", tool_call_id="a", tool_arguments="{}")
         self.assertTrue(await self.make(tidy, "hold", pause=True).needs_approval(outer, {}, "b"))
-
-    async def test_the_decorator_finds_the_handler_of_a_tool_that_does_not_name_its_function(self):
-        @agents.function_tool(failure_error_function=lambda *_: "Sorry.")
-        @govern(session=self.session, **PATIENT)
-        def refund():
-            raise ValueError("password hunter2 refused")
-
-        # Version 0.10 has no such member.
-        with mock.patch.object(agents.FunctionTool, "__wrapped__", None, create=True):
-            self.assertEqual(await self.host.call(refund, {}), "Sorry.")
 
     def test_a_missing_session_and_an_unsupported_version_are_refused(self):
         self.assertRaisesRegex(TypeError, "needs the session option", self.make, new_id, session=None)

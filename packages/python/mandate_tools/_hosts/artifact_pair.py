@@ -1,8 +1,7 @@
 """Finds out whether LangChain expects a pair from a decorated function, by reading the frames of its callers.
 
-Version 0.2.0 offered the decorator below `@tool(response_format="content_and_artifact")`, where a refusal must be a
-pair too. LangChain tells a function nothing about its tool, so only the stack has the answer. A tool that is passed to
-`govern` needs none of this.
+Below `@tool(response_format="content_and_artifact")`, a refusal must be a pair too. LangChain tells a function nothing
+about its tool, so only the stack has the answer. A tool that is passed to `govern` needs none of this.
 """
 
 from __future__ import annotations

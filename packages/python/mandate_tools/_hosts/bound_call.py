@@ -8,7 +8,7 @@ from collections.abc import Callable, Container, Iterable
 from typing import Any
 
 from .._arguments import Arguments, apply_edits
-from .._call import Call, ModelCall
+from .._call import Call
 from .._due import DueCall
 from .._errors import SetupError, invalid
 from .._hints import is_plain_json, plan_rebuild
@@ -59,14 +59,11 @@ class BoundCall:
         ids = [value if self._is_call_id(each) else read_call_id(value) for each, value in self.filled.items()]
         call_id = next((each for each in ids if each and isinstance(each, str)), None)
         runtime = next(filter(is_run_context, self.filled.values()), None)
-        # Up to version 0.3.0, an argument named cls was never part of the call.
-        formerly = {each: value for each, value in arguments.items() if each not in _RECEIVERS}
         return Call(
             name,
             arguments,
             call_id,
             runtime,
-            former=ModelCall(name, formerly) if len(formerly) < len(arguments) else None,
             edit=self._edit,
             find_error=find_returned_error,
             is_from_model=runtime is not None or call_id is not None,

@@ -12,16 +12,18 @@ from .._activity import to_activity_error
 from .._arguments import Arguments
 from .._call import Call, CallResult
 from .._due import RUNNER, DueCall, Runner
-from .._errors import CallError
+from .._errors import CallError, to_text
 from .._execute import run_once, run_once_async
 from .._options import Options
+from .._warnings import warn
 from .._watch import watch_call, watch_call_async
 from .adk import add_adk_note, is_adk_call
 from .artifact_pair import needs_pair
 from .bound_call import BoundCall, bind_due
-from .own_handling import has_own_handling
 from .results import add_note, explain_refusal, find_own_error
 from .typed_result import breaks_schema, restore_result
+
+_HOW_TO_HANDLE = "To handle it yourself, pass the framework's tool to govern, or set raises=True."
 
 
 def adapt_function(function: Callable[..., Any], options: Options) -> Callable[..., Any]:
@@ -34,16 +36,15 @@ def adapt_function(function: Callable[..., Any], options: Options) -> Callable[.
         return BoundCall(function, options.ignore or (), args, kwargs)
 
     def describe(bound: BoundCall) -> Call:
-        return dataclasses.replace(bound.call, restore=functools.partial(restore_result, function))
+        restore = functools.partial(restore_result, function)
+        return dataclasses.replace(bound.call, restore=restore, hides_errors=not options.raises)
 
     def refuse(error: CallError, arguments: list[Any]) -> Any:
         if options.raises:
             raise to_activity_error(error)
-        raised = find_own_error(error)
-        quotes_error = error.is_tool_error and not has_own_handling(function, raised)
-        if raised and not quotes_error:
-            raise raised from raised.__cause__
-        message = error.message if quotes_error else explain_refusal(error)
+        if raised := find_own_error(error):
+            warn(f"{function.__name__} raised {type(raised).__name__}: {to_text(raised)}. {_HOW_TO_HANDLE}")
+        message = explain_refusal(error)
         if is_adk_call(function, arguments):
             return {"status": error.status, "message": message}
         return (message, None) if needs_pair(function) else message

@@ -10,7 +10,6 @@ import copy
 import functools
 import inspect
 from collections.abc import Mapping
-from importlib import import_module
 from types import CellType, FunctionType
 from typing import Any
 
@@ -44,16 +43,6 @@ def find_openai_function(tool: object) -> Any:
     """Returns the application's function. Older versions, such as 0.10, keep it only in a closure."""
     invoke = inspect.unwrap(find_inner_invoke(tool))
     return getattr(tool, "__wrapped__", None) or _read_closure(invoke).get("the_func")
-
-
-def has_failure_function(tool: object) -> bool:
-    """Returns whether the application has passed a `failure_error_function`, which can be None."""
-    variables = _read_closure(getattr(tool, "on_invoke_tool", None))
-    if "failure_error_function" not in variables:
-        return not getattr(tool, "_use_default_failure_error_function", True)
-    module = import_module("agents.tool")
-    default = getattr(module, "_UNSET_FAILURE_ERROR_FUNCTION", module.default_tool_error_function)
-    return variables["failure_error_function"] is not default
 
 
 def replace_variable(function: Any, name: str, value: object) -> Any:
