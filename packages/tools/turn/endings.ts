@@ -13,23 +13,19 @@ export const KEEP_PLAN = 'keep_plan';
 
 const NO_TEXT: ToolDecision = { outcome: 'refused', reason: 'The argument "text" must be a string that isn\'t empty.' };
 
-/** Returns the endings that every loop needs, because nothing else lets a rechecked plan run. */
-export function listRequiredEndings({ rechecksPlan }: Turn): Ending[] {
-  if (!rechecksPlan) return [];
-  return [
-    createEnding(
-      KEEP_PLAN,
-      'Lets the latest plan run as it is, and ends this turn. Only use it if every step is still right after the differences, and your explanation still true. Call it by itself.',
-      "Why the differences don't matter for the plan's steps.",
-      keepPlan,
-    ),
-  ];
-}
-
 /** Returns the ways in which this turn can end. */
 export function listEndings(turn: Turn): Ending[] {
-  const endings = listRequiredEndings(turn);
+  const endings: Ending[] = [];
   const aboutPlan = turn.rechecksPlan ? " The latest plan doesn't run." : '';
+  if (turn.rechecksPlan)
+    endings.push(
+      createEnding(
+        KEEP_PLAN,
+        'Lets the latest plan run as it is, and ends this turn. Only use it if every step is still right after the differences, and your explanation still true. Call it by itself.',
+        "Why the differences don't matter for the plan's steps.",
+        keepPlan,
+      ),
+    );
   if (mayBeLast(turn))
     endings.push(
       createEnding(

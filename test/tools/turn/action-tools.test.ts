@@ -22,13 +22,8 @@ const RECHECK: Turn = { ...NEXT_TURN, rechecksPlan: true };
 
 describe('a turn that rechecks a plan', () => {
   it('gets keep_plan instead of finish', () => {
-    expect(Object.keys(actionTools(RECHECK, { endings: true }))).toEqual(['clear_plan', 'keep_plan', 'give_up']);
-    expect(Object.keys(actionTools(NEXT_TURN, { endings: true }))).toEqual(['clear_plan', 'finish', 'give_up']);
-  });
-
-  it("gets keep_plan in a loop that doesn't ask for endings", () => {
-    expect(Object.keys(actionTools(RECHECK))).toEqual(['clear_plan', 'keep_plan']);
-    expect(Object.keys(actionTools(NEXT_TURN))).toEqual(['clear_plan']);
+    expect(Object.keys(actionTools(RECHECK))).toEqual(['clear_plan', 'keep_plan', 'give_up']);
+    expect(Object.keys(actionTools(NEXT_TURN))).toEqual(['clear_plan', 'finish', 'give_up']);
   });
 
   it('is told that clear_plan withdraws the approved plan', () => {

@@ -82,12 +82,12 @@ it("type-checks the user's workflow", async () => {
 it('follows an approved plan with two actions, although its worker is killed while a request waits', async () => {
   const run = await world.start({ approval: ANA, stage: { plan: { agent: true, approval: ANA } } });
   const planning = await next();
-  expect(listTools(planning)).toEqual(['metrics']);
+  expect(listTools(planning)).toEqual(['metrics', 'give_up']);
   planning.reply({ text: 'Add servers, then tell customers.' });
   await run.decide('approve');
 
   const first = await next();
-  expect(listTools(first)).toEqual(['metrics', 'scale', 'post_status']);
+  expect(listTools(first)).toEqual(['metrics', 'scale', 'post_status', 'finish', 'give_up']);
   expect(first.messages[0]?.content).toContain('Add servers, then tell customers.');
   call(first, tool('metrics', { service: 'checkout' }));
   call(await next(), scale(REAL_ID));
@@ -101,7 +101,7 @@ it('follows an approved plan with two actions, although its worker is killed whi
   expect(readDecision(resumed)).toMatchObject({ outcome: 'completed', receipt: { done: 'scale' } });
   call(resumed, postStatus());
   await run.decide('approve');
-  (await next()).reply({ text: 'Checkout is fast again.' });
+  call(await next(), tool('finish', { text: 'Checkout is fast again.' }));
 
   expect(await run.result()).toMatchObject({ status: 'completed', summary: 'Checkout is fast again.' });
   expect(await run.effects()).toEqual(['scale', 'post_status']);
@@ -127,7 +127,15 @@ it('clears a plan, and makes a second one after the first has run', async () => 
   const plan = { agent: true, exact: true, replan: true, approval: ANA } as const;
   const run = await world.start({ approval: ANA, stage: { plan } });
   const first = await next();
-  expect(listTools(first)).toEqual(['metrics', 'scale', 'post_status', 'clear_plan']);
+  expect(listTools(first)).toEqual([
+    'metrics',
+    'scale',
+    'post_status',
+    'clear_plan',
+    'finish',
+    'ask_person',
+    'give_up',
+  ]);
   call(first, postStatus());
   call(await next(), tool('clear_plan', {}));
   const cleared = await next();
