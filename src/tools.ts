@@ -1,2 +1,2 @@
-// `mandate/tools`, for projects that have installed all of Mandate.
+// `mandate/tools`, which is `mandate-tools` for code that runs inside this package, such as the examples.
 export * from '../packages/tools/index.ts';

@@ -75,7 +75,7 @@ beforeAll(async () => {
     logger: new DefaultLogger('ERROR'),
     webpackConfigHook(config) {
       const turn = fileURLToPath(new URL('../../src/turn.ts', import.meta.url));
-      const alias = { ...(config.resolve?.alias as object), 'mandate/turn': turn };
+      const alias = { ...(config.resolve?.alias as object), 'mandate-tools/turn': turn };
       return { ...config, resolve: { ...config.resolve, alias } };
     },
   });

@@ -31,7 +31,7 @@ interface ChatRequest {
 let folder: string;
 let project: string;
 
-// Unpacks the project's tarball, but borrows the other packages. test/package installs them for real.
+// Unpacks the project's tarballs, but borrows the other packages. test/package installs them for real.
 beforeAll(async () => {
   await built();
   folder = mkdtempSync(join(tmpdir(), "ana's work "));
@@ -39,9 +39,12 @@ beforeAll(async () => {
   await execa(join(ROOT, 'bin', 'mandate.js'), ['new', project, '--template', 'workflow']);
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   const modules = join(project, 'node_modules');
-  for (const name of ['mandate', '.bin']) mkdirSync(join(modules, name), { recursive: true });
-  const tarball = JSON.parse(read('package.json')).dependencies.mandate.replace('file:', '');
-  await extract({ file: join(project, tarball), cwd: join(modules, 'mandate'), strip: 1 });
+  for (const name of ['mandate', 'mandate-tools']) {
+    const tarball = JSON.parse(read('package.json')).dependencies[name].replace('file:', '');
+    mkdirSync(join(modules, name), { recursive: true });
+    await extract({ file: join(project, tarball), cwd: join(modules, name), strip: 1 });
+  }
+  mkdirSync(join(modules, '.bin'));
   symlinkSync('../mandate/bin/mandate.js', join(modules, '.bin', 'mandate'));
 });
 beforeEach(() => {

@@ -1,6 +1,6 @@
 // The messages of one turn. They have to fit into the model's context, and into Temporal's limit of 2 MB for a payload.
 import { ActivityFailure, ApplicationFailure, proxyActivities } from '@temporalio/workflow';
-import { fitConversation, usage, type Turn } from 'mandate/turn';
+import { fitConversation, usage, type Turn } from 'mandate-tools/turn';
 import type * as model from './model.ts';
 
 const { callModel } = proxyActivities<typeof model>({

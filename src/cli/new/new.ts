@@ -24,7 +24,7 @@ interface Options {
   readonly language: Language;
 }
 
-/** The copies of `mandate/tools`, and their sources in dist. */
+/** The copies of `mandate-tools`, and their sources in dist. */
 const TOOLS_FILES: Readonly<Record<Language, Readonly<Record<string, string>>>> = {
   typescript: { 'mandate-tools.mjs': 'tools.js', 'mandate-tools.d.mts': 'tools.d.ts' },
   javascript: { 'mandate-tools.mjs': 'tools.js' },
@@ -63,7 +63,7 @@ export function addCreatePipelineCommand(program: Command): void {
     });
 }
 
-/** Copies `mandate/tools` into a project that does not install the package. */
+/** Copies `mandate-tools` into a project that does not install the package. */
 async function copyToolsClient(folderPath: string, language: Language): Promise<void> {
   const folder = path.resolve(expandHome(folderPath));
   const copies = Object.entries(TOOLS_FILES[language]);

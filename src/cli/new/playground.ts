@@ -41,7 +41,7 @@ export async function fillPlayground(folder: string, root: string): Promise<void
   await run('push', '--set-upstream', 'origin', 'main');
 }
 
-/** A playground installs nothing: it has a copy of `mandate/tools`, and uses the other packages of this Mandate. */
+/** A playground installs nothing: it has a copy of `mandate-tools`, and uses the other packages of this Mandate. */
 function redirectImport(_line: string, start: string, name: string): string {
   return `${start}${JSON.stringify(name === 'mandate/tools' ? './mandate-tools.mjs' : import.meta.resolve(name))};`;
 }
