@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActivityOptions, Client } from '@temporalio/client';
 import { CALLS_QUEUE } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
+import { waitUnlessAborted } from '../lib/wait.ts';
 import type { AskedAction } from '../values/guessed-error.ts';
 import { readAttempt, type AttemptState } from './attempt-state.ts';
 
@@ -42,18 +43,17 @@ export async function runActivityOnce(
   const startError = await starting.then(() => undefined, errorMessage);
   const scheduledMs = Date.now();
 
-  // A worker's connection ignores abort signals.
-  const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
   while (!signal.aborted) {
     if (startError !== undefined && (await occupyId(client, id)))
       return { id, is: 'not_started', message: `Temporal didn't accept it (${startError})`, isFinal: false };
     const pollMs = Math.min(Math.max(scheduledMs + waitMs - Date.now(), RECONNECT_MS), POLL_MS);
     const result = client.withDeadline(Date.now() + pollMs, () => client.activity.getHandle(id).result());
-    await Promise.race([result.catch(() => undefined), aborted]);
+    // A worker's connection ignores abort signals.
+    await waitUnlessAborted(result, signal).catch(() => undefined);
     const attempt = await readAttempt(client, id, action).catch(() => undefined);
     if (attempt !== undefined && attempt.is !== 'open') return attempt;
     if (attempt?.queuedMs !== undefined && Date.now() >= scheduledMs + attempt.queuedMs + waitMs) return attempt;
-    await Promise.race([sleep(RECONNECT_MS), aborted]);
+    await sleep(RECONNECT_MS, undefined, { signal }).catch(() => undefined);
   }
   return { id, is: 'open' };
 }

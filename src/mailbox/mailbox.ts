@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ImapFlow } from 'imapflow';
+import { waitAtMost } from '../lib/wait.ts';
 import { createAccessTokenProvider, type AccessTokenProvider } from '../notifications/mail-oauth.ts';
 import { parseMailServerUrl } from '../notifications/mailer.ts';
 import type { IncomingMail } from '../config/mail.ts';
@@ -107,12 +108,7 @@ async function serveConnection(options: MailboxOptions, onAllProcessed: () => vo
       onAllProcessed();
       // IDLE ends when the client sends the next command.
       void client.idle().catch(() => undefined);
-      const over = new AbortController();
-      try {
-        await Promise.race([woken, lost, sleep(LOOK_EVERY_MS, undefined, { signal: over.signal })]);
-      } finally {
-        over.abort();
-      }
+      await waitAtMost(Promise.race([woken, lost]), LOOK_EVERY_MS, undefined);
     }
   } finally {
     signal.removeEventListener('abort', closeMailClient);

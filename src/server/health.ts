@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Env, Hono } from 'hono';
+import { waitAtMost } from '../lib/wait.ts';
 import type { Store } from '../store/open.ts';
 import { SET_BACK_BY } from '../store/recovery.ts';
 import type { Services } from '../temporal/registration.ts';
@@ -43,9 +43,8 @@ export function createReadiness(dependencies: Dependencies): () => Promise<Readi
     ...(areCallsFailing && { calls: () => Promise.resolve(!areCallsFailing()) }),
   });
   return async () => {
-    const late = sleep(WITHIN_MS, false, { ref: false });
     const results = await Promise.all(
-      checks.map(async ([name, check]) => [name, await Promise.race([check(), late])] as const),
+      checks.map(async ([name, check]) => [name, await waitAtMost(check(), WITHIN_MS, false)] as const),
     );
     return {
       ready: results.every(([, isPassed]) => isPassed),

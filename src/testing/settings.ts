@@ -1,4 +1,4 @@
-import { once } from 'node:events';
+import { setMaxListeners } from 'node:events';
 import { MandateError } from '../client/error.ts';
 import { getCacheFolder } from '../config/cache-folder.ts';
 import { readConfig, type Config } from '../config/config.ts';
@@ -7,6 +7,7 @@ import { loadConfiguredKind, type ConfiguredKindSource } from '../config/kinds.t
 import { ChannelName, LOG_CHANNEL, MAIL_CHANNEL, PHONE_CHANNEL, SLACK_CHANNEL } from '../contract/notification.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { LoadedKind } from '../kinds/load-kind.ts';
+import { waitUnlessAborted } from '../lib/wait.ts';
 import type { Channel } from '../notifications/channel.ts';
 import { isPathOrUrl, toPath } from './paths.ts';
 import { prepareTestRules } from './rules.ts';
@@ -52,8 +53,9 @@ export async function createTestConfig(options: TestMandateOptions, around: Surr
   const config = readConfig({ ...env, ...own }, file);
   const definitions = new Map(Object.entries(options.kinds ?? {}));
   const loading = file.kinds.map((kind) => loadConfiguredKind({ ...kind, definition: definitions.get(kind.name) }));
-  const closed = once(around.closing, 'abort');
-  const kinds = (await Promise.all(loading)).map((kind) => endCallsOnClose(kind, around.closing, closed));
+  // Each running call of a kind listens to it.
+  setMaxListeners(0, around.closing);
+  const kinds = (await Promise.all(loading)).map((kind) => endCallsOnClose(kind, around.closing));
   const standIns = listChannels(config, channels).map((name) => createStandIn(name, around.onNotification));
   const notifications = { ...config.notifications, webhooks: [], standIns };
   return { ...config, kinds, notifications, ruled: prepareTestRules(options, config) };
@@ -77,11 +79,7 @@ function readConfigOption({ config = {}, kinds = {} }: TestMandateOptions, worki
 }
 
 /** Ends the calls of a kind when the test closes its Mandate, because an executor would wait for them. */
-function endCallsOnClose(
-  { name, definition, activity, mcp }: LoadedKind,
-  closing: AbortSignal,
-  closed: Promise<unknown>,
-): ConfiguredKindSource {
+function endCallsOnClose({ name, definition, activity, mcp }: LoadedKind, closing: AbortSignal): ConfiguredKindSource {
   const wrapped: Record<string, unknown> = Object.create(definition);
   for (const method of ['check', 'inspect', 'context', 'execute', 'lookUp'] as const) {
     if (definition[method] === undefined) continue;
@@ -89,7 +87,7 @@ function endCallsOnClose(
       closing.throwIfAborted();
       const signal = AbortSignal.any([context.signal, closing]);
       const result = Promise.resolve(definition[method]?.({ ...context, signal }));
-      return Promise.race([result, closed.then(() => closing.throwIfAborted())]);
+      return waitUnlessAborted(result, closing);
     };
   }
   return { ...(activity ?? mcp?.kind ?? { name, module: KINDS_OPTION }), definition: wrapped };

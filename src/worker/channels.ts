@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
+import { waitAtMost } from '../lib/wait.ts';
 import type { Answer } from '../notifications/channel.ts';
 import { createChannels, type Channels } from '../notifications/channels.ts';
 import { createMailCodeDeriver } from '../notifications/mail-secret.ts';
@@ -49,7 +49,7 @@ export function listenForAnswers({ client, store, channels, onTrouble }: AnswerL
       // A person's first answer to a message counts, so the second one must not overtake it.
       const key = `${answer.code} ${answer.from ?? ''}`;
       const first = judging.get(key);
-      if (first !== undefined) await Promise.race([first, sleep(SECOND_ANSWER_WAITS_MS, undefined, { ref: false })]);
+      if (first !== undefined) await waitAtMost(first, SECOND_ANSWER_WAITS_MS, undefined);
       const reply = await startReplyWorkflowForAnswer(name, answer, { client, store, answerKey });
       if (reply === undefined) return;
       const judged = reply.result().catch(() => undefined);

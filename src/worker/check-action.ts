@@ -7,6 +7,7 @@ import type { ActionCheck, CheckAction, FactsAnswer } from '../activities/approv
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
+import { waitAtMost } from '../lib/wait.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
 import type { Store } from '../store/open.ts';
 
@@ -57,16 +58,15 @@ export function createFactsRequester(
 
 /** Like {@link createActionChecker}, for a process that is an executor itself and so needs no activity. */
 export function createLocalChecker(deps: ExecutorDeps): CheckAction {
-  return (draft, isApproved) =>
-    new Promise((resolve) => {
-      const late = new AbortController();
+  return async (draft, isApproved) => {
+    const late = new AbortController();
+    try {
       // A kind may ignore the signal.
-      const timer = setTimeout(() => {
-        resolve(TOO_SLOW);
-        late.abort();
-      }, CHECK_MS);
-      void checkDraft(draft, deps, late.signal, isApproved)
-        .then(resolve, (error: unknown) => resolve({ unchecked: sanitizeError(errorMessage(error)) }))
-        .finally(() => clearTimeout(timer));
-    });
+      const check = await waitAtMost(checkDraft(draft, deps, late.signal, isApproved), CHECK_MS, TOO_SLOW);
+      if (check === TOO_SLOW) late.abort();
+      return check;
+    } catch (error) {
+      return { unchecked: sanitizeError(errorMessage(error)) };
+    }
+  };
 }

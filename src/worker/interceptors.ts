@@ -1,9 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActivityInterceptorsFactory, Worker } from '@temporalio/worker';
 import { STATUS_SEARCH_ATTRIBUTE } from '../contract/ids.ts';
 import type { RunProgress } from '../contract/run/run-progress.ts';
 import { createFailure } from '../failures.ts';
 import type { RecordedBy } from '../activities/recovery/workflow-history.ts';
+import { waitAtMost } from '../lib/wait.ts';
 import { redactSecrets } from '../values/secrets.ts';
 import type { Ledger } from '../store/ledger.ts';
 import { areAttributesUsable, type Services } from '../temporal/registration.ts';
@@ -69,7 +69,7 @@ export function addStatusAttributeToReports(connection: Services, namespace: str
         if (info.activityType !== 'openRun' && info.activityType !== 'judgeRun') return answer;
         const progress = answer as RunProgress;
         if (progress.report === undefined) return answer;
-        const hasStatusAttribute = await Promise.race([hasAttribute(), sleep(ANSWER_WITHIN_MS, false, { ref: false })]);
+        const hasStatusAttribute = await waitAtMost(hasAttribute(), ANSWER_WITHIN_MS, false);
         return { ...progress, hasStatusAttribute } satisfies RunProgress;
       },
     },

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
+import { waitAtMost } from '../../lib/wait.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { setProgramWait } from '../../policy/agent/program.ts';
 import { isAgentClosed, type AgentRecord } from '../../policy/agent/record.ts';
@@ -110,8 +111,7 @@ async function renewLockUntilLost(
     if (signal.aborted) return;
     if (Math.abs(Date.now() - askedMs) < ms / 10) continue;
     askedMs = Date.now();
-    const late = sleep(ms / 10, undefined, { ref: false });
-    const holder = await Promise.race([store.locks.acquire(lock).catch(() => undefined), late]);
+    const holder = await waitAtMost(store.locks.acquire(lock), ms / 10, undefined).catch(() => undefined);
     if (holder === lock.holder) keptMs = askedMs;
     else if (holder !== undefined || askedMs - keptMs > ms * 0.6) return onLost();
   }

@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { waitAtMost } from '../../lib/wait.ts';
 import { reportClaimWithRetries, type ActivityLink } from './activity-link.ts';
 import type { Charge } from '../../store/call/budgets.ts';
 import type { Stop } from '../../store/run/stops.ts';
@@ -46,12 +46,8 @@ export async function findRetryObstacle(
   link: ActivityLink,
 ): Promise<string | undefined> {
   const untilMs = Math.min(beginByMs, claimed.dueMs);
-  const answered = new AbortController();
   // A request to Temporal can hang for longer than the activity may run, and the known failure would be lost with it.
-  const unanswered = sleep(Math.max(untilMs - Date.now(), 0), UNCONFIRMED, { signal: answered.signal });
-  const obstacle = await Promise.race([askTemporal(claimed, untilMs, deps, link), unanswered]).finally(() =>
-    answered.abort(),
-  );
+  const obstacle = await waitAtMost(askTemporal(claimed, untilMs, deps, link), untilMs - Date.now(), UNCONFIRMED);
   return obstacle ?? askDatabase(claimed, deps);
 }
 

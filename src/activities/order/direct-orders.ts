@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   isTaken,
   orderSchema,
@@ -11,6 +10,7 @@ import {
 } from '../../contract/orders.ts';
 import { IncomingOrder, type RunOrderAnswer } from '../../contract/run/order.ts';
 import { newId } from '../../lib/new-id.ts';
+import { waitAtMost } from '../../lib/wait.ts';
 import { findRunningWork, NO_REASON } from '../../policy/pause.ts';
 import { describePauseResult } from '../../policy/run/run-lifecycle.ts';
 import { verifyOperator, type OrderVerification } from '../run/verify-order.ts';
@@ -76,7 +76,8 @@ const LATE_AFTER_MS = 1_000;
 
 /** Waits a moment for an answer, and returns whether there is none yet. */
 export function isLate(answer: Promise<unknown>): Promise<boolean> {
-  return Promise.race([Promise.allSettled([answer]).then(() => false), sleep(LATE_AFTER_MS, true, { ref: false })]);
+  const answered = Promise.allSettled([answer]).then(() => false);
+  return waitAtMost(answered, LATE_AFTER_MS, true);
 }
 
 interface Stopped {

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { keepLastBytes } from '../../contract/text.ts';
+import { waitAtMost } from '../../lib/wait.ts';
 import { maskSecrets, type PassedSecret } from '../../policy/passed-secrets.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 
@@ -92,7 +92,7 @@ export function keepLogTail(
   return {
     readTail,
     async readFinalTail() {
-      await Promise.race([Promise.all(closed), sleep(CLOSE_MS)]);
+      await waitAtMost(Promise.all(closed), CLOSE_MS, undefined);
       return readTail();
     },
   };

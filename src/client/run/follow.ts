@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import type { RunEvent } from '../../contract/run/event.ts';
 import { isTemporalUnavailable } from '../../lib/grpc-status.ts';
+import { waitUnlessAborted } from '../../lib/wait.ts';
 import { MandateError } from '../error.ts';
 import { readRecords } from '../read-from-worker.ts';
 import { waitForRunView } from './read-run.ts';
@@ -46,7 +47,7 @@ export async function* followRun(
         readRecords(client, 'readEvents', { runId, after: position }),
       );
       // A direct read cannot be cancelled, but ends by itself.
-      const { events, isOver } = await Promise.race([reading, rejectWhenAborted(call.signal)]);
+      const { events, isOver } = await waitUnlessAborted(reading, call.signal);
       for (const event of events) {
         yield event;
         position = event.position;
@@ -64,12 +65,6 @@ export async function* followRun(
     const left = askedAtMs + AGAIN_MS - performance.now();
     if (left > 0) await sleep(left, undefined, { signal }).catch(() => undefined);
   }
-}
-
-function rejectWhenAborted(signal: AbortSignal): Promise<never> {
-  return new Promise((_, reject) => {
-    signal.addEventListener('abort', () => reject(signal.reason as Error));
-  });
 }
 
 const NEVER = new AbortController().signal;

@@ -1,4 +1,5 @@
 import type { Client } from '@temporalio/client';
+import pTimeout from 'p-timeout';
 import { isTemporalOutage } from '../../lib/grpc-status.ts';
 
 // Agents give up after 20 seconds.
@@ -17,10 +18,8 @@ export function withinTime<Result>(client: Client, request: () => Promise<Result
   const outage = OUTAGES.get(client);
   const sent = send(client, request);
   if (outage === undefined || performance.now() > outage.atMs + REMEMBER_MS) return sent;
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => OUTAGES.has(client) && reject(outage.error), DURING_OUTAGE_MS);
-    void sent.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
+  const failIfStillDown = (): Promise<Result> => (OUTAGES.has(client) ? Promise.reject(outage.error) : sent);
+  return pTimeout(sent, { milliseconds: DURING_OUTAGE_MS, fallback: failIfStillDown });
 }
 
 async function send<Result>(client: Client, request: () => Promise<Result>): Promise<Result> {

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { waitAtMost } from '../../lib/wait.ts';
 import { isRecord } from '../../values/own-value.ts';
 import { readKnownServer } from '../../config/mcp/files.ts';
 import { GATEWAY_CHECK, identifyClient, OWN_PROFILE, type McpServer } from '../../contract/mcp.ts';
@@ -189,10 +189,7 @@ export class Relay {
     const { id, name } = upstream.server;
     const known = readKnownServer(this.options.dataFolder, id);
     void passed.then(() => (this.isLate = false));
-    const outcome = await Promise.race([
-      passed,
-      ...(known ? [sleep(this.isLate ? 0 : HURRY_MS, undefined, { ref: false })] : []),
-    ]);
+    const outcome = await (known ? waitAtMost(passed, this.isLate ? 0 : HURRY_MS, undefined) : passed);
     if (typeof outcome === 'object' && (outcome.rpc.error === undefined || packet.rpc.method !== 'tools/list'))
       return outcome;
     this.isLate = outcome === undefined;

@@ -9,6 +9,7 @@ import { isToolDenied } from '../../judge/tool-rules.ts';
 import type { FetchOutcome, Greeting, ReadLease } from '../../integrations/mcp/gate.ts';
 import { isReadingTool } from '../../integrations/mcp/judgement.ts';
 import { OUTDATED } from '../../integrations/mcp/results.ts';
+import { waitAtMost } from '../../lib/wait.ts';
 import { fetchPlannedFacts } from '../../rules/fetch/planned-facts.ts';
 import { explainFetchFailure, RETRY_FETCH } from './fetch-problems.ts';
 import { isPaused, NotRead, passBreaker, recordReading } from './reading.ts';
@@ -95,9 +96,7 @@ function rateForBreaker(outcome: FetchOutcome): AttemptOutcome {
 
 /** The relay has its own limit, but it may hang too, or wait for the start of its server. */
 function limitTime(outcome: Promise<FetchOutcome>, ms: number): Promise<FetchOutcome> {
-  return new Promise((resolve) => {
-    const giveUp = (detail: string): void => resolve({ failure: 'no answer', detail });
-    const timer = setTimeout(giveUp, ms, `the fetches of a call may take ${MAX_SECONDS} s`);
-    void outcome.then(resolve, (error: unknown) => giveUp(errorMessage(error))).finally(() => clearTimeout(timer));
-  });
+  const giveUp = (detail: string): FetchOutcome => ({ failure: 'no answer', detail });
+  const settled = outcome.catch((error: unknown) => giveUp(errorMessage(error)));
+  return waitAtMost(settled, ms, giveUp(`the fetches of a call may take ${MAX_SECONDS} s`));
 }

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../contract/text.ts';
 import { McpBacklog, REPORT_PATIENCE_MS } from '../../integrations/mcp/backlog.ts';
+import { waitAtMost } from '../../lib/wait.ts';
 import { StoreUnavailable } from '../../store/database/unavailable.ts';
 import type { PageEvent } from '../log.ts';
 
@@ -72,11 +73,5 @@ export class OutcomeRecorder {
 
 /** Leaves a slow report to the background, because the model needs its result. */
 export function waitBriefly(reported: Promise<void>): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, REPORT_PATIENCE_MS);
-    void reported.finally(() => {
-      clearTimeout(timer);
-      resolve();
-    });
-  });
+  return waitAtMost(reported, REPORT_PATIENCE_MS, undefined);
 }

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { waitAtMost } from '../../lib/wait.ts';
 import { auditDatabase, type Audit } from './audit.ts';
 import type { ReportStore } from './compare-report.ts';
 
@@ -49,10 +49,7 @@ export function createLedgerVerifier(store: ReportStore): LedgerVerifier {
       }
       running ??= runVerification().finally(() => (running = undefined));
       latest = running;
-      const waiting = new AbortController();
-      const moment = sleep(ANSWER_WITHIN_MS, undefined, { signal: waiting.signal }).catch(() => undefined);
-      await Promise.race([running, moment]);
-      waiting.abort();
+      await waitAtMost(running, ANSWER_WITHIN_MS, undefined);
       return progress;
     },
   };

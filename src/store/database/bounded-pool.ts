@@ -1,4 +1,5 @@
 import type { PostgresPool, PostgresPoolClient } from 'kysely';
+import pTimeout from 'p-timeout';
 import type { Pool, PoolClient } from 'pg';
 import type { PreparedStatements } from './prepared-statements.ts';
 import { getErrorCode, isStaleStatement } from './unavailable.ts';
@@ -22,28 +23,24 @@ function addClientQueryTimeout(
   statements: PreparedStatements,
 ): PostgresPoolClient {
   let lost: Error | undefined;
+  const dropConnection = (): never => {
+    lost = new Error(`Connection terminated: PostgreSQL did not answer a query within ${timeoutMs} ms`);
+    // An orderly end would wait for answers, and the server keeps the locks until the socket closes.
+    client.connection.stream.destroy();
+    throw lost;
+  };
   const queryWithTimeout = async (text: string, parameters: readonly unknown[]): Promise<unknown> => {
     if (lost !== undefined) throw lost;
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<never>((_resolve, reject) => {
-      timer = setTimeout(() => {
-        lost = new Error(`Connection terminated: PostgreSQL did not answer a query within ${timeoutMs} ms`);
-        reject(lost);
-        // An orderly end would wait for answers, and the server keeps the locks until the socket closes.
-        client.connection.stream.destroy();
-      }, timeoutMs);
-    });
     try {
       holdUntilNextTick(client);
       const name = statements.nameOf(client, text, parameters);
-      return await Promise.race([client.query({ ...(name && { name }), text, values: [...parameters] }), timeout]);
+      const answer = client.query({ ...(name && { name }), text, values: [...parameters] });
+      return await pTimeout(answer, { milliseconds: timeoutMs, fallback: dropConnection });
     } catch (error) {
       statements.noteError(error);
       // A new connection may reach the new primary, and has no prepared statements.
       if ((getErrorCode(error) === READ_ONLY || isStaleStatement(error)) && error instanceof Error) lost = error;
       throw error;
-    } finally {
-      clearTimeout(timer);
     }
   };
   return {

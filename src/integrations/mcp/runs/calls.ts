@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { CalledRead } from '../../../contract/agent/reads.ts';
 import { DEFAULT_ACTION_SECONDS } from '../../../contract/dispatch/kinds.ts';
 import type { McpKind } from '../../../contract/dispatch/mcp-server.ts';
@@ -8,6 +7,7 @@ import type { ExecutionResult } from '../../../kinds/define-kind.ts';
 import { MissingWorker } from '../../../kinds/kind.ts';
 import { LostSession, type ToolObstacle, type ToolSession } from '../../../kinds/tool-servers.ts';
 import { UnknownResult } from '../../../kinds/unknown-result.ts';
+import { waitAtMost } from '../../../lib/wait.ts';
 import { explainLostSession } from '../../../policy/agent/session-text.ts';
 import { readToolOutcome } from './answer.ts';
 import { toReadAnswer } from './read-answer.ts';
@@ -89,10 +89,4 @@ export class SessionCalls implements ToolSession {
   private send(...call: Parameters<ServerSession['call']>): ReturnType<ServerSession['call']> {
     return this.session.call(...call).finally(this.use.onCall);
   }
-}
-
-export async function waitAtMost<Result>(work: Promise<Result>, ms: number, fallback: Result): Promise<Result> {
-  const finished = new AbortController();
-  const timeout = sleep(Math.max(ms, 0), fallback, { signal: finished.signal }).catch(() => fallback);
-  return Promise.race([work, timeout]).finally(() => finished.abort());
 }

@@ -1,11 +1,11 @@
 import type { AttemptOutcome } from '../../../contract/dispatch/limits.ts';
-import type { FailedFetch, FetchedFact, RunFetch, ToolObstacle } from '../../../kinds/tool-servers.ts';
+import type { FailedFetch, FetchedFact, RunFetch } from '../../../kinds/tool-servers.ts';
+import { waitAtMost } from '../../../lib/wait.ts';
 import { assessRead } from '../../../policy/agent/read-health.ts';
 import { passReadBreaker, recordInReadBreaker, type ReadBreakers } from '../../../rules/fetch/breakers.ts';
 import { readFetchAnswer } from '../fetch.ts';
 import type { FetchFailure } from '../gate.ts';
 import { findAnyError } from './answer.ts';
-import { waitAtMost } from './calls.ts';
 import type { ServerSession } from './session.ts';
 
 type Rated = readonly [FetchedFact, AttemptOutcome];
@@ -26,11 +26,7 @@ export async function fetchInSession(
 }
 
 async function send(session: ServerSession, { server, tool, input, endMs }: RunFetch, name: string): Promise<Rated> {
-  const obstacle = await waitAtMost<ToolObstacle | 'late' | undefined>(
-    session.verifyTool(tool),
-    endMs - Date.now(),
-    'late',
-  );
+  const obstacle = await waitAtMost(session.verifyTool(tool), endMs - Date.now(), 'late');
   // It keeps starting, and the next try finds it.
   if (obstacle === 'late')
     return [{ cause: 'busy', reason: `the MCP server ${server} isn't ready yet`, isStarting: true }, 'waiting'];

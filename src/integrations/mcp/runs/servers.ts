@@ -7,9 +7,10 @@ import type {
   ToolServers,
   ToolSession,
 } from '../../../kinds/tool-servers.ts';
+import { waitAtMost } from '../../../lib/wait.ts';
 import type { ReadBreakers } from '../../../rules/fetch/breakers.ts';
 import { SubjectLocks } from '../../../rules/fetch/subjects.ts';
-import { SessionCalls, waitAtMost } from './calls.ts';
+import { SessionCalls } from './calls.ts';
 import { fetchInSession } from './fact-call.ts';
 import { FactSessions } from './fact-sessions.ts';
 import { OwnSessions, type IsNeeded } from './own-sessions.ts';
