@@ -1,10 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
+import pTimeout from 'p-timeout';
 import { RetryPolicy } from '../contract/dispatch/limits.ts';
 import { summarizeIssues } from '../contract/issues.ts';
-import { ATTEMPT_MS, DEFAULT_RETRY, retryDelayMs } from '../contract/retry.ts';
+import { ATTEMPT_MS, DEFAULT_RETRY } from '../contract/retry.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { CallAttempt, CallAttemptLog } from '../store/dispatch/calls.ts';
+import { retry } from '../lib/retry.ts';
+import { waitAtMost } from '../lib/wait.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
 
 interface AttemptOptions<T> {
@@ -16,7 +18,6 @@ interface AttemptOptions<T> {
   readonly call: (signal: AbortSignal, attemptNumber: number) => Promise<T>;
   readonly timeoutMs?: number;
   readonly log: Pick<CallAttemptLog, 'saveAttempt'>;
-  readonly clock?: RetryClock;
   /** Fires when the result is no longer needed, for example if the activity is cancelled. */
   readonly signal?: AbortSignal;
 }
@@ -34,17 +35,16 @@ const LOG_PATIENCE_MS = 2_000;
  * logged at its start, so that it is visible if the process dies. Logging errors never fail the call.
  */
 export async function runLoggedAttempt<T>(options: AttemptOptions<T>, number: number): Promise<T> {
-  const { clock = realClock } = options;
-  const startedMs = clock.now();
+  const startedMs = Date.now();
   const end = logAttemptStart(options, number, startedMs);
   try {
-    const value = await callWithTimeout(options, number, clock);
-    await end({ outcome: 'ok', error: null, elapsedMs: clock.now() - startedMs });
+    const value = await callWithTimeout(options, number);
+    await end({ outcome: 'ok', error: null, elapsedMs: Date.now() - startedMs });
     return value;
   } catch (error) {
     const errorText = sanitizeError(errorMessage(error));
     const outcome = error instanceof AttemptTimedOut ? 'timed_out' : 'failed';
-    await end({ outcome, error: errorText, elapsedMs: clock.now() - startedMs });
+    await end({ outcome, error: errorText, elapsedMs: Date.now() - startedMs });
     throw error;
   }
 }
@@ -65,20 +65,20 @@ type ValueOrFallback<T, F> =
  * @throws InvalidPolicy before the first attempt.
  */
 export async function callWithRetries<T, F = never>(options: RetryOptions<T, F>): Promise<ValueOrFallback<T, F>> {
-  const { clock = realClock, signal } = options;
-  const policy = parseRetryPolicy(options.policy);
-  for (let number = 1; ; number += 1) {
-    try {
-      return { kind: 'ok', value: await runLoggedAttempt(options, number) };
-    } catch (error) {
-      // The result is no longer needed, nor is the fallback.
-      if (signal?.aborted === true) throw error;
-      if (number === policy.attempts) {
-        if (Object.hasOwn(options, 'fallback')) return { kind: 'fallback', value: options.fallback as F };
-        throw error;
-      }
-      await clock.sleep(retryDelayMs(policy, number), signal);
-    }
+  const { signal } = options;
+  const { attempts, initialSeconds, factor, maxSeconds } = parseRetryPolicy(options.policy);
+  const schedule = {
+    retries: attempts - 1,
+    factor,
+    minTimeout: initialSeconds * 1_000,
+    maxTimeout: maxSeconds * 1_000,
+  };
+  try {
+    return { kind: 'ok', value: await retry((number) => runLoggedAttempt(options, number), { ...schedule, signal }) };
+  } catch (error) {
+    // After a cancellation, the fallback isn't needed either.
+    if (signal?.aborted === true || !Object.hasOwn(options, 'fallback')) throw error;
+    return { kind: 'fallback', value: options.fallback as F };
   }
 }
 
@@ -93,20 +93,6 @@ function parseRetryPolicy(settings: Partial<RetryPolicy> = {}): RetryPolicy {
   if (parsed.success) return parsed.data;
   throw new InvalidPolicy(`Invalid retry policy: ${summarizeIssues(parsed.error, settings)}`);
 }
-
-export interface RetryClock {
-  now(): number;
-  /** Rejects when the signal fires. */
-  sleep(ms: number, signal?: AbortSignal): Promise<void>;
-}
-
-// Longer timers would fire immediately.
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
-
-const realClock: RetryClock = {
-  now: () => Date.now(),
-  sleep: (ms, signal) => sleep(Math.min(ms, LONGEST_TIMER_MS), undefined, signal === undefined ? {} : { signal }),
-};
 
 type Ended = Pick<CallAttempt, 'outcome' | 'error' | 'elapsedMs'>;
 
@@ -127,30 +113,17 @@ function logAttemptStart<T>(
 
 /** Waits for a write to the attempt log, unless it's slow. Ignores its errors. */
 export async function waitBrieflyForLog(written: Promise<void>): Promise<void> {
-  const enough = new AbortController();
-  await Promise.race([written.catch(() => undefined), realClock.sleep(LOG_PATIENCE_MS, enough.signal)]);
-  enough.abort();
+  await waitAtMost(written, LOG_PATIENCE_MS, undefined).catch(() => undefined);
 }
 
 async function callWithTimeout<T>(
   { call, timeoutMs = ATTEMPT_MS, signal }: AttemptOptions<T>,
   number: number,
-  clock: RetryClock,
 ): Promise<T> {
   const over = new AbortController();
-  const rejectAfterTimeout = async (): Promise<never> => {
-    await clock.sleep(timeoutMs, over.signal);
-    throw new AttemptTimedOut(`No answer within ${timeoutMs / 1_000} s.`);
-  };
-  const unwanted = new Promise<never>((_resolve, reject) => {
-    const rejectWithAbortReason = (): void =>
-      reject(signal?.reason instanceof Error ? signal.reason : new Error('Cancelled.'));
-    if (signal?.aborted === true) rejectWithAbortReason();
-    signal?.addEventListener('abort', rejectWithAbortReason, { once: true, signal: over.signal });
-  });
+  const message = new AttemptTimedOut(`No answer within ${timeoutMs / 1_000} s.`);
   try {
-    const called = (async () => call(over.signal, number))();
-    return await Promise.race([unwanted, rejectAfterTimeout(), called]);
+    return await pTimeout(call(over.signal, number), { milliseconds: timeoutMs, message, ...(signal && { signal }) });
   } finally {
     over.abort();
   }

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BadConfiguration } from '../config/configuration-errors.ts';
 import { replaceFile } from '../files/replace-file.ts';
+import { retry } from '../lib/retry.ts';
 import { findLastingPort } from './lasting-port.ts';
 import { isFreePort } from './temporal-server.ts';
 
@@ -41,14 +42,8 @@ export async function reserveStablePorts<Name extends string>(
 }
 
 /** Repeats `start`, which reserves its ports, if another program takes one of them before the server listens. */
-export async function retryIfPortTaken<T>(start: () => Promise<T>): Promise<T> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await start();
-    } catch (error) {
-      if (attempt === START_ATTEMPTS || !isPortTaken(error)) throw error;
-    }
-  }
+export function retryIfPortTaken<T>(start: () => Promise<T>): Promise<T> {
+  return retry(start, { retries: START_ATTEMPTS - 1, minTimeout: 0, shouldRetry: isPortTaken });
 }
 
 function isPortTaken(error: unknown): boolean {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { callWithRetries } from '../../src/activities/retry.ts';
 import type { CallAttempt } from '../../src/store/dispatch/calls.ts';
+import { withFakeTimers } from '../support/fake-timers.ts';
 import { until } from '../support/until.ts';
-import { startVirtualClock } from '../support/virtual-clock.ts';
 
 /** A log in memory with the latest state of each attempt. */
 function aLog(): { saveAttempt(call: CallAttempt): Promise<void>; all(): CallAttempt[] } {
@@ -14,15 +14,14 @@ const WHAT = { name: 'look', subject: 'draft-1' };
 
 describe('a repeatable call', () => {
   it('logs every attempt with its result', async () => {
-    const clock = startVirtualClock();
     const log = aLog();
     const call = async (_signal: AbortSignal, attempt: number): Promise<string> => {
-      await clock.sleep(250);
+      await new Promise((resolve) => setTimeout(resolve, 250));
       if (attempt === 1) throw new Error('the token=hunter2 was refused');
       return 'seen';
     };
 
-    const result = await clock.until(callWithRetries({ ...WHAT, call, log, clock }));
+    const result = await withFakeTimers(() => callWithRetries({ ...WHAT, call, log }));
 
     expect(result).toEqual({ kind: 'ok', value: 'seen' });
     expect(log.all()).toEqual([
@@ -62,7 +61,6 @@ describe('a repeatable call', () => {
   });
 
   it('gives up an attempt after its timeout, and aborts its signal', async () => {
-    const clock = startVirtualClock();
     const log = aLog();
     const signals: AbortSignal[] = [];
     const call = (signal: AbortSignal): Promise<never> => {
@@ -70,7 +68,7 @@ describe('a repeatable call', () => {
       return new Promise(() => undefined);
     };
 
-    await expect(clock.until(callWithRetries({ ...WHAT, call, log, clock, timeoutMs: 5_000 }))).rejects.toThrow(
+    await expect(withFakeTimers(() => callWithRetries({ ...WHAT, call, log, timeoutMs: 5_000 }))).rejects.toThrow(
       'No answer within 5 s.',
     );
 
@@ -83,13 +81,12 @@ describe('a repeatable call', () => {
   });
 
   it('throws the last error unchanged, even a synchronous one', async () => {
-    const clock = startVirtualClock();
     const errors = [new Error('first'), new TypeError('second'), new RangeError('third')];
     const call = (_signal: AbortSignal, attempt: number): Promise<never> => {
       throw errors[attempt - 1] ?? new Error('one attempt too many');
     };
 
-    await expect(clock.until(callWithRetries({ ...WHAT, call, log: aLog(), clock }))).rejects.toBe(errors[2]);
+    await expect(withFakeTimers(() => callWithRetries({ ...WHAT, call, log: aLog() }))).rejects.toBe(errors[2]);
   });
 
   it('succeeds even if logging fails', async () => {

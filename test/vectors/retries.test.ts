@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { AttemptTimedOut, InvalidPolicy, callWithRetries } from '../../src/activities/retry.ts';
 import type { RetryPolicy } from '../../src/contract/dispatch/limits.ts';
 import type { CallAttempt } from '../../src/store/dispatch/calls.ts';
-import { startVirtualClock } from '../support/virtual-clock.ts';
+import { withFakeTimers } from '../support/fake-timers.ts';
 import { casesOf } from './cases.ts';
 
 interface RetryCase {
@@ -19,7 +19,6 @@ test.each(casesOf('retries') as readonly [string, RetryCase][])('%s', async (_na
 
 async function answer(each: RetryCase): Promise<unknown> {
   const { policy, outcomes } = each;
-  const clock = startVirtualClock();
   const log = new Map<string, CallAttempt>();
   let called = 0;
   const call = (_signal: AbortSignal, attempt: number): Promise<string> => {
@@ -40,14 +39,13 @@ async function answer(each: RetryCase): Promise<unknown> {
     name: 'vector',
     subject: each.name,
     call,
-    clock,
     log: { saveAttempt: async (entry: CallAttempt) => void log.set(entry.id, entry) },
     ...(policy === undefined ? {} : { policy }),
     ...('fallback' in each ? { fallback: each.fallback } : {}),
   };
   const told = (): object => ({ delaysMs: delaysOf([...log.values()]), attempts: called });
   try {
-    const result = await clock.until(callWithRetries(options));
+    const result = await withFakeTimers(() => callWithRetries(options));
     expect(result.value).toEqual(result.kind === 'fallback' ? each.fallback : 'done');
     return { ...told(), result: result.kind };
   } catch (error) {

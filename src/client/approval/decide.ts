@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   WorkflowNotFoundError,
   WorkflowUpdateFailedError,
@@ -14,6 +13,7 @@ import { sha256Hex } from '../../contract/canonical.ts';
 import { createClosedRequestAnswer, answerLateDecision } from '../../policy/approval/request-state.ts';
 import { findLargeInteger } from '../../contract/large-integer.ts';
 import { GRPC, getGrpcCode } from '../../lib/grpc-status.ts';
+import { retry } from '../../lib/retry.ts';
 import { signals, updates } from '../../workflows/messages.ts';
 import { MandateError } from '../error.ts';
 import { explainMissingServer } from '../unavailable.ts';
@@ -37,6 +37,7 @@ const DEFAULT_TIMEOUTS: DecisionTimeouts = { answerMs: 5_000, lookMs: 5_000 };
 
 // Random delays spread retries, because Temporal rejects more than ten parallel updates per workflow.
 const MAX_RETRY_DELAY_MS = 300;
+const PAUSES = { minTimeout: MAX_RETRY_DELAY_MS / 2, factor: 1, randomize: true };
 
 /** Sends a decision and returns its result. Throws `UnknownRequest`, or the reason if the request was refused. */
 export async function sendDecision(
@@ -107,21 +108,20 @@ async function retryUpdateWhileOverloaded(
   sendUpdate: () => Promise<DecisionAnswer>,
 ): Promise<UpdateResult> {
   const giveUpAt = Date.now() + timeoutMs;
-  for (;;) {
-    try {
-      return await client.connection.withDeadline(giveUpAt, sendUpdate);
-    } catch (error) {
-      if (error instanceof WorkflowNotFoundError) return 'ended';
-      if (error instanceof WorkflowUpdateFailedError)
-        return isEndedDuringUpdate(error) ? 'ended' : { refused: (error.cause ?? error).message };
-      if (error instanceof WorkflowUpdateRPCTimeoutOrCancelledError) return 'unanswered';
-      // Temporal responds like this while the workflow task fails, which is temporary.
-      if (getGrpcCode(error) === GRPC.FAILED_PRECONDITION) return 'unanswered';
-      if (getGrpcCode(error) !== GRPC.RESOURCE_EXHAUSTED) throw error;
-      const pause = Math.random() * MAX_RETRY_DELAY_MS;
-      if (Date.now() + pause >= giveUpAt) return 'unanswered';
-      await sleep(pause);
-    }
+  const isOverloaded = (error: unknown): boolean => getGrpcCode(error) === GRPC.RESOURCE_EXHAUSTED;
+  try {
+    return await retry(() => client.connection.withDeadline(giveUpAt, sendUpdate), {
+      ...PAUSES,
+      shouldRetry: (error) => isOverloaded(error) && Date.now() + MAX_RETRY_DELAY_MS < giveUpAt,
+    });
+  } catch (error) {
+    if (error instanceof WorkflowNotFoundError) return 'ended';
+    if (error instanceof WorkflowUpdateFailedError)
+      return isEndedDuringUpdate(error) ? 'ended' : { refused: (error.cause ?? error).message };
+    if (error instanceof WorkflowUpdateRPCTimeoutOrCancelledError || isOverloaded(error)) return 'unanswered';
+    // Temporal responds like this while the workflow task fails, which is temporary.
+    if (getGrpcCode(error) === GRPC.FAILED_PRECONDITION) return 'unanswered';
+    throw error;
   }
 }
 

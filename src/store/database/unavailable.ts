@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { retry } from '../../lib/retry.ts';
 
 /** Thrown when the database is down, locked or misconfigured. `cause` is the driver's error. */
 export class StoreUnavailable extends Error {
@@ -9,7 +9,7 @@ export class StoreUnavailable extends Error {
 const PATIENCE_MS = 5_000;
 // A migration may hold a lock of PostgreSQL for longer, and a frozen process cannot.
 const LOCK_PATIENCE_MS = 10_000;
-const FIRST_PAUSE_MS = 5;
+const FIRST_PAUSE_MS = 3;
 // Processes with longer pauses would repeatedly lose a busy SQLite file to new processes.
 const LONGEST_PAUSE_MS = 100;
 
@@ -20,23 +20,24 @@ const LONGEST_PAUSE_MS = 100;
  */
 export async function retryDatabaseWork<T>(where: string, work: () => Promise<T>): Promise<T> {
   const start = performance.now();
-  let retried = false;
-  for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
-    try {
-      return await work();
-    } catch (error) {
-      if (getErrorCode(error) === NO_PRIVILEGE) throw createPrivilegeError(where, error);
-      if (!isTransientDatabaseError(error)) throw error;
-      const patienceMs = getErrorCode(error) === LOCK_TIMEOUT ? LOCK_PATIENCE_MS : PATIENCE_MS;
-      // Detecting a lost connection or a pause of this process can take longer. The work is then tried once more.
-      const isFirst =
-        !retried && (LOST_CONNECTION.test(getErrorMessage(error)) || PAUSE_CODES.has(getErrorCode(error)));
-      if (performance.now() - start > patienceMs && !isFirst) throw createUnavailableError(where, error, patienceMs);
-      retried = true;
-      // Random, so that colliding processes do not collide again.
-      await sleep(pause * (0.5 + Math.random()));
-    }
+  const shouldRetry = (error: unknown, attempt: number): boolean => {
+    if (!isTransientDatabaseError(error)) return false;
+    // Detecting a lost connection or a pause of this process can take longer. The work is then tried once more.
+    const isNoticedLate = LOST_CONNECTION.test(getErrorMessage(error)) || PAUSE_CODES.has(getErrorCode(error));
+    return (attempt === 1 && isNoticedLate) || performance.now() - start <= getPatienceMs(error);
+  };
+  // Random, so that colliding processes do not collide again. `randomize` doesn't apply to the longest pause.
+  const maxTimeout = LONGEST_PAUSE_MS * (0.5 + Math.random());
+  try {
+    return await retry(work, { shouldRetry, minTimeout: FIRST_PAUSE_MS, maxTimeout, randomize: true });
+  } catch (error) {
+    if (getErrorCode(error) === NO_PRIVILEGE) throw createPrivilegeError(where, error);
+    throw isTransientDatabaseError(error) ? createUnavailableError(where, error) : error;
   }
+}
+
+function getPatienceMs(error: unknown): number {
+  return getErrorCode(error) === LOCK_TIMEOUT ? LOCK_PATIENCE_MS : PATIENCE_MS;
 }
 
 export function isTransientDatabaseError(error: unknown): boolean {
@@ -77,8 +78,8 @@ function createPrivilegeError(where: string, error: unknown): StoreUnavailable {
   return new StoreUnavailable(`${where} refuses this user: ${message}. ${advice}`, { cause: error });
 }
 
-function createUnavailableError(where: string, error: unknown, patienceMs: number): StoreUnavailable {
-  const seconds = patienceMs / 1_000;
+function createUnavailableError(where: string, error: unknown): StoreUnavailable {
+  const seconds = getPatienceMs(error) / 1_000;
   const message = explainTransientDatabaseError(where, error, `tried for ${seconds} seconds`);
   return new StoreUnavailable(message, { cause: error });
 }
