@@ -1,4 +1,3 @@
-import stringWidth from 'string-width';
 import { measureText } from './text-width.ts';
 import { fitText, measureWidestPiece, wrapLine } from './wrap-text.ts';
 
@@ -23,10 +22,10 @@ const MAX_LINES = 4;
 // One long cell must not push its whole column out of the table.
 const SHARE_TO_FIT = 0.75;
 
-/** Aligns cells for a pipe: one line for each row. Scripts rely on these positions, so the measure must not change. */
+/** Aligns cells for a pipe: one line for each row. */
 export function alignRows(rows: readonly Row[]): string[] {
-  const widths = (rows[0] ?? []).map((_, index) => findMost(rows, (row) => stringWidth(row[index] ?? '')));
-  return rows.map((row) => joinCells(row, widths, stringWidth));
+  const widths = (rows[0] ?? []).map((_, index) => findMost(rows, (row) => measureText(row[index] ?? '')));
+  return rows.map((row) => joinCells(row, widths));
 }
 
 /** Returns whether each row fits on one line. */
@@ -48,16 +47,16 @@ export function fitRows(head: Row, rows: readonly Row[], width: number): string[
     return { row, cells, below };
   });
   const labelWidth = findMost(placed, ({ below }) => findMost(below, (column) => measureText(column.head)));
-  const toLabel = (name: string): string => GAP + (labelWidth === 0 ? '' : pad(name, labelWidth, measureText) + GAP);
+  const toLabel = (name: string): string => GAP + (labelWidth === 0 ? '' : pad(name, labelWidth) + GAP);
   // Otherwise the first column shows where a row starts.
   const needsSpacing = placed.some(({ cells: [first] }) => first?.length !== 1);
   const titles = chosen.map((column) => column.head);
   const body = placed.flatMap(({ row, cells, below }, number) => [
     ...(needsSpacing && number > 0 ? [''] : []),
-    ...zipLines(cells).map((line) => joinCells(line, widths, measureText)),
+    ...zipLines(cells).map((line) => joinCells(line, widths)),
     ...below.map((column) => fitText(toLabel(column.head), row[column.index] ?? '', width)),
   ]);
-  return head.length === 0 ? body : [joinCells(titles, widths, measureText), ...body];
+  return head.length === 0 ? body : [joinCells(titles, widths), ...body];
 }
 
 function listColumns(head: Row, rows: readonly Row[]): Column[] {
@@ -109,15 +108,15 @@ function zipLines(cells: readonly (readonly string[] | undefined)[]): Row[] {
   return Array.from({ length }, (_, number) => cells.map((lines) => lines?.[number] ?? ''));
 }
 
-function joinCells(cells: Row, widths: readonly number[], measure: (text: string) => number): string {
+function joinCells(cells: Row, widths: readonly number[]): string {
   return cells
-    .map((cell, index) => pad(cell, widths[index] ?? 0, measure))
+    .map((cell, index) => pad(cell, widths[index] ?? 0))
     .join(GAP)
     .trimEnd();
 }
 
-function pad(text: string, width: number, measure: (text: string) => number): string {
-  return text + ' '.repeat(Math.max(0, width - measure(text)));
+function pad(text: string, width: number): string {
+  return text + ' '.repeat(Math.max(0, width - measureText(text)));
 }
 
 function sumWidths(widths: readonly number[]): number {

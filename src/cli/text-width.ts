@@ -1,18 +1,20 @@
-import stringWidth from 'string-width';
+import { stripVTControlCharacters } from 'node:util';
+import { loadStringWidth } from './load-string-width.cjs';
 
 const TAB = ' '.repeat(8);
-// The library knows neither recent emoji nor the marks and joiners of most scripts, which take no column.
-const EMOJI_FORM = String.raw`(?:\p{Emoji_Presentation}|\p{Emoji}\uFE0F)\p{Emoji_Modifier}?`;
-const EMOJI = new RegExp(
-  String.raw`\p{Regional_Indicator}{2}|${EMOJI_FORM}(?:\u200D\p{Emoji}[\uFE0F\p{Emoji_Modifier}]?)*`,
-  'gu',
-);
-const WITHOUT_WIDTH = /[\p{Mn}\p{Me}\p{Cf}]/gu;
+// These take one column each: Latin letters, punctuation, currency signs, and the symbols that commands print.
+const NARROW = ' -~\u00A0-\u00AC\u00AE-\u02FF\u2010-\u2027\u20A0-\u20BF←↑→↓↵−┆✓✗';
+// Includes the character before, which may be the base of an accent or an emoji. On Node 20, the library's time grows
+// with the square of a text's length.
+const OTHER_TEXT = new RegExp(`.?[^${NARROW}]{1,1000}`, 'gsu');
 
 /** Returns the number of columns that a line takes in a terminal. Colours take none, and a tab at most eight. */
 export function measureText(text: string): number {
   if (/^[ -~]*$/.test(text)) return text.length;
-  return stringWidth(text.replaceAll('\t', TAB).replaceAll(EMOJI, '  ').replaceAll(WITHOUT_WIDTH, ''));
+  const plain = stripVTControlCharacters(text).replaceAll('\t', TAB);
+  let width = plain.length;
+  for (const part of plain.match(OTHER_TEXT) ?? []) width += loadStringWidth()(part) - part.length;
+  return width;
 }
 
 /** Returns the number of columns of a terminal. A pipe or a file has no limit: `Infinity`. */

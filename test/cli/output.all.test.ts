@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import * as fc from 'fast-check';
+import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { CommandError, formatErrorForOutput } from '../../src/cli/errors.ts';
 import { formatFields, formatTable, type Cell } from '../../src/cli/output.ts';
@@ -21,8 +22,24 @@ it.for([
   ['e\u0301', 1],
   ['ที่', 1],
   ['🫠 👩🏽‍💻 🇩🇪 ❤️', 11],
+  ['1️⃣ ©️', 5],
 ] as const)('counts the columns of %s', ([text, columns]) => {
   expect(measureText(text)).toBe(columns);
+});
+
+it('agrees with string-width about the characters that it counts itself', () => {
+  const characters = Array.from({ length: 0x2800 }, (_, code) => String.fromCodePoint(code)).filter(
+    (each) => each !== '\t',
+  );
+
+  expect(characters.filter((each) => measureText(each) !== stringWidth(each))).toEqual([]);
+});
+
+it('measures a very long line in linear time', () => {
+  const before = process.cpuUsage();
+
+  expect(measureText('返'.repeat(200_000))).toBe(400_000);
+  expect(process.cpuUsage(before).user).toBeLessThan(3_000_000);
 });
 
 describe('a table', () => {
