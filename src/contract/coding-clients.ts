@@ -410,5 +410,5 @@ export const PLACE_VARIABLES: readonly string[] = CLIENT_PLACES.flatMap(({ varia
 /** Returns the names of all clients, for a sentence. */
 export function joinClientNames(ids: readonly AgentClient[], word: 'and' | 'or'): string {
   const names = ids.map((id) => ROWS[id].name);
-  return `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`;
+  return new Intl.ListFormat('en-GB', { type: word === 'and' ? 'conjunction' : 'disjunction' }).format(names);
 }

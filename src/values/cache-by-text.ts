@@ -2,7 +2,10 @@
 const MAX_CHARACTERS = 1_000_000;
 const ENTRY_CHARACTERS = 20;
 
-/** Returns a function that parses each text once, because a server meets the same lines in every call. */
+/**
+ * Returns a function that parses each text once, because a server meets the same lines in every call. Hooks load this
+ * file, and `lru-cache` would delay each of their calls.
+ */
 export function cacheByText<Parsed>(parse: (text: string) => Parsed): (text: string) => Parsed {
   const cache = new Map<string, Parsed>();
   let size = 0;

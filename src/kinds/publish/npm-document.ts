@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import coerce from 'semver/functions/coerce.js';
 import type { JsonObject } from '../../contract/json.ts';
 import type { Publication } from './registry.ts';
 
@@ -85,21 +86,13 @@ export const NpmVersion = z
 export function chooseDistTag(version: string, latest: string | undefined): string {
   const prerelease = /^\d+\.\d+\.\d+-([0-9A-Za-z-]+)/.exec(version)?.[1];
   if (prerelease !== undefined) return isValidPrereleaseTag(prerelease) ? prerelease : 'next';
-  const [major = 0] = parseVersionNumbers(version);
-  return latest !== undefined && hasHigherVersionNumbers(latest, version) ? `release-${major}.x` : 'latest';
+  const current = coerce(latest);
+  const given = coerce(version);
+  const hasLaterRelease = current !== null && given !== null && current.compare(given) > 0;
+  return hasLaterRelease ? `release-${given.major}.x` : 'latest';
 }
 
 /** npm refuses tags that look like a range of versions (`x`, `v1`), and a prerelease must not become `latest`. */
 function isValidPrereleaseTag(name: string): boolean {
   return /^[A-Za-z][0-9A-Za-z-]*$/.test(name) && !/^(x|v\d.*|latest)$/i.test(name);
-}
-
-function hasHigherVersionNumbers(one: string, other: string): boolean {
-  const [a, b] = [parseVersionNumbers(one), parseVersionNumbers(other)];
-  const at = a.findIndex((number, index) => number !== b[index]);
-  return at !== -1 && (a[at] ?? 0) > (b[at] ?? 0);
-}
-
-function parseVersionNumbers(version: string): number[] {
-  return (version.split(/[-+]/)[0] ?? '').split('.').map(Number);
 }

@@ -1,5 +1,6 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { mayStillDecide, isOpen } from '../../policy/approval/request-state.ts';
+import { joinWords } from '../../values/join-words.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import { getApprovalOutcome, outcomeText } from '../record/outcome.ts';
 import { countMissingApprovals, verdictText } from './request-summary.ts';
@@ -52,5 +53,5 @@ const MAX_NAMES = 3;
 export function summarizeNames(names: readonly string[], last: 'and' | 'or'): string {
   const shown =
     names.length > MAX_NAMES ? [...names.slice(0, MAX_NAMES - 1), `${names.length - MAX_NAMES + 1} others`] : names;
-  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} ${last} ${shown.at(-1) ?? ''}`;
+  return joinWords(shown, last);
 }
