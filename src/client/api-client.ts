@@ -3,6 +3,7 @@ import { ApiError, OPERATIONS, type AnswerOf, type InputOf, type OperationName, 
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { explainMismatch, PROTOCOL, PROTOCOL_HEADER } from '../contract/protocol.ts';
 import type { RequestRow, RequestRowsQuery } from '../contract/request-table.ts';
+import { streamLines } from '../files/line-splitter.ts';
 import { toShownEntry } from '../policy/ledger-content.ts';
 import { MandateError } from './error.ts';
 import { createApiAccessProof } from './prove-order.ts';
@@ -70,16 +71,10 @@ export async function exportRequestRows(
   return parseJsonLines(body, access.url);
 }
 
-/** Splits at line feeds only. Newer versions of `readline` also split at U+2028, which JSON leaves unescaped. */
 async function* parseJsonLines<Line>(body: ReadableStream<Uint8Array> | null, url: string): AsyncGenerator<Line, void> {
-  let rest = '';
+  if (body === null) return;
   try {
-    for await (const text of body?.pipeThrough(new TextDecoderStream()) ?? []) {
-      const lines = (rest + text).split('\n');
-      rest = lines.pop() ?? '';
-      for (const line of lines) yield JSON.parse(line) as Line;
-    }
-    if (rest !== '') yield JSON.parse(rest) as Line;
+    for await (const line of streamLines(body)) yield JSON.parse(line) as Line;
   } catch (cause) {
     throw createUnavailableError(url, cause);
   }

@@ -1,5 +1,6 @@
 import { closeSync, constants, openSync, readSync, statSync } from 'node:fs';
 import { expandHome } from './home.ts';
+import { createLineSplitter } from './line-splitter.ts';
 
 const MAX_BYTES = 16_000_000;
 const CHUNK_BYTES = 65_536;
@@ -41,27 +42,21 @@ export function toStreamablePath(file: string): string {
   return expandHome(file);
 }
 
-/**
- * Yields the lines of a regular file of any size, from the byte `start`. A line that is too long for the memory loses
- * its beginning.
- */
+/** Yields the lines of a regular file of any size, from the byte `start`. A line that is too long for the memory is empty. */
 export function* readLines(file: string, start = 0): Generator<string> {
   requireRegularFile(file);
   const descriptor = openSync(file, 'r');
   try {
-    const decoder = new TextDecoder();
-    const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-    let rest = '';
+    const splitter = createLineSplitter(MAX_BYTES);
     for (let position = start; ;) {
+      // The splitter keeps a reference to the chunk.
+      const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
       const count = readSync(descriptor, chunk, { position });
       if (count === 0) break;
       position += count;
-      const [first = '', ...others] = decoder.decode(chunk.subarray(0, count), { stream: true }).split('\n');
-      const lines = [(rest.length > MAX_BYTES ? '' : rest) + first, ...others];
-      rest = lines.pop() ?? '';
-      yield* lines;
+      for (const { bytes } of splitter.push(chunk.subarray(0, count))) yield bytes.toString();
     }
-    yield rest;
+    for (const { bytes } of splitter.end()) yield bytes.toString();
   } finally {
     closeSync(descriptor);
   }

@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import { AgentEvent, FindingEvent } from '../../contract/agent/protocol.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
+import type { OutputLine } from '../../files/line-splitter.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { toValidTitle, truncate } from '../../contract/text.ts';
 import { toSafeText } from '../../values/plain-text.ts';
-import type { OutputLine } from './line-splitter.ts';
 
 /** Longer lines are refused and never held in memory. */
 export const MAX_LINE_BYTES = 1024 * 1024;

@@ -1,7 +1,7 @@
 import type { AgentAnswer, AgentEvent, DecisionLine, DoneEvent, ProposalEvent } from '../../contract/agent/protocol.ts';
+import { createLineSplitter, type OutputLine } from '../../files/line-splitter.ts';
 import { toSafeText } from '../../values/plain-text.ts';
 import { MAX_LINE_BYTES, readEventLine } from './event-line.ts';
-import { createLineSplitter, type OutputLine } from './line-splitter.ts';
 import type { Program } from './process.ts';
 import { readChunks } from './streams.ts';
 import { createTurnFailure, type Failure } from './turn-outcome.ts';

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { createLineSplitter } from '../../files/line-splitter.ts';
 import { findVariant } from '../../values/misspelled-argument.ts';
 import { isRecord } from '../../values/own-value.ts';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
@@ -128,16 +129,13 @@ export function failWith(request: Packet, message: string): Packet {
 export function onEachLine(
   stream: Readable,
   onLine: (line: string | undefined) => void,
-  maxLength = MAX_MESSAGE_BYTES,
+  maxBytes = MAX_MESSAGE_BYTES,
 ): void {
-  let rest: string | undefined = '';
-  stream.setEncoding('utf8').on('data', (text: string) => {
-    for (const [index, part] of text.split('\n').entries()) {
-      if (index > 0) {
-        if (rest?.trim() !== '') onLine(rest?.trimEnd());
-        rest = '';
-      }
-      rest = rest === undefined || rest.length + part.length > maxLength ? undefined : rest + part;
+  const splitter = createLineSplitter(maxBytes);
+  stream.on('data', (chunk: Buffer) => {
+    for (const { bytes, tooLong } of splitter.push(chunk)) {
+      const line = tooLong ? undefined : bytes.toString().trimEnd();
+      if (line !== '') onLine(line);
     }
   });
 }

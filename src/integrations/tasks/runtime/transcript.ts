@@ -1,3 +1,4 @@
+import { createLineSplitter, type OutputLine } from '../../../files/line-splitter.ts';
 import type { ClientEvent, Problem } from '../../adapters/shared/task.ts';
 import { truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
@@ -5,7 +6,6 @@ import { addUsage, recordUsage } from '../../../policy/agent/budget.ts';
 import { maskSecrets, type PassedSecret } from '../../../policy/passed-secrets.ts';
 import { toSafeText } from '../../../values/plain-text.ts';
 import { excerptLog } from '../../../agent-runtime/command/error-in-log.ts';
-import { createLineSplitter, type OutputLine } from '../../../agent-runtime/command/line-splitter.ts';
 import { readChunks } from '../../../agent-runtime/command/streams.ts';
 import { createTurnFailure } from '../../../agent-runtime/command/turn-outcome.ts';
 import type { TurnControl } from '../../../agent-runtime/command/turn-process.ts';

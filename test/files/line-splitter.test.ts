@@ -1,6 +1,7 @@
+import { Readable } from 'node:stream';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { createLineSplitter } from '../../../src/agent-runtime/command/line-splitter.ts';
+import { createLineSplitter, streamLines } from '../../src/files/line-splitter.ts';
 
 describe('the line splitter', () => {
   it('numbers the lines, accepts LF and CR LF, and returns the last line without its ending', () => {
@@ -46,3 +47,10 @@ function split(chunks: readonly string[]): unknown[] {
 function show(line: { number: number; bytes: Buffer; tooLong: boolean }): unknown[] {
   return [line.number, line.bytes.toString(), line.tooLong];
 }
+
+it('decodes a character that two chunks share, and keeps a line separator inside its line', async () => {
+  const bytes = Buffer.from('ä\u2028b\nlast');
+  const lines = streamLines(Readable.from([bytes.subarray(0, 1), bytes.subarray(1)]));
+
+  expect(await Readable.from(lines).toArray()).toEqual(['ä\u2028b', 'last']);
+});

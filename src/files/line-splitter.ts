@@ -20,7 +20,7 @@ export interface LineSplitter {
  * Splits bytes into lines ended by LF or CR LF. A line longer than `maxBytes` is returned immediately with its first
  * `keptBytes`; its rest is dropped.
  */
-export function createLineSplitter(maxBytes: number, keptBytes: number): LineSplitter {
+export function createLineSplitter(maxBytes: number, keptBytes = 0): LineSplitter {
   let number = 1;
   let pieces: Buffer[] = [];
   let length = 0;
@@ -60,4 +60,11 @@ export function createLineSplitter(maxBytes: number, keptBytes: number): LineSpl
   }
 
   return { push, end };
+}
+
+/** Yields the lines of a stream. `readline` would also split at U+2028, which JSON leaves unescaped. */
+export async function* streamLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
+  const splitter = createLineSplitter(Infinity);
+  for await (const chunk of chunks) for (const { bytes } of splitter.push(Buffer.from(chunk))) yield bytes.toString();
+  for (const { bytes } of splitter.end()) yield bytes.toString();
 }
