@@ -6,6 +6,7 @@ import { mkdir, open, readFile, rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { killProcessGroup } from '../lib/process-group.ts';
 import { keepLogBounded, rotateIfFull } from './rotate-log.ts';
 
 const LAST_LINES = 12;
@@ -79,7 +80,7 @@ export async function spawnProcessEndingWithParent(
   }
 
   const dispose = (): void => {
-    killTree(child, hasProcessGroup);
+    killProcessGroup(child, 'SIGKILL');
     if (options.logFile === undefined) rmSync(logPath, { force: true });
   };
   process.once('exit', dispose);
@@ -91,7 +92,7 @@ export async function spawnProcessEndingWithParent(
   const killThenRemoveTemporaryLog = async (): Promise<void> => {
     process.off('exit', dispose);
     child.ref();
-    killTree(child, hasProcessGroup);
+    killProcessGroup(child, 'SIGKILL');
     await ended;
     if (options.logFile === undefined) await rm(logPath, { force: true });
   };
@@ -112,18 +113,4 @@ export async function spawnProcessEndingWithParent(
 
 function hasEnded(child: ChildProcess): boolean {
   return child.exitCode !== null || child.signalCode !== null;
-}
-
-function killTree(child: ChildProcess, hasProcessGroup: boolean): void {
-  if (!hasProcessGroup) {
-    child.kill('SIGKILL');
-    return;
-  }
-  try {
-    process.kill(-(child.pid as number), 'SIGKILL');
-  } catch (error) {
-    // All processes of the group have ended. macOS reports EPERM until the last one is reaped.
-    const { code } = error as NodeJS.ErrnoException;
-    if (code !== 'ESRCH' && code !== 'EPERM') throw error;
-  }
 }

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { killProcessGroup } from '../lib/process-group.ts';
 import { redactSecrets } from '../values/secrets.ts';
 
 export interface GitOptions {
@@ -117,13 +118,7 @@ function spawnGit(args: readonly string[], call: GitCall): Promise<GitResult> {
     const chunks: Buffer[] = [];
     let size = 0;
     let stderr = '';
-    const end = (): void => {
-      try {
-        if (child.pid !== undefined) process.kill(-child.pid);
-      } catch {
-        child.kill();
-      }
-    };
+    const end = (): void => killProcessGroup(child, 'SIGTERM');
     const abort = (): void => {
       end();
       reject(signal?.reason);

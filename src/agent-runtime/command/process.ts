@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentUser } from '../../contract/agent/user.ts';
 import { setAwakeTimeout } from '../../lib/awake.ts';
 import { isProgramMissing } from '../../lib/find-program.ts';
+import { signalProcessGroup } from '../../lib/process-group.ts';
 import { listDescendants, PROGRAM_MARK, signalEach, startWatchdog } from './descendants.ts';
 
 export interface ProcessExit {
@@ -185,18 +186,6 @@ async function explainSpawnError(
     };
   }
   return undefined;
-}
-
-/** Signals a group. Returns false if it has no processes left. */
-function signalProcessGroup(groupId: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(-groupId, signal);
-  } catch (cause) {
-    const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
-    // macOS returns EPERM if only zombies are left in the group.
-    if (code === 'ESRCH' || code === 'EPERM') return false;
-    throw cause;
-  }
 }
 
 /** Ends a process and its children. Windows has no process groups that can be signalled. */

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { Launch, McpServer } from '../../contract/mcp.ts';
 import { isProgramMissing } from '../../lib/find-program.ts';
+import { signalProcessGroup } from '../../lib/process-group.ts';
 import type { Redact } from './credentials.ts';
 import { TOO_LARGE, type LinkEvents, type ServerLink } from './link.ts';
 import { onEachLine, parsePacket } from './message.ts';
@@ -92,16 +93,8 @@ function watchGroup(pid: number): () => void {
   return () => {
     reaper.stdin.destroy();
     // An image without a shell has no reaper.
-    if (reaper.pid === undefined) killGroup(pid);
+    if (reaper.pid === undefined) signalProcessGroup(pid, 'SIGKILL');
   };
-}
-
-function killGroup(pid: number): void {
-  try {
-    process.kill(-pid, 'SIGKILL');
-  } catch {
-    // The group has ended.
-  }
 }
 
 function quoteForCmd(word: string): string {

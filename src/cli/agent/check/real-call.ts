@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import type { CheckAdapter, Trial } from '../../../integrations/adapters/shared/check.ts';
 import type { AgentClient } from '../../../contract/coding-clients.ts';
 import { HOOK_FOLDER } from '../../../integrations/hook/hook-server.ts';
+import { killProcessGroup } from '../../../lib/process-group.ts';
 import { startCheckModel } from './check-model.ts';
 
 interface ClientToCheck extends Omit<Trial, 'url'> {
@@ -48,13 +49,7 @@ export async function makeRealCall(checked: ClientToCheck, dataFolder: string): 
     // Some clients are scripts that start another program.
     detached: process.platform !== 'win32',
   });
-  const end = (): void => {
-    try {
-      if (child.pid !== undefined) process.kill(process.platform === 'win32' ? child.pid : -child.pid, 'SIGKILL');
-    } catch {
-      // All its processes have ended.
-    }
-  };
+  const end = (): void => killProcessGroup(child, 'SIGKILL');
   const timer = setTimeout(end, TIMEOUT_MS);
   const ended = once(child, 'close').then(
     () => undefined,
