@@ -32,6 +32,11 @@ export function roleOf(person: RoleHolder, { operators, auditors = [] }: Roles):
   return isOperator ? 'operator' : 'person';
 }
 
+/** Like {@link roleOf}, for an account that may be an agent's. Without a list of operators, it would count as one. */
+export function roleOfAccount(account: RoleHolder & Partial<Pick<Principal, 'kind'>>, roles: Roles): Role {
+  return account.kind === 'agent' ? 'person' : roleOf(account, roles);
+}
+
 /** Returns whether a list names a person, or one of the person's groups. */
 export function isAmong({ id, groups }: Pick<RoleHolder, 'id' | 'groups'>, people: Readonly<Operators>): boolean {
   return people.some((each) => ('id' in each ? each.id === id : groups.includes(each.group)));

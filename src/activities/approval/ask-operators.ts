@@ -1,7 +1,7 @@
 import { MAX_APPROVERS } from '../../contract/approval/terms.ts';
 import { ActionApproval } from '../../contract/run/pipeline.ts';
 import type { ReadResult } from '../../kinds/read-with.ts';
-import { roleOf, toTrustedUnregisteredPerson, type RoleHolder } from '../../policy/roles.ts';
+import { roleOfAccount, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
 import type { RequestDeps } from './request-deps.ts';
 
 /** For a request that would go to a starter, who only decides where the pipeline says so, or as an operator. */
@@ -11,7 +11,7 @@ export async function askInsteadOfStarter(
   deps: RequestDeps,
 ): Promise<ReadResult<ActionApproval>> {
   const person = (await deps.store.principals.get(starter)) ?? toTrustedUnregisteredPerson(starter);
-  if (isOperatingPerson(person, deps)) return { ok: true, value: terms };
+  if (roleOfAccount(person, deps) === 'operator') return { ok: true, value: terms };
   const value = await askOperators(terms, false, deps);
   if (!value.approvers.some((each) => 'id' in each && each.id === starter)) return { ok: true, value };
   return {
@@ -36,8 +36,8 @@ export async function askOperators(
         : active.filter(({ groups }) => groups.includes(each.group)),
     );
   const onTimeout = terms.onTimeout === 'approve' ? 'reject' : terms.onTimeout;
-  if (asked.every((person) => isOperatingPerson(person, deps))) return { ...terms, onTimeout };
-  const operators = active.filter((person) => roleOf(person, deps) === 'operator').slice(0, MAX_APPROVERS);
+  if (asked.every((person) => roleOfAccount(person, deps) === 'operator')) return { ...terms, onTimeout };
+  const operators = active.filter((person) => roleOfAccount(person, deps) === 'operator').slice(0, MAX_APPROVERS);
   // In a trusted namespace, the configuration may name operators who are not in the database.
   const unknown = (deps.operators ?? []).filter((each) => 'id' in each && !known.some(({ id }) => id === each.id));
   const approvers = [...operators.map(({ id }) => ({ id })), ...unknown];
@@ -48,9 +48,4 @@ export async function askOperators(
   const needed = typeof quorum === 'number' ? quorum : Object.values(quorum).reduce((sum, each) => sum + each, 0);
   const rule = isStated ? { ...terms.rule, quorum: needed } : { requesterMayDecide: true };
   return ActionApproval.parse({ ...terms, approvers, rule, onTimeout, escalation: [] });
-}
-
-/** If no operators are named, a key has that role too, but it can't decide. */
-function isOperatingPerson(account: RoleHolder & { readonly kind?: string }, deps: RequestDeps): boolean {
-  return account.kind !== 'agent' && roleOf(account, deps) === 'operator';
 }

@@ -4,7 +4,7 @@ import { verifyOperator, type OrderRefusal, type OrderVerification } from '../..
 import { createApiAccessProof } from '../../client/prove-order.ts';
 import { isTrustedNamespace, readConfig, type Config } from '../../config/config.ts';
 import { BadConfiguration } from '../../config/configuration-errors.ts';
-import { roleOf, type RolePermission } from '../../policy/roles.ts';
+import { roleOfAccount, type RolePermission } from '../../policy/roles.ts';
 import type { AccessSettings } from '../../store/approval/access-settings.ts';
 import type { Store } from '../../store/open.ts';
 import { getTokenState } from '../approval/owned-token.ts';
@@ -90,9 +90,8 @@ async function hasOperatorWithValidAccess(store: Store, config: Config): Promise
   const [people, tokens] = await Promise.all([store.principals.list(), store.tokens.list()]);
   return people.some(
     (person) =>
-      person.kind === 'person' &&
       person.disabledAt === null &&
-      roleOf(person, rules) === 'operator' &&
+      roleOfAccount(person, rules) === 'operator' &&
       (rules.trustNamespace ||
         tokens.some((token) => token.principal === person.id && getTokenState(token, person, now) === 'valid')),
   );

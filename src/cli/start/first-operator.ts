@@ -1,6 +1,6 @@
 import { getStoreLocation, type Config } from '../../config/config.ts';
 import { INVITATION_LABEL, type Principal } from '../../contract/approval/principal.ts';
-import { roleOf, type Roles } from '../../policy/roles.ts';
+import { roleOf, roleOfAccount, type Roles } from '../../policy/roles.ts';
 import { createInvitation, isLinkLabel } from '../../server/sign-in/session.ts';
 import type { Changer } from '../../store/approval/principals.ts';
 import { openStore, type Store } from '../../store/open.ts';
@@ -68,7 +68,7 @@ async function findOperatorWithAccess(roles: Roles, { principals, tokens }: Stor
     (await tokens.list()).filter(({ label }) => !isLinkLabel(label)).map((each) => each.principal),
   );
   const operators = (await principals.list()).filter(
-    (person) => person.kind === 'person' && holders.has(person.id) && roleOf(person, roles) === 'operator',
+    (person) => holders.has(person.id) && roleOfAccount(person, roles) === 'operator',
   );
   return (operators.find(({ disabledAt }) => disabledAt === null) ?? operators[0])?.id;
 }

@@ -3,7 +3,7 @@ import type { Principal } from '../../contract/approval/principal.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
 import { NamedStart, type NamedPipeline } from '../../contract/run/named-pipeline.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
-import { isAmong, roleOf, type RoleHolder, type Roles } from '../roles.ts';
+import { isAmong, roleOfAccount, type RoleHolder, type Roles } from '../roles.ts';
 import { resolveInputs } from './inputs.ts';
 import type { RunRecord } from './record.ts';
 import { listAllStages, toPipelineSegments } from './stage-paths.ts';
@@ -13,8 +13,7 @@ export type Starter = RoleHolder & Partial<Pick<Principal, 'kind' | 'disabledAt'
 
 export function mayStart(starter: Starter, { starters = [] }: Pick<NamedPipeline, 'starters'>, roles: Roles): boolean {
   if (starter.disabledAt) return false;
-  // Without a list of operators, an agent would count as one.
-  const role = starter.kind === 'agent' ? 'person' : roleOf(starter, roles);
+  const role = roleOfAccount(starter, roles);
   return role === 'operator' || (role === 'person' && isAmong(starter, starters));
 }
 
