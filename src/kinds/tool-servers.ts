@@ -81,6 +81,13 @@ export interface FailedFetch {
 
 export type FetchedFact = { readonly value: Json } | FailedFetch;
 
+/**
+ * - `stateless`: the configuration says that the server remembers nothing.
+ * - `sessionless`: a remote server has shown in its handshake that it has no sessions.
+ * - `stateful`: every other server, including a remote one before its handshake.
+ */
+export type SessionMode = 'stateless' | 'sessionless' | 'stateful';
+
 /** An executor's sessions with the configured MCP servers. */
 export interface ToolServers {
   readonly executorId: string;
@@ -88,10 +95,7 @@ export interface ToolServers {
   readonly subjects: SubjectLocks;
   /** Returns why a tool can't be called as it was pinned. A server that is only busy is no obstacle. */
   checkTool(kind: McpKind): Promise<string | undefined>;
-  /** A remote server only shows this in its handshake, so it's false until then. */
-  isStateless(server: string): boolean;
-  /** Whether it's stateless without being configured so. */
-  isSessionless(server: string): boolean;
+  getSessionMode(server: string): SessionMode;
   /** Returns the session that all calls share if the server is stateless, or why that isn't known yet. */
   joinShared(server: string, hasOwnSession: boolean): Promise<ToolSession | ToolObstacle | undefined>;
   /** Takes a place among the executor's sessions, but doesn't connect yet. */

@@ -24,7 +24,8 @@ export async function openActionSession(
 ): Promise<SessionOutcome> {
   if (servers === undefined) return refused(NO_SERVERS);
   // A paused plan would otherwise start a process for each attempt.
-  const early = servers.isStateless(server.name) ? undefined : await store.claims.findStopOfEffects(draft);
+  const early =
+    servers.getSessionMode(server.name) === 'stateful' ? await store.claims.findStopOfEffects(draft) : undefined;
   if (early !== undefined) return refused(refuseStopped(early, draft));
 
   const call = { server: server.name, callId: draft.id, isAction: true };

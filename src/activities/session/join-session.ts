@@ -55,7 +55,7 @@ export async function joinSession(
   const shared = await deps.servers.joinShared(server, agent !== undefined && hasOwnSession(agent, call));
   if (shared !== undefined) {
     // Only an executor sees the handshake, and the worker has to know that nothing is lost between plans and turns.
-    if (agent && deps.servers.isSessionless(server) && needsSession(agent, server))
+    if (agent && deps.servers.getSessionMode(server) === 'sessionless' && needsSession(agent, server))
       await deps.store.agents.update(getAgentId(agent), (changing) => markSessionless(changing, server));
     return shared;
   }

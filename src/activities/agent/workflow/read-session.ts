@@ -39,7 +39,7 @@ export class ReadSession {
   }
 
   get isStateless(): boolean {
-    return this.deps.servers.isStateless(this.sent.server);
+    return this.deps.servers.getSessionMode(this.sent.server) !== 'stateful';
   }
 
   /** Waits a while if the executor has no room for another session. `setWaiting` stops the turn's clock. */

@@ -3,6 +3,7 @@ import type {
   FetchedFact,
   OwnedCall,
   RunFetch,
+  SessionMode,
   ToolObstacle,
   ToolServers,
   ToolSession,
@@ -63,14 +64,8 @@ export class RunServerPool implements ToolServers {
     return found?.cause === 'busy' ? undefined : found?.reason;
   }
 
-  isStateless(name: string): boolean {
-    const { server, isSessionless } = this.getShared(name);
-    return server.stateless || isSessionless;
-  }
-
-  isSessionless(name: string): boolean {
-    const { server, isSessionless } = this.getShared(name);
-    return isSessionless && !server.stateless;
+  getSessionMode(name: string): SessionMode {
+    return this.getShared(name).mode;
   }
 
   async joinShared(name: string, hasOwnSession: boolean): Promise<ToolSession | ToolObstacle | undefined> {
@@ -80,7 +75,8 @@ export class RunServerPool implements ToolServers {
     const tools = await session.listTools();
     if ('reason' in tools) return tools;
     // The server may be redeployed with sessions before the call is sent.
-    return session.isSessionless ? new SessionCalls(session, { isValid: () => session.isSessionless }) : undefined;
+    const isValid = (): boolean => session.mode === 'sessionless';
+    return isValid() ? new SessionCalls(session, { isValid }) : undefined;
   }
 
   joinOwn(call: OwnedCall): ToolSession | ToolObstacle {
@@ -98,7 +94,7 @@ export class RunServerPool implements ToolServers {
     if (server.url !== undefined && !server.stateless)
       await waitAtMost(shared.listTools(), fetch.endMs - Date.now(), []);
     const send = (session: ServerSession): Promise<FetchedFact> => fetchInSession(session, fetch, this.breakers);
-    return this.isStateless(server.name) ? send(shared) : this.forFacts.use(server, fetch.owner, send);
+    return shared.mode === 'stateful' ? this.forFacts.use(server, fetch.owner, send) : send(shared);
   }
 
   private getShared(name: string): ServerSession {

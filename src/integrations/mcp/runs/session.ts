@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Tool } from '@modelcontextprotocol/server';
 import { listServerCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { JsonObject } from '../../../contract/json.ts';
-import type { ToolObstacle } from '../../../kinds/tool-servers.ts';
+import type { SessionMode, ToolObstacle } from '../../../kinds/tool-servers.ts';
 import { explainLostSession } from '../../../policy/agent/session-text.ts';
 import { readToolPages } from '../catalog.ts';
 import { createFetchRequest } from '../fetch.ts';
@@ -90,10 +90,11 @@ export class ServerSession {
     return [...this.sent.values()].some((generation) => generation !== this.generation);
   }
 
-  /** Whether a remote server has shown that it has no sessions. A local one is a process, which may remember things. */
-  get isSessionless(): boolean {
-    if (this.introduction === undefined || this.server.url === undefined) return false;
-    return this.introduction.envelope !== undefined || this.upstream.isSessionless;
+  get mode(): SessionMode {
+    if (this.server.stateless) return 'stateless';
+    // A local server is a process, which may remember things.
+    if (this.introduction === undefined || this.server.url === undefined) return 'stateful';
+    return this.introduction.envelope !== undefined || this.upstream.isSessionless ? 'sessionless' : 'stateful';
   }
 
   /** What the server says about using its tools. It's known once they have been listed. */

@@ -61,7 +61,7 @@ it('treats the process of a local server of 2026 as a session', async () => {
   await call('open', { name: 'anna' });
 
   expect(await call('close')).toMatchObject(saying('close anna'));
-  expect(session.isSessionless).toBe(false);
+  expect(session.mode).toBe('stateful');
   await call('show', { fault: 'die' });
   expect(await call('close')).toMatchObject({ cause: 'lost' });
 });
@@ -70,7 +70,7 @@ it('calls a remote server of 2026 without a session', async () => {
   const { session, call } = openProject(await startRemote());
 
   expect(await call('open', { name: 'anna' })).toMatchObject(saying('open anna'));
-  expect(session.isSessionless).toBe(true);
+  expect(session.mode).toBe('sessionless');
 });
 
 it('follows a server that is redeployed with the other protocol', async () => {
@@ -86,6 +86,6 @@ it('follows a server that is redeployed with the other protocol', async () => {
     target = next;
     session.forgetTools();
     expect(await session.verifyTool('open')).toBeUndefined();
-    expect(session.isSessionless).toBe(next !== older.url);
+    expect(session.mode).toBe(next === older.url ? 'stateful' : 'sessionless');
   }
 });
