@@ -1,11 +1,13 @@
 import type { RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { FetchedFact } from '../../../kinds/tool-servers.ts';
+import { HeldSessions } from './held-sessions.ts';
 import type { ServerSession } from './session.ts';
 
 // A waiting action is tried at least once a minute. A server that starts slowly must still be there for that try.
 const MAX_IDLE_MS = 90_000;
 
 interface FactSession {
+  readonly key: string;
   readonly session: ServerSession;
   users: number;
   lastUseMs: number;
@@ -16,17 +18,7 @@ interface FactSession {
  * The sessions in which an executor fetches facts from servers that may remember things. Each agent of a run has its
  * own, because even a read can select an account. They have their own limit, or plans could leave no room for their facts.
  */
-export class FactSessions {
-  private readonly held = new Map<string, FactSession>();
-  private readonly closing = new Set<Promise<unknown>>();
-  private readonly open: (server: RunServer) => ServerSession;
-  private readonly limit: number;
-
-  constructor(open: (server: RunServer) => ServerSession, limit: number) {
-    this.open = open;
-    this.limit = limit;
-  }
-
+export class FactSessions extends HeldSessions<FactSession> {
   async use(
     server: RunServer,
     owner: string,
@@ -35,7 +27,7 @@ export class FactSessions {
     const key = JSON.stringify([owner, server.name]);
     if (!this.held.has(key) && !this.makeRoom())
       return { cause: 'busy', reason: `the executor has no free session (MANDATE_MAX_MCP_SESSIONS is ${this.limit})` };
-    const held = this.held.get(key) ?? { session: this.open(server), users: 0, lastUseMs: 0 };
+    const held = this.held.get(key) ?? { key, session: this.open(server), users: 0, lastUseMs: 0 };
     this.held.set(key, held);
     held.users += 1;
     try {
@@ -49,30 +41,19 @@ export class FactSessions {
   }
 
   closeIdle(): void {
-    for (const [key, held] of this.listUnused()) if (Date.now() - held.lastUseMs >= MAX_IDLE_MS) this.close(key, held);
-  }
-
-  async closeAll(): Promise<void> {
-    for (const [key, held] of this.held) this.close(key, held);
-    await Promise.all(this.closing);
+    for (const held of this.listUnused()) if (Date.now() - held.lastUseMs >= MAX_IDLE_MS) this.close(held);
   }
 
   private makeRoom(): boolean {
     if (this.held.size < this.limit) return true;
     // Otherwise the agents that wait for a slow server could end each other's starts forever.
-    const spare = this.listUnused().filter(([, held]) => !held.isStarting);
-    const [oldest] = spare.toSorted(([, one], [, other]) => one.lastUseMs - other.lastUseMs);
-    if (oldest !== undefined) this.close(...oldest);
+    const spare = this.listUnused().filter((held) => !held.isStarting);
+    const [oldest] = spare.toSorted((one, other) => one.lastUseMs - other.lastUseMs);
+    if (oldest !== undefined) this.close(oldest);
     return oldest !== undefined;
   }
 
-  private listUnused(): [string, FactSession][] {
-    return [...this.held].filter(([, { users }]) => users === 0);
-  }
-
-  private close(key: string, { session }: FactSession): void {
-    this.held.delete(key);
-    const closed: Promise<unknown> = session.close().finally(() => this.closing.delete(closed));
-    this.closing.add(closed);
+  private listUnused(): FactSession[] {
+    return [...this.held.values()].filter(({ users }) => users === 0);
   }
 }

@@ -2,11 +2,12 @@ import type { RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { OwnedCall, SessionOwner, ToolObstacle, ToolSession } from '../../../kinds/tool-servers.ts';
 import { explainLostSession } from '../../../policy/agent/session-text.ts';
 import { SessionCalls } from './calls.ts';
+import { HeldSessions } from './held-sessions.ts';
 import type { ServerSession } from './session.ts';
 
 const MAX_IDLE_MS = 3_600_000;
 
-interface HeldSession {
+interface OwnSession {
   readonly key: string;
   readonly owner: SessionOwner;
   readonly session: ServerSession;
@@ -23,17 +24,7 @@ interface HeldSession {
 export type IsNeeded = (agentId: string, owner: string) => Promise<boolean>;
 
 /** The sessions that an executor holds for plans and turns. */
-export class OwnSessions {
-  private readonly held = new Map<string, HeldSession>();
-  private readonly closing = new Map<HeldSession, Promise<void>>();
-  private readonly open: (server: RunServer) => ServerSession;
-  private readonly limit: number;
-
-  constructor(open: (server: RunServer) => ServerSession, limit: number) {
-    this.open = open;
-    this.limit = limit;
-  }
-
+export class OwnSessions extends HeldSessions<OwnSession> {
   join(server: RunServer, { owner, callId, isAction, after }: OwnedCall): ToolSession | ToolObstacle {
     const key = JSON.stringify([owner.agentId, owner.name, server.name]);
     const known = this.held.get(key);
@@ -67,16 +58,11 @@ export class OwnSessions {
     }
   }
 
-  async closeAll(): Promise<void> {
-    for (const held of this.held.values()) this.close(held);
-    await Promise.all(this.closing.values());
-  }
-
-  private add(key: string, server: RunServer, owner: SessionOwner): HeldSession | ToolObstacle {
-    const isSameAgent = (other: HeldSession): boolean => other.owner.agentId === owner.agentId;
+  private add(key: string, server: RunServer, owner: SessionOwner): OwnSession | ToolObstacle {
+    const isSameAgent = (other: OwnSession): boolean => other.owner.agentId === owner.agentId;
     const own = [...this.held.values()].filter(isSameAgent);
     // A claimed step that waits for its server keeps its session during the recheck, because the next step needs it.
-    const isReplaced = (other: HeldSession): boolean =>
+    const isReplaced = (other: OwnSession): boolean =>
       other.owner.name !== owner.name && !(other.owner.kind === 'plan' && other.users > 0);
     for (const other of own) if (other.key === key || isReplaced(other)) this.retire(other);
 
@@ -93,7 +79,7 @@ export class OwnSessions {
     return held;
   }
 
-  private leave(held: HeldSession): void {
+  private leave(held: OwnSession): void {
     held.users -= 1;
     if (held.users > 0) return;
     const { owner, session, key } = held;
@@ -103,15 +89,8 @@ export class OwnSessions {
   }
 
   /** Closes a session once its calls have left. */
-  private retire(held: HeldSession): void {
+  private retire(held: OwnSession): void {
     if (held.users === 0) this.close(held);
     else this.held.delete(held.key);
-  }
-
-  private close(held: HeldSession): void {
-    if (this.held.get(held.key) === held) this.held.delete(held.key);
-    if (this.closing.has(held)) return;
-    const closed = held.session.close().finally(() => this.closing.delete(held));
-    this.closing.set(held, closed);
   }
 }
