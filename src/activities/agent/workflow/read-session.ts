@@ -30,7 +30,7 @@ export class ReadSession {
 
   /** `name` is SERVER/TOOL. */
   constructor(name: string, sender: IdentifiedSender, agent: AgentRecord, deps: ReadSessionDeps) {
-    const [server = '', tool = ''] = name.split('/');
+    const { server, tool } = splitReadName(name);
     this.tool = tool;
     this.sent = { server, callId: sender.eventKey, isAction: false, sentAt: locateEvent(sender) };
     this.sender = sender;
@@ -60,10 +60,6 @@ export class ReadSession {
     return joined;
   }
 
-  async verify(joined: ToolSession | ToolObstacle): Promise<ToolSession | ToolObstacle> {
-    return 'cause' in joined ? joined : ((await joined.findObstacle(this.tool)) ?? joined);
-  }
-
   /** Returns what the model reads. What an operator has to do goes into the log, and into a failed run's error. */
   async explain({ cause, reason, needsLogin }: ToolObstacle): Promise<string> {
     if (cause === 'lost') return this.tellOfLoss();
@@ -82,6 +78,11 @@ export class ReadSession {
     await saveSessionLoss(this.sent, this.agent, this.deps.store, this.sender.lineage[0]);
     return explainLostReadSession(this.sent.server);
   }
+}
+
+export function splitReadName(name: string): { readonly server: string; readonly tool: string } {
+  const [server = '', tool = ''] = name.split('/');
+  return { server, tool };
 }
 
 function isFull(joined: Joined): boolean {
