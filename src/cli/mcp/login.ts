@@ -115,7 +115,7 @@ export async function signInToServer(server: McpServer, dataFolder: string, furt
 
 async function openBrowser(link: URL): Promise<void> {
   const { default: open } = await import('open');
-  (await open(link.href).catch(() => undefined))?.on('error', () => undefined);
+  await open(link.href).catch(() => undefined);
 }
 
 /** Returns the parameters of the redirect, whether the browser brings it or the person pastes it. */

@@ -27,7 +27,7 @@ async function openPage({ json = false }: { json?: boolean }): Promise<void> {
   if (json) return;
   const { default: open } = await import('open');
   // The printed link serves a machine without a browser.
-  (await open(link).catch(() => undefined))?.on('error', () => undefined);
+  await open(link).catch(() => undefined);
   printToStderr(
     shown.signIn === undefined
       ? 'Sign in with your personal token or single sign-on.'
