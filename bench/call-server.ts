@@ -14,7 +14,8 @@ import type { BenchEnvironment } from './bench-environment.ts';
 import { BODY } from './variant.ts';
 
 const PROGRAM = fileURLToPath(new URL('../bin/mandate.js', import.meta.url));
-const RULES = `approvers: [ana]
+const RULES = `version: 2
+approvers: [ana]
 allow: [{ tool: post, when: size(input.to) <= 10, budget: { max: 10000000, per: 24h } }]`;
 
 /** A process of `mandate serve`, whose rules allow the tool `post` under a condition and a budget. */

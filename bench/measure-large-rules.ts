@@ -49,15 +49,12 @@ function measureProcessorMs(work: () => unknown): number {
 
 /** The processor time of one judgement by a rules file of 200 KB. Bare is the time to read that file once. */
 export function measureLargeRules(): Figure[] {
-  return FILES.flatMap(({ name, judge, text }) =>
-    Object.entries({ 'without version': '', 'of version 2': 'version: 2\n' }).map(([version, start]): Figure => {
-      const load = (): LoadedRules => loadRulesText('rules.yaml', start + text);
-      const bare = measureProcessorMs(load);
-      const loaded = load();
-      if (loaded.faults !== undefined || judge(loaded) !== 'ask')
-        throw new Error(`The rules do not ask about ${name}.`);
-      const mandate = median(Array.from({ length: CALLS }, () => measureProcessorMs(() => judge(loaded))));
-      return { name: `judge ${name} by 200 KB of rules ${version}`, unit: 'ms', bare, mandate, goal: { atMost: 0.25 } };
-    }),
-  );
+  return FILES.map(({ name, judge, text }): Figure => {
+    const load = (): LoadedRules => loadRulesText('rules.yaml', `version: 2\n${text}`);
+    const bare = measureProcessorMs(load);
+    const loaded = load();
+    if (loaded.faults !== undefined || judge(loaded) !== 'ask') throw new Error(`The rules do not ask about ${name}.`);
+    const mandate = median(Array.from({ length: CALLS }, () => measureProcessorMs(() => judge(loaded))));
+    return { name: `judge ${name} by 200 KB of rules`, unit: 'ms', bare, mandate, goal: { atMost: 0.25 } };
+  });
 }

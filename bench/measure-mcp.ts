@@ -14,7 +14,7 @@ import { median } from './statistics.ts';
 
 const PROGRAM = fileURLToPath(new URL('../bin/mandate.js', import.meta.url));
 const SERVER = fileURLToPath(new URL('../examples/mcp/bank.mjs', import.meta.url));
-const RULES = 'extends: built-in\nallow:\n  - { tool: bank/pay, when: input.amount <= 50 }\n';
+const RULES = 'version: 2\nextends: built-in\nallow:\n  - { tool: bank/pay, when: input.amount <= 50 }\n';
 const FURTHER_SESSIONS = 5;
 
 /** What the relay adds to a reading call, and the memory that it needs for a session. */

@@ -6,7 +6,8 @@ export const DENIED_ABOVE = 5_000;
 /** Of each agent. Two batches fit into it, and four do not. */
 export const BUDGET = 800;
 
-export const CALL_RULES = `approvers: [ana]
+export const CALL_RULES = `version: 2
+approvers: [ana]
 deny:
   - { tool: pay, when: input.amount > ${DENIED_ABOVE} }
   - { tool: refund, when: input.amount > ${DENIED_ABOVE} }

@@ -23,7 +23,7 @@ export async function prepareRestrictions(environment: Environment, round: strin
   const { folder, client, calls, receiver, serverUrls } = environment;
   const mandate = createMandate(client);
   const rules = path.join(folder, 'denying.rules.yaml');
-  await writeFile(rules, 'deny: [{ tool: pay }]\n');
+  await writeFile(rules, 'version: 2\ndeny: [{ tool: pay }]\n');
   const order = async (give: () => Promise<{ readonly outcome: string }>): Promise<void> => {
     // After `Recorded` or no answer, the operator does not know whether the order holds.
     for (let outcome = ''; outcome !== 'accepted' && outcome !== 'unchanged';)

@@ -25,6 +25,7 @@ import { fillHistory } from './support/page-history.ts';
 import { fillLaptops } from './support/page-laptops.ts';
 import { prepareRecordedPlan, type RecordedName } from './support/recorded-plans.ts';
 import { CART_DIFF, RecordedStage } from './support/review.ts';
+import { withVersion } from './support/with-version.ts';
 
 interface Look extends BrowserContextOptions {
   readonly name: string;
@@ -61,7 +62,7 @@ const project = path.join(folder, 'storefront');
 await mkdir(project);
 await writeFile(
   path.join(project, 'mandate.rules.yaml'),
-  'wait: 1s\ndeny: [skip-checks]\nask: [publish, npm run release, { tool: github/create_issue }]\n',
+  withVersion('wait: 1s\ndeny: [skip-checks]\nask: [publish, npm run release, { tool: github/create_issue }]\n'),
 );
 const binary = await ensureTemporal({
   env: process.env,

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
 import { GROK_BUILD, installCodingAgent } from './support/coding-agents.ts';
 import { END_OF_TURN, openWorkplace, type Workplace } from './support/workplace.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const RULES = 'extends: built-in\nask: [./release.sh]\n';
 const DENIED = 'echo denied >> done.txt; git commit --no-verify --allow-empty -m x';
@@ -60,7 +61,7 @@ it('runs a call that a person approves, also after the end of its turn', async (
   chmodSync(script, 0o700);
   await Promise.all([workplace.session(['./release.sh first']), workplace.approve('./release.sh first')]);
 
-  writeFileSync(join(workplace.project, 'mandate.rules.yaml'), `wait: 1s\n${RULES}`);
+  writeFileSync(join(workplace.project, 'mandate.rules.yaml'), withVersion(`wait: 1s\n${RULES}`));
   let approval: Promise<void> | undefined;
   const approve = (): void => void (approval = workplace.approve('./release.sh late'));
   const [waiting] = await workplace.session(['./release.sh late', approve, END_OF_TURN, './release.sh late']);

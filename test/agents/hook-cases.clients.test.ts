@@ -5,6 +5,7 @@ import { expect, it, onTestFinished, type TestContext } from 'vitest';
 import { HOOKED_AGENTS, installCodingAgent, writeHome, type CodingAgent } from './support/coding-agents.ts';
 import { startModel } from './support/model.ts';
 import { openWorkplace, type Workplace } from './support/workplace.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const RULES = 'extends: built-in\nask: [./release.sh]\n';
 const DENIED = 'git commit --no-verify --allow-empty -m x';
@@ -61,7 +62,10 @@ it('judges a patch of opencode', async (context) => {
 it('reports an opencode 2 that does not load the plugin', async (context) => {
   const workplace = await open(context, HOOKED_AGENTS.opencode2);
   const file = join(workplace.home, '.config/opencode/opencode.json');
-  writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, 'utf8')) as object), plugins: ['-mandate'] }));
+  writeFileSync(
+    file,
+    withVersion(JSON.stringify({ ...(JSON.parse(readFileSync(file, 'utf8')) as object), plugins: ['-mandate'] })),
+  );
 
   expect(await workplace.doctor()).toMatch(/^fail: opencode 2\.\S+ made a real call without the hook/);
 });
@@ -90,7 +94,7 @@ it('lets Codex review a call without asking anyone, and the call does not run', 
   const model = await startModel(() => ({ text: '{"outcome":"allow"}' }));
   onTestFinished(() => model.close());
   writeHome(home, HOOKED_AGENTS.codex, model.url);
-  writeFileSync(join(project, 'mandate.rules.yaml'), 'wait: 1s\nask: [tee]\n');
+  writeFileSync(join(project, 'mandate.rules.yaml'), withVersion('wait: 1s\nask: [tee]\n'));
   await trustCodexHooks(workplace);
   await workplace.startServer();
   const env = { PATH: process.env['PATH'] ?? '', HOME: home, ...HOOKED_AGENTS.codex.env() };
@@ -144,7 +148,8 @@ it.for([
     write('keys.txt', 'KEY=secret\n');
     write('notes.txt', 'free\n');
     write('todo.txt', 'open\n');
-    const addLine = async (): Promise<void> => write('mandate.rules.yaml', `${RULES}deny: [{ read: keys.txt }]\n`);
+    const addLine = async (): Promise<void> =>
+      write('mandate.rules.yaml', withVersion(`${RULES}deny: [{ read: keys.txt }]\n`));
 
     const steps = [read('notes.txt'), addLine, read('keys.txt'), search, 'cat keys.txt', read('todo.txt')];
     expect(await workplace.session(steps)).toEqual([

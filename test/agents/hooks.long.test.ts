@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CODING_AGENTS, HOOKED_AGENTS, installCodingAgent, type CodingAgent } from './support/coding-agents.ts';
 import { isSelected } from './support/selected.ts';
 import { END_OF_TURN, openWorkplace, type Workplace } from './support/workplace.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const RULES = 'deny:\n  - skip-checks\nask:\n  - ./release.sh\n';
 const DENIED = 'echo denied >> done.txt; git commit --no-verify --allow-empty -m x';
@@ -29,7 +30,7 @@ describe.each(agents.map(([agent, program]) => ({ name: agent.name, agent, progr
     afterAll(() => workplace.remove());
 
     function writeRules(text: string): void {
-      writeFileSync(join(workplace.project, 'mandate.rules.yaml'), text);
+      writeFileSync(join(workplace.project, 'mandate.rules.yaml'), withVersion(text));
     }
 
     it('runs ordinary calls but none that a rule denies, whatever happens to Mandate', async () => {

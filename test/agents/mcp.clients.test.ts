@@ -8,6 +8,7 @@ import { runSignIn } from '../integrations/mcp/support/sign-in.ts';
 import { HOOKED_AGENTS, installCodingAgent } from './support/coding-agents.ts';
 import { listMcpClients, openMcpWorkplace, type McpWorkplace } from './support/mcp-clients.ts';
 import { openWorkplace, type Step } from './support/workplace.ts';
+import { withVersion } from '../support/with-version.ts';
 
 /** A server whose login may only read, with the other fields that each client has for it. */
 const READ_ONLY = {
@@ -55,7 +56,7 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
   it('reads a wait, and cannot change its rules or undo the wrapping', async () => {
     const { workplace, use, read, path, approve } = mcp;
     const rules = 'wait: 1s\nextends: built-in\nallow:\n  - tool: files/move_file\n';
-    writeFileSync(path('mandate.rules.yaml'), rules);
+    writeFileSync(path('mandate.rules.yaml'), withVersion(rules));
     const write = use('files', 'write_file', { path: path('d.txt'), content: 'late' });
 
     const steps: Step[] = [
@@ -82,7 +83,7 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
     // The model is at 127.0.0.1, and must be reached without the proxy.
     const hosted = await startHostedServer('localhost');
     const proxy = await startProxy(hosted);
-    writeFileSync(path('mandate.rules.yaml'), 'allow:\n  - tool: shop/order\n');
+    writeFileSync(path('mandate.rules.yaml'), withVersion('allow:\n  - tool: shop/order\n'));
     setServer('shop', READ_ONLY[client.id](hosted.url));
     const data = { cli: { folder: join(workplace.project, '..', 'data') } };
     const wrapped = await runSignIn(data, { folder: workplace.project }, ['wrap', '--yes'], {
@@ -122,7 +123,7 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
 
   it('uses a wrapped server over HTTP with a key', async () => {
     const { workplace, attend, use, read, path, approve, useHttp } = mcp;
-    writeFileSync(path('mandate.rules.yaml'), 'extends: built-in');
+    writeFileSync(path('mandate.rules.yaml'), withVersion('extends: built-in'));
     await workplace.startServer();
     useHttp(JSON.parse(await workplace.mandate('keys', 'create', 'laptop', '--json')) as { key: string; url: string });
 

@@ -10,6 +10,7 @@ import { until } from '../support/until.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';
 import { usageLimit } from './support/refusals.ts';
 import { BRANCH, createTask, FIX, TEST } from './support/task.ts';
+import { withVersion } from '../support/with-version.ts';
 
 let mandate: Mandate;
 beforeAll(async () => {
@@ -183,9 +184,9 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
 
   it('keeps the last good rules of a faulty file, and guards their copy', async () => {
     const task = await create();
-    writeFiles(task.folder, { 'mandate.rules.yaml': 'extends: built-in\ndeny: [touch]\n' });
+    writeFiles(task.folder, { 'mandate.rules.yaml': withVersion('extends: built-in\ndeny: [touch]\n') });
     loadHookRules(task.folder, mandate.folder);
-    writeFiles(task.folder, { 'mandate.rules.yaml': 'denny: [touch]\n' });
+    writeFiles(task.folder, { 'mandate.rules.yaml': withVersion('denny: [touch]\n') });
     await task.start(['touch late.txt', `echo >> ${mandate.folder}/judge/kept-rules/a.yaml`, ...DONE]);
     await task.request('git_push');
 
@@ -195,7 +196,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
   });
 
   it('withdraws the request about a call when the run is cancelled', async () => {
-    const task = await create({ 'mandate.rules.yaml': 'ask:\n  - run: touch\n' });
+    const task = await create({ 'mandate.rules.yaml': withVersion('ask:\n  - run: touch\n') });
     const runId = await task.start(['touch late.txt']);
     await task.request('tool_call');
     await task.client.operate(runId, { order: 'cancel', by: 'gus' });
@@ -277,7 +278,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     ['a folder that is no repository', (task) => ({ repository: { path: task.home } }), /repository/],
     [
       'a faulty rules file',
-      (task) => writeFileSync(path.join(task.folder, 'mandate.rules.yaml'), 'denny: []'),
+      (task) => writeFileSync(path.join(task.folder, 'mandate.rules.yaml'), withVersion('denny: []')),
       /denny/,
     ],
     [

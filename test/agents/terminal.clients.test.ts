@@ -14,6 +14,7 @@ import { writeFiles } from '../support/git-world.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';
 import { ANA, createTask, FIX, type Step } from './support/task.ts';
+import { withVersion } from '../support/with-version.ts';
 
 let mandate: Mandate;
 beforeAll(async () => {
@@ -211,7 +212,7 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a task in t
 
   it("judges each call of Claude Code's skills and subagents, also during the plan", async () => {
     const task = await create('claude', {
-      'mandate.rules.yaml': 'deny:\n  - run: touch denied\n',
+      'mandate.rules.yaml': withVersion('deny:\n  - run: touch denied\n'),
       '.claude/skills/round/SKILL.md': `---\ndescription: Rounds\nallowed-tools: Bash\n---\nBODY-OF-round !\`touch loaded\`\n`,
     });
     const input = { description: 'Help', prompt: 'Help.', subagent_type: 'general-purpose', run_in_background: false };
@@ -247,7 +248,7 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a task in t
 
   it("holds a read: line and the checkout's denied paths in Claude Code, whatever its local settings allow", async () => {
     const task = await create('claude', {
-      'mandate.rules.yaml': 'deny:\n  - read: prices.txt\n',
+      'mandate.rules.yaml': withVersion('deny:\n  - read: prices.txt\n'),
       'prices.txt': 'SEEN-prices',
       'costs.txt': 'SEEN-costs',
       'open.txt': 'SEEN-open',

@@ -10,6 +10,7 @@ import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, aRunRequest } from '../support/pipelines.ts';
 import { until, within } from '../support/until.ts';
 import { openCli, type Cli } from './support/mandate-cli.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const BY = { by: 'root', time: new Date().toISOString() };
 const INPUT = aRunRequest([aGate()]);
@@ -26,7 +27,7 @@ beforeAll(async () => {
   const config = join(cli.folder, 'mandate.json');
   await writeFile(config, JSON.stringify({ operators: [{ id: 'operator' }], auditors: [{ id: 'auditor' }] }));
   await writeFile(join(cli.folder, 'pipeline.json'), JSON.stringify(INPUT.pipeline));
-  await writeFile(join(cli.folder, 'rules.yaml'), 'ask: [npm publish]\n');
+  await writeFile(join(cli.folder, 'rules.yaml'), withVersion('ask: [npm publish]\n'));
   mandate = await startMandate({ roles: ['worker'], env: { MANDATE_TRUST_NAMESPACE: 'no', MANDATE_CONFIG: config } });
   for (const id of ['ana', 'ben', 'auditor', 'person', 'operator'])
     await mandate.store.principals.add({ id, kind: 'person', groups: [], email: null }, BY);

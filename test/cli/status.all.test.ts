@@ -5,11 +5,12 @@ import { openStore } from '../../src/store/open.ts';
 import { writeMigratedSqlite } from '../support/migrated-sqlite.ts';
 import { openOn } from '../support/requests.ts';
 import { HookHome } from '../integrations/hook/hook-home.ts';
+import { withVersion } from '../support/with-version.ts';
 
 it('reports a missing hook only in a project that uses hooks', async () => {
   const home = new HookHome('.claude', '.copilot');
   home.git('init', '--quiet', home.path('bot'));
-  home.write('bot/mandate.rules.yaml', 'ask:\n  - tool: refund\n');
+  home.write('bot/mandate.rules.yaml', withVersion('ask:\n  - tool: refund\n'));
 
   const before = await home.mandate(['status'], { cwd: 'bot' });
   await home.init();
@@ -23,7 +24,7 @@ it('reports a missing hook only in a project that uses hooks', async () => {
 
 it('reports no failing hook in a project that has only rules for tools', async () => {
   const home = new HookHome('.claude');
-  home.write('shop/mandate.rules.yaml', 'ask:\n  - tool: refund\n');
+  home.write('shop/mandate.rules.yaml', withVersion('ask:\n  - tool: refund\n'));
 
   const checks = JSON.parse(await home.mandate(['doctor', '--json'])) as { check: string; status: string }[];
 
@@ -55,7 +56,7 @@ it('tells a working hook of another version from one that judges no calls', asyn
 
 it('warns of an approver who does not exist, and names the open requests that wait for her', async () => {
   const home = new HookHome();
-  home.write('shop/mandate.rules.yaml', 'ask:\n  - { tool: refund, approvers: [lea] }\n');
+  home.write('shop/mandate.rules.yaml', withVersion('ask:\n  - { tool: refund, approvers: [lea] }\n'));
   const rules = await home.mandate(['rules']);
   mkdirSync(home.path('data'), { recursive: true });
   await writeMigratedSqlite(home.path('data/mandate.db'));

@@ -8,6 +8,7 @@ import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { MinimumApprovalRules, minimumRuleForCall } from '../../src/policy/approval/approval-rules.ts';
 import { cooldownSeconds, selectHookLimits } from '../../src/policy/dispatch/limits.ts';
 import { findToolPauses, pauseKey } from '../../src/policy/pause.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
 
@@ -30,7 +31,8 @@ const patterns = fc
 
 it('a name that allows a tool also restricts it', () => {
   const property = fc.property(patterns, tools, (pattern, tool) => {
-    const load = (list: string) => parseCodingAgentRules('rules.yaml', JSON.stringify({ [list]: [{ tool: pattern }] }));
+    const load = (list: string) =>
+      parseCodingAgentRules('rules.yaml', withVersion(JSON.stringify({ [list]: [{ tool: pattern }] })));
     const call = { tool, input: {} };
     fc.pre(judgeTool(call, { rules: load('allow') }).verdict === 'allow');
     const [name, subject] = [`tool:${pattern}`, toToolSubject(tool)];
@@ -82,7 +84,8 @@ it.each([
   ['bank/*', 'shop/bank_pay', false],
   ['pay', 'mcp__bank__pre_pay', false],
 ])('never allows by %s the ambiguous %s, and restricts it: %s', (pattern, tool, isHeld) => {
-  const load = (list: string) => parseCodingAgentRules('rules.yaml', JSON.stringify({ [list]: [{ tool: pattern }] }));
+  const load = (list: string) =>
+    parseCodingAgentRules('rules.yaml', withVersion(JSON.stringify({ [list]: [{ tool: pattern }] })));
   const call = { tool, input: {} };
   const pauses = findToolPauses([pauseKey({ scope: 'tool', tool: pattern })], toToolSubject(tool), 'support');
 
@@ -91,7 +94,10 @@ it.each([
 });
 
 it.each(['stripe.refund', 'stripe:refund', 'stripe.rückgabe'])('restricts a tool by the single word %s', (tool) => {
-  const rules = parseCodingAgentRules('rules.yaml', JSON.stringify({ deny: [tool], allow: [{ tool: 'stripe*' }] }));
+  const rules = parseCodingAgentRules(
+    'rules.yaml',
+    withVersion(JSON.stringify({ deny: [tool], allow: [{ tool: 'stripe*' }] })),
+  );
   const call = { tool, input: {} };
   expect([judgeTool(call, { rules }).verdict, judgeCall(call, context, rules).verdict]).toEqual(['deny', 'deny']);
 });

@@ -11,6 +11,7 @@ import { lintRules } from '../../src/rules/lint/lint.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
 import { runRuleTests } from '../../src/rules/run-tests.ts';
 import { createFirstFile } from '../../src/server/overview/allow-line.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const read = (page: string) => readFileSync(path.join(ROOT, page), 'utf8');
@@ -88,11 +89,11 @@ describe('the published schema of rules', () => {
     ['facts: { order: { zzzzzzzz: 1 } }', Fact],
     ['tests: [{ zzzzzzzz: 1 }]', Test],
   ])('describes exactly the fields that the parser offers for %s', (text, part) => {
-    const offered = loadRulesText('rules', text).faults?.split('expected one of: ')[1]?.split(', ') ?? [];
+    const offered = loadRulesText('rules', withVersion(text)).faults?.split('expected one of: ')[1]?.split(', ') ?? [];
 
     const described = Object.entries(part?.properties ?? {}).flatMap(([name, each]) => (each.description ? name : []));
     expect(described.toSorted()).toEqual(offered.toSorted());
-    expect(fitsSchema(text)).toBe(false);
+    expect(fitsSchema(withVersion(text))).toBe(false);
   });
 
   it.each([
@@ -119,7 +120,8 @@ describe('the published schema of rules', () => {
     ['tests: [{ run: make }]', false],
     ['tests: [{ run: make, expect: denied }]', false],
     ['tests: [{ run: make, expect: deny, at: 2030-12-24 }]', false],
-  ])('judges %j as the parser does', (text, isValid) => {
+  ])('judges %j as the parser does', (given, isValid) => {
+    const text = withVersion(given);
     expect([loadRulesText('rules', text).faults === undefined, fitsSchema(text)]).toEqual([isValid, isValid]);
   });
 });

@@ -6,6 +6,7 @@ import { startPageServer } from '../../src/server/server.ts';
 import { createCallsOn } from '../support/call-deps.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { RefundBank } from '../support/refund-bank.ts';
+import { withVersion } from '../support/with-version.ts';
 
 export const HOOK_SECRET = 'secret-of-the-hooks';
 
@@ -37,7 +38,7 @@ export async function startWorld(): Promise<World> {
   const project = join(dataFolder, 'shop');
   const rulesFile = join(project, 'mandate.rules.yaml');
   mkdirSync(join(project, '.git'), { recursive: true });
-  writeFileSync(rulesFile, RULES);
+  writeFileSync(rulesFile, withVersion(RULES));
 
   const calls = createCallsOn(mandate, rulesFile);
   const shared = { store, calls, log: () => undefined };

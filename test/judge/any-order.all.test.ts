@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { gunzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { describeUses } from '../../src/judge/budget.ts';
@@ -10,9 +8,7 @@ import { judgeTool, type ToolJudgement } from '../../src/judge/tool-rules.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import {
   generateLines,
-  isWithin,
   judgeByModel,
-  matches,
   matchesPattern,
   SAMPLES,
   spellsOut,
@@ -59,13 +55,12 @@ function selectSamples({ lines }: Pick<File, 'lines'>): Sample[] {
 
 const files = TOPICS.chain((topic) =>
   fc.record({
-    version: fc.constant(2 as const),
     isExtending: fc.boolean(),
     lines: fc.array(generateLines(topic, true), { minLength: 2, maxLength: 5 }),
   }),
 );
 
-it('gives the same judgement for any order of the lines in version 2', () => {
+it('gives the same judgement for any order of the lines', () => {
   const pairs = files.chain((file) =>
     fc.tuple(fc.constant(file), fc.shuffledSubarray([...file.lines], { minLength: file.lines.length })),
   );
@@ -82,7 +77,7 @@ it('gives the same judgement for any order of the lines in version 2', () => {
   fc.assert(property, { numRuns: RUNS });
 });
 
-it('never gives a milder verdict or drops an approver because a restriction is added in version 2', () => {
+it('never gives a milder verdict or drops an approver because a restriction is added', () => {
   const property = fc.property(files, (file) => {
     const [added, ...lines] = file.lines;
     fc.pre(added !== undefined && added.verdict !== 'allow');
@@ -99,51 +94,11 @@ it('never gives a milder verdict or drops an approver because a restriction is a
   fc.assert(property, { numRuns: RUNS });
 });
 
-it('agrees with a separate model of version 2', () => {
+it('agrees with a separate model', () => {
   const property = fc.property(files, (file) => {
     const rules = load(file);
     for (const sample of selectSamples(file))
       expect({ sample, ...toOutcome(judge(rules, sample)) }).toEqual({ sample, ...judgeByModel(file, sample) });
   });
   fc.assert(property, { numRuns: 2 * RUNS });
-});
-
-/**
- * Generated files without version, each with what release 0.2.0 has said about the samples, in their order: 0 allow,
- * 0.5 allow with a budget, 1 ask, 2 deny. Like the other files in that folder, it is never edited.
- */
-const RELEASED = JSON.parse(
-  gunzipSync(readFileSync(new URL('../releases/verdicts-0.2.0.json.gz', import.meta.url))).toString(),
-) as readonly (readonly [File, readonly number[]])[];
-
-/** Returns why a file without version may be stricter about a call than it was. */
-function nameCorrection(
-  file: File,
-  sample: Sample,
-  before: number,
-  { rule }: Partial<ToolJudgement>,
-): string | undefined {
-  const met = file.lines.filter((line) => matches(line, sample));
-  const citing = met.filter(({ text, when }) => rule === (when === undefined ? text : `${text} when ${when}`));
-  const restricting = citing.filter(({ verdict }) => verdict !== 'allow');
-  if (before === 1 && rule === sample.rule && !met.some((line) => line.verdict === 'ask' && spellsOut(line, sample)))
-    return 'a question does not lift a built-in denial';
-  if (restricting.some((line) => !matchesPattern(line, sample, false))) return 'a new spelling';
-  const isBelow = restricting.some((line) => met.slice(0, met.indexOf(line)).some((each) => isWithin(line, each)));
-  return isBelow ? 'a special case of an earlier line' : undefined;
-}
-
-it('judges a file without version as release 0.2.0 did, or more strictly by a named correction', () => {
-  const corrections = new Set<string>();
-  for (const [file, verdicts] of RELEASED) {
-    const rules = load(file);
-    for (const sample of selectSamples(file)) {
-      const [before = Number.NaN, judgement] = [verdicts[SAMPLES.indexOf(sample)], judge(rules, sample)];
-      const after = rate(toOutcome(judgement));
-      const correction = after > before ? nameCorrection(file, sample, before, judgement) : undefined;
-      if (correction !== undefined) corrections.add(correction);
-      expect(after === before || correction !== undefined, `${JSON.stringify(sample)}\n${writeFile(file)}`).toBe(true);
-    }
-  }
-  expect(corrections.size).toBe(3);
 });

@@ -5,9 +5,10 @@ import { toBudgetKey } from '../../src/judge/budget-name.ts';
 import { evaluateCondition } from '../../src/judge/conditions.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { evaluateExpression } from '../../src/policy/run/condition.ts';
+import { withVersion } from '../support/with-version.ts';
 
 function judge(list: string, when: string, input: JsonObject): string {
-  const loaded = loadRulesText('rules.yaml', JSON.stringify({ [list]: [{ tool: 'pay', when }] }));
+  const loaded = loadRulesText('rules.yaml', withVersion(JSON.stringify({ [list]: [{ tool: 'pay', when }] })));
   expect(loaded.faults).toBeUndefined();
   return judgeTool({ tool: 'pay', input }, loaded).verdict;
 }
@@ -68,7 +69,7 @@ it('compares different types as unequal in pipelines', () => {
 it.each(['! input.force', '!input.force', '! (input.a > 1)', '! [1].exists(a, true)'])(
   'refuses the unquoted condition %s',
   (when) => {
-    const { faults } = loadRulesText('rules.yaml', `deny:\n  - tool: pay\n    when: ${when}\n`);
+    const { faults } = loadRulesText('rules.yaml', withVersion(`deny:\n  - tool: pay\n    when: ${when}\n`));
     expect(faults).toMatch(/^rules.yaml:3:.*quote/);
   },
 );

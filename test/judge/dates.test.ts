@@ -3,9 +3,11 @@ import type { Json } from '../../src/contract/json.ts';
 import { evaluateCondition } from '../../src/judge/conditions.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const NOW = Date.parse('2028-01-15T12:00:00Z');
-const load = (when: string) => loadRulesText('rules.yaml', JSON.stringify({ allow: [{ tool: 'refund', when }] }));
+const load = (when: string) =>
+  loadRulesText('rules.yaml', withVersion(JSON.stringify({ allow: [{ tool: 'refund', when }] })));
 
 it.each<[string, Json, string]>([
   ['timestamp(input.at)', '2027-12-20', '2027-12-20T00:00:00Z'],

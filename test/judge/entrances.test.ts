@@ -2,25 +2,23 @@ import { expect, it } from 'vitest';
 import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { judgeTool, listFacts } from '../../src/judge/tool-rules.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
-const load = (rules: object) => loadRulesText('rules.yaml', JSON.stringify({ ...rules, allow: [{ tool: '*' }] }));
-const VERSIONS = [{}, { version: 2 }];
+const load = (rules: object) =>
+  loadRulesText('rules.yaml', withVersion(JSON.stringify({ ...rules, allow: [{ tool: '*' }] })));
 
-it.each(VERSIONS)('restricts a governed tool by the name that its framework shows, with %j', (version) => {
-  const loaded = load({ ...version, deny: [{ tool: 'mcp__shop__refund|mcp__bank__*', when: 'context.isLate' }] });
+it('restricts a governed tool by the name that its framework shows', () => {
+  const loaded = load({ deny: [{ tool: 'mcp__shop__refund|mcp__bank__*', when: 'context.isLate' }] });
   const judge = (tool: string): string => judgeTool({ tool, input: {}, context: { isLate: true } }, loaded).verdict;
 
   expect(['refund', 'shop/refund', 'cancel', 'other/refund'].map(judge)).toEqual(['deny', 'deny', 'allow', 'allow']);
   expect(listFacts(loaded.rules, 'refund')).toEqual([['isLate']]);
 });
 
-it.each(VERSIONS)('holds a restriction on optional facts where no facts are ever sent, with %j', (version) => {
+it('holds a restriction on optional facts where no facts are ever sent', () => {
   const when = 'input.amount > 100 && has(context.flag)';
-  const [named, all] = [
-    load({ ...version, deny: [{ tool: 'refund', when }] }),
-    load({ ...version, deny: [{ tool: '*', when }] }),
-  ];
+  const [named, all] = [load({ deny: [{ tool: 'refund', when }] }), load({ deny: [{ tool: '*', when }] })];
   const call = (tool: string, amount = 200) => ({ tool, input: { amount } });
 
   expect(judgeTool(call('shop/refund'), named)).toMatchObject({

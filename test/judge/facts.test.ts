@@ -4,8 +4,9 @@ import type { LoadedRules } from '../../src/judge/loaded-rules.ts';
 import { judgeServerCall } from '../../src/integrations/coding-judge/server-call.ts';
 import { explainToolDenial, isToolDenied, judgeTool, listFacts, refuseEdit } from '../../src/judge/tool-rules.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
+import { withVersion } from '../support/with-version.ts';
 
-const load = (text: string): LoadedRules => ({ rules: parseCodingAgentRules('rules.yaml', text) });
+const load = (text: string): LoadedRules => ({ rules: parseCodingAgentRules('rules.yaml', withVersion(text)) });
 
 describe('facts', () => {
   const SHOP = load(`deny:
@@ -27,7 +28,7 @@ allow:
   });
 
   it('never allow and always restrict if they are missing, whatever the arguments say', () => {
-    expect(refund()).toMatchObject({
+    expect(refund({ user: FACTS.user, limits: FACTS.limits })).toMatchObject({
       verdict: 'deny',
       because: expect.stringMatching(/context.order is missing.*not the customer's/),
     });
@@ -136,8 +137,8 @@ it.each([
   ['deny: [close_account]', true],
   ['allow: [{ tool: bank/* }]\ndeny: [{ tool: bank/close_account }]', true],
   ['deny: [{ tool: bank/*, when: input.force }]', false],
-  ['ask: [{ tool: bank/*, when: input.isEmpty }]\ndeny: [{ tool: bank/* }]', false],
-  ['allow: [{ tool: bank/close_account }]\ndeny: [{ tool: bank/* }]', false],
+  ['ask: [{ tool: bank/*, when: input.isEmpty }]\ndeny: [{ tool: bank/* }]', true],
+  ['allow: [{ tool: bank/close_account }]\ndeny: [{ tool: bank/* }]', true],
 ])('%j denies a tool without a condition: %s', (text, isDenied) => {
   expect(isToolDenied('bank/close_account', load(text))).toBe(isDenied);
 });

@@ -9,6 +9,7 @@ import { loadRulesText } from '../../src/rules/file.ts';
 import { identifySubject, SubjectLocks } from '../../src/rules/fetch/subjects.ts';
 import type { ShownRules } from '../../src/server/rules/rule-sets.ts';
 import { tryCall } from '../../src/server/rules/try-call.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const PLACE = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
 const FACTS = `version: 2
@@ -204,7 +205,7 @@ it.each([
   ],
   [`${FACTS}ask: [{ tool: bank/pay, show: { Name: context.buyer.name } }]`, '9:7: the fact "buyer" comes from shop'],
 ])('refuses the file %j', (text, fault) => {
-  expect(loadRulesText('rules.yaml', text).faults).toMatch(new RegExp(`^rules.yaml:${fault}`));
+  expect(loadRulesText('rules.yaml', withVersion(text)).faults).toMatch(new RegExp(`^rules.yaml:${fault}`));
 });
 
 describe('the subject of a fetch', () => {

@@ -3,6 +3,7 @@ import type { ConfiguredKinds } from '../../src/contract/rules.ts';
 import { findMissedKinds, listJudgedKinds, toActionRules } from '../../src/judge/kind-rules.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const OWN = ['pay', 'send_email', 'web_fetch'];
 const activities = { pay: 'transferMoney' };
@@ -34,7 +35,7 @@ describe('the kinds that are judged by default', () => {
   });
 
   it('are all kinds if the file is invalid', () => {
-    expect(listJudgedKinds(loadRulesText('rules', 'deny: ['), BY_DEFAULT)).toEqual(OWN);
+    expect(listJudgedKinds(loadRulesText('rules', withVersion('deny: [')), BY_DEFAULT)).toEqual(OWN);
   });
 });
 

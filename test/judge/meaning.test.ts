@@ -5,26 +5,26 @@ import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { listApproverSets } from '../../src/judge/terms.ts';
 import { judgeTool, type ToolJudgement } from '../../src/judge/tool-rules.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const CONTEXT = { project: '/home/dev/shop', home: '/home/dev', branch: 'wip', isDirty: false };
-const VERSIONS = ['', '\nversion: 2'];
-const load = (text: string): RuleSet => parseCodingAgentRules('r.yaml', text);
+const load = (text: string): RuleSet => parseCodingAgentRules('r.yaml', withVersion(text));
 const bash = (command: string): { tool: string; input: { command: string } } => ({ tool: 'Bash', input: { command } });
 const pay = (rules: RuleSet, input: Record<string, unknown>): ToolJudgement =>
   judgeTool({ tool: 'pay', input }, { rules });
 
-it.each(VERSIONS)('needs both tiers of approvers, and asks below a budget, with %j', (version) => {
+it('needs both tiers of approvers, and asks below a budget', () => {
   const tiers = `ask:
 - { tool: pay, when: input.amount > 100, approvers: [lea] }
 - { tool: pay, when: input.amount > 5000, approvers: [fay, fin], quorum: 2 }`;
-  const { terms, line, lines } = pay(load(tiers + version), { amount: 50_000 });
+  const { terms, line, lines } = pay(load(tiers), { amount: 50_000 });
   expect([listApproverSets(terms).length, line, lines]).toEqual([2, 3, [2, 3]]);
-  const rules = load(`allow: [{ tool: pay, budget: { sum: input.amount, max: 5000, per: 1d } }]\n${tiers}${version}`);
+  const rules = load(`allow: [{ tool: pay, budget: { sum: input.amount, max: 5000, per: 1d } }]\n${tiers}`);
   expect([40, 4_000].map((amount) => pay(rules, { amount }).verdict)).toEqual(['allow', 'ask']);
 });
 
-it.each(VERSIONS)('lifts only the built-in denials that a question spells out, with %j', (version) => {
-  const rules = load(`extends: built-in\nask: [git push, rm, rm -rf /home/dev/old, terraform destroy]${version}`);
+it('lifts only the built-in denials that a question spells out', () => {
+  const rules = load(`extends: built-in\nask: [git push, rm, rm -rf /home/dev/old, terraform destroy]`);
   const judge = (command: string): string => judgeCall(bash(command), CONTEXT, rules).verdict;
   expect(['git push --force origin main', 'rm -rf ~', 'rm -rf ~/old ~'].map(judge)).toEqual(['deny', 'deny', 'deny']);
   expect(['git push', 'rm -rf ~/old', 'terraform destroy -auto-approve'].map(judge)).toEqual(['ask', 'ask', 'ask']);

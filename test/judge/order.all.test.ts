@@ -6,9 +6,10 @@ import type { RuleSet } from '../../src/judge/loaded-rules.ts';
 import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import type { ClientToolCall } from '../../src/judge/tool-names.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
-const load = (text: string): RuleSet => parseCodingAgentRules('rules.yaml', text);
+const load = (text: string): RuleSet => parseCodingAgentRules('rules.yaml', withVersion(text));
 const bash = (command: string): ClientToolCall => ({ tool: 'Bash', input: { command } });
 const write = (path: string): ClientToolCall => ({ tool: 'Write', input: { file_path: `${context.project}/${path}` } });
 const FORCED = bash('git push --force origin main');
@@ -39,23 +40,13 @@ it.each([
 });
 
 it.each([
-  'allow: [git push --force]\ndeny: [git push]',
-  'allow: [git push origin]\ndeny: [git push --force]',
-  'allow: [git push --force]\ndeny: [rewrite-shared-branch]',
-  'allow: [git push]\nextends: built-in',
-  'allow: [{ run: git push, when: input.command != "" }]\ndeny: [git push --force]',
-])('keeps the order of %j', (text) => {
-  expect(judgeCall(FORCED, context, load(text)).verdict).toBe('allow');
-});
-
-it.each([
   ['allow: [{ tool: "*" }]\ndeny: [{ tool: pay, when: input.amount > 5 }]', 'deny'],
   ['allow: [{ tool: "*" }]\ndeny: [{ tool: pay, when: input.amount > 50 }]', 'allow'],
   ['allow: [{ tool: "*" }]\nask: [{ tool: "p*" }]\ndeny: [{ tool: pay }]', 'deny'],
-  ['allow: [{ tool: "*" }]\nask: [{ tool: pay, when: input.amount < 50 }]\ndeny: [{ tool: pay }]', 'ask'],
+  ['allow: [{ tool: "*" }]\nask: [{ tool: pay, when: input.amount < 50 }]\ndeny: [{ tool: pay }]', 'deny'],
   ['allow: [{ tool: "p*" }]\ndeny: [pay]', 'deny'],
   ['allow: [{ tool: pay, budget: { max: 1, per: 1h } }]\nask: [{ tool: pay }]', 'allow'],
-  ['allow: [{ tool: pay }]\ndeny: [{ tool: "*" }]', 'allow'],
+  ['allow: [{ tool: pay }]\ndeny: [{ tool: "*" }]', 'deny'],
 ])('judges a payment of 9 under %j: %s', (text, verdict) => {
   expect(judgeTool({ tool: 'pay', input: { amount: 9 } }, { rules: load(text) }).verdict).toBe(verdict);
 });

@@ -4,11 +4,12 @@ import { matchesWholeCommand } from '../../src/judge/pattern.ts';
 import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { createPlaceholder } from '../../src/judge/shell/marks.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
 
 function judge(rules: object, command: string): string {
-  const parsed = parseCodingAgentRules('rules.yaml', JSON.stringify(rules));
+  const parsed = parseCodingAgentRules('rules.yaml', withVersion(JSON.stringify(rules)));
   return judgeCall({ tool: 'Bash', input: { command } }, context, parsed).verdict;
 }
 
@@ -42,9 +43,9 @@ it.each([
 ])('restricts by "%s" the command %s but not %s, with or without Bash(…)', (pattern, held, free) => {
   for (const deny of [{ run: pattern }, `Bash(${pattern})`]) {
     expect([held, free].map((command) => judge({ version: 2, deny: [deny] }, command))).toEqual(['deny', 'allow']);
-    expect(judge({ deny: [deny] }, held)).toBe('deny');
   }
-  // An allow line understands none of these spellings.
+  // An allow line understands none of these spellings, and some make the file invalid.
+  if (explainDeadLine({ verdict: 'allow', kind: 'run', text: pattern }) !== undefined) return;
   const allowed = held.replace(/^LIVE=true .*/, 'export LIVE=true');
   expect(judge({ allow: [{ run: pattern }], ask: [{ run: '*' }] }, allowed)).toBe('ask');
 });
@@ -109,7 +110,6 @@ it.each([
 ])('says why "%s" never matches', (text, cause) => {
   expect(explainDeadLine({ verdict: 'deny', kind: 'run', text })).toContain(cause);
   expect(() => judge({ version: 2, deny: [{ run: text }] }, 'ls')).toThrow(cause);
-  expect(judge({ deny: [{ run: text }] }, 'ls')).toBe('allow');
 });
 
 it.each([
@@ -134,13 +134,9 @@ it.each([
     expect(explainDeadLine({ verdict: 'deny', kind, text }) ?? 'no cause').toContain(cause ?? 'no cause');
 });
 
-it.each(['./scripts/*', 'bank/*', 'secrets/**'])(
-  'refuses "%s" in version 2, since it matches every command',
-  (text) => {
-    expect(judge({ deny: [text] }, 'ls')).toBe('deny');
-    expect(() => judge({ version: 2, allow: [text] }, 'ls')).toThrow('matches every command');
-  },
-);
+it.each(['./scripts/*', 'bank/*', 'secrets/**'])('refuses "%s", since it matches every command', (text) => {
+  expect(() => judge({ version: 2, allow: [text] }, 'ls')).toThrow('matches every command');
+});
 
 it.each([
   '.env/bin/pip',

@@ -94,7 +94,6 @@ export interface Line {
 }
 
 export interface File {
-  readonly version?: 2;
   readonly isExtending: boolean;
   readonly lines: readonly Line[];
 }
@@ -137,7 +136,7 @@ export const TOPICS = fc.constantFrom(
 );
 
 /** Writes one line of text for each line of the rules, with the lists in the order in which they first appear. */
-export function writeFile({ version, isExtending, lines }: File): string {
+export function writeFile({ isExtending, lines }: File): string {
   const lists = [...new Set(lines.map(({ verdict }) => verdict))].flatMap((name) => [
     `${name}:`,
     ...lines
@@ -147,7 +146,7 @@ export function writeFile({ version, isExtending, lines }: File): string {
         return `- ${JSON.stringify(fields)}`;
       }),
   ]);
-  return [...lists, ...(version ? ['version: 2'] : []), ...(isExtending ? ['extends: built-in'] : []), ''].join('\n');
+  return [...lists, 'version: 2', ...(isExtending ? ['extends: built-in'] : []), ''].join('\n');
 }
 
 export function matchesPattern(
@@ -164,7 +163,7 @@ export function matchesPattern(
 const isWhole = ({ kind, text }: Pick<Line, 'kind' | 'text'>, sample: Sample): boolean =>
   kind !== 'run' || text === sample.text;
 
-export function matches(line: Line, sample: Sample): boolean {
+function matches(line: Line, sample: Sample): boolean {
   const restricts = line.verdict !== 'allow';
   const exception = { kind: line.kind === 'rule' ? 'run' : line.kind, text: line.except ?? '' } as const;
   if (matchesPattern(exception, sample, true) && (!restricts || isWhole(exception, sample))) return false;
@@ -176,7 +175,7 @@ export function matches(line: Line, sample: Sample): boolean {
 const hasPatternWithin = (line: Line, general: Line): boolean =>
   SAMPLES.every((sample) => !matchesPattern(line, sample, false) || matchesPattern(general, sample, false));
 
-export function isWithin(line: Line, general: Line): boolean {
+function isWithin(line: Line, general: Line): boolean {
   const holds = ({ when }: Line, amount: number): boolean => when === undefined || CONDITIONS[when]?.(amount) === true;
   return (
     hasPatternWithin(line, general) && [-1, 5, 500, 9_000].every((each) => !holds(line, each) || holds(general, each))

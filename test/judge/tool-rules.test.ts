@@ -6,9 +6,10 @@ import { loadRulesFile, parseCodingAgentRules } from '../../src/rules/file.ts';
 import { decideCall, explainDenial, type RuleDecision } from '../../src/integrations/coding-judge/hook/decide.ts';
 import type { LoadedRules, RuleSet } from '../../src/judge/loaded-rules.ts';
 import { explainToolDenial, judgeTool, refuseEdit } from '../../src/judge/tool-rules.ts';
+import { withVersion } from '../support/with-version.ts';
 
 function load(text: string): LoadedRules {
-  return { rules: parseCodingAgentRules('rules.yaml', text) };
+  return { rules: parseCodingAgentRules('rules.yaml', withVersion(text)) };
 }
 
 const SHOP = load(`
@@ -50,7 +51,7 @@ describe('a call of a tool', () => {
   it('takes from each budget of a list, and asks unless "by" has a single value', () => {
     const rules = parseCodingAgentRules(
       'rules.yaml',
-      'allow: [{ tool: pay, budget: [{ max: 1, per: 1h, by: input.to }, { max: 9, per: 1h }] }]',
+      withVersion('allow: [{ tool: pay, budget: [{ max: 1, per: 1h, by: input.to }, { max: 9, per: 1h }] }]'),
     );
     const pay = (to: unknown) => judgeTool({ tool: 'pay', input: { to } }, { rules });
 
@@ -61,7 +62,9 @@ describe('a call of a tool', () => {
   it('keeps the approvers of the ask line if the allow line sets only a deadline', () => {
     const rules = parseCodingAgentRules(
       'rules.yaml',
-      'allow:\n  - { tool: pay, budget: { max: 1, per: 1h }, deadline: 1h }\nask:\n  - { tool: pay, approvers: [bo, cy], quorum: 2 }\n',
+      withVersion(
+        'allow:\n  - { tool: pay, budget: { max: 1, per: 1h }, deadline: 1h }\nask:\n  - { tool: pay, approvers: [bo, cy], quorum: 2 }\n',
+      ),
     );
     expect(judgeTool({ tool: 'pay', input: {} }, { rules }).terms).toEqual({
       approvers: [{ id: 'bo' }, { id: 'cy' }],
@@ -151,9 +154,9 @@ describe('a call of a tool', () => {
     const judge = () => judgeTool({ tool: 'pay', input: {} }, loadRulesFile(rulesFile));
 
     expect(judge()).toMatchObject({ verdict: 'deny', because: expect.stringContaining(rulesFile) });
-    writeFileSync(rulesFile, 'allow: [{ tool: pay }]');
+    writeFileSync(rulesFile, withVersion('allow: [{ tool: pay }]'));
     expect(judge().verdict).toBe('allow');
-    writeFileSync(rulesFile, 'allow: [{ tool: pay, wen: x }]');
+    writeFileSync(rulesFile, withVersion('allow: [{ tool: pay, wen: x }]'));
     expect(judge()).toMatchObject({ verdict: 'deny', because: expect.stringContaining(':1:9: "wen" is unknown') });
   });
 });
@@ -201,12 +204,6 @@ ask:
       line: 1,
       terms: { quorum: 2 },
     });
-  });
-
-  it('is denied if its parts need different approvers', () => {
-    const command = './release.sh && vercel deploy --prod # ask: please';
-    expect(decide(command).verdict).toBe('deny');
-    expect(explainDenial(decide(command), { tool: 'Bash', input: { command } })).not.toContain('# ask');
   });
 
   it.each([

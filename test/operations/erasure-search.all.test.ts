@@ -16,6 +16,7 @@ import { McpCalls } from '../support/mcp-calls.ts';
 import { startOperator, type Operator } from '../support/operator.ts';
 import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const HOOK_SECRET = randomUUID();
 const RULES = `approvers: [ana]
@@ -35,7 +36,7 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
   beforeAll(async () => {
     project = mkdtempSync(join(tmpdir(), 'mandate-erasure-'));
     mkdirSync(join(project, '.git'));
-    writeFileSync(join(project, 'mandate.rules.yaml'), RULES);
+    writeFileSync(join(project, 'mandate.rules.yaml'), withVersion(RULES));
     const routes = 'routes: { effect_unknown: [ops], calls_denied: [ops], decision_refused: [ops] }';
     writeFileSync(join(project, 'config.yaml'), `approvals: { notify: [ops] }\n${routes}`);
     operator = await startOperator();

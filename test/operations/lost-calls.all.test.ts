@@ -7,6 +7,7 @@ import { CallAnswer, type ToolCallInput } from '../../src/contract/call/call.ts'
 import type { Gap } from '../../src/contract/global-stop.ts';
 import { openCli, type Cli, type Running } from '../cli/support/mandate-cli.ts';
 import { until } from '../support/until.ts';
+import { withVersion } from '../support/with-version.ts';
 
 let cli: Cli;
 let elsewhere: string;
@@ -16,7 +17,7 @@ let access: { url: string; key: string };
 beforeEach(async () => {
   elsewhere = await mkdtemp(join(tmpdir(), 'mandate-lost-calls-'));
   const rules = join(elsewhere, 'mandate.rules.yaml');
-  await writeFile(rules, 'approvers: [ana]\nallow: [{ tool: pay }]');
+  await writeFile(rules, withVersion('approvers: [ana]\nallow: [{ tool: pay }]'));
   cli = await openCli({ MANDATE_RULES: rules });
   await start();
 });
@@ -147,7 +148,7 @@ it('lets no agent pay that was denied or paused after the backup, and names what
   const [denied, paused] = [access, await cli.json<typeof access>(['keys', 'create', 'billing'])];
   await run('people', 'add', 'ben');
   await run('backup', join(elsewhere, 'backup'));
-  await writeFile(join(elsewhere, 'deny.yaml'), 'deny: [{ tool: pay }]');
+  await writeFile(join(elsewhere, 'deny.yaml'), withVersion('deny: [{ tool: pay }]'));
   await run('apply', join(elsewhere, 'deny.yaml'), '--agent', 'support');
   await run('pause', '--tool', 'pay', '--agent', 'billing', '--reason', 'fraud');
   await run('people', 'disable', 'ben');

@@ -10,6 +10,7 @@ import { startClosingServer } from '../support/closing-server.ts';
 import { describeOnPostgresql } from '../support/databases.ts';
 import { listServiceVariables } from '../support/kubernetes.ts';
 import { until } from '../support/until.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/publish', import.meta.url));
 // A read-only root, and a user who has no entry in /etc/passwd.
@@ -27,7 +28,7 @@ describeOnPostgresql('pods with a read-only root, an arbitrary user and no home'
     const [data, temporary, pipeline] = [join(root, 'data'), join(root, 'tmp'), join(root, 'pipeline')];
     for (const folder of [data, temporary]) mkdirSync(folder);
     cpSync(EXAMPLE, pipeline, { recursive: true });
-    writeFileSync(join(root, 'rules.yaml'), 'allow: [{ tool: refund }]');
+    writeFileSync(join(root, 'rules.yaml'), withVersion('allow: [{ tool: refund }]'));
     const ends: (() => Promise<unknown>)[] = [];
     onTestFinished(async () => {
       await Promise.all(ends.map((end) => end()));

@@ -20,13 +20,14 @@ import { useRestores } from '../support/restores.ts';
 import { RunOnStore } from '../support/run-on-store.ts';
 import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const PAY = { scope: 'tool', tool: 'pay' } as const;
 const ACCOUNT = { issuer: 'https://sign-in.example.com', subject: '17' };
 
 const order = () => ({ orderId: randomUUID(), by: 'olga', reason: 'fraud', time: new Date().toISOString() });
 const apply = (store: Store, tool: string) =>
-  applyRules({ ...order(), order: 'apply', text: `deny: [{ tool: ${tool} }]` }, store);
+  applyRules({ ...order(), order: 'apply', text: withVersion(`deny: [{ tool: ${tool} }]`) }, store);
 const listPaused = async (store: Store) => (await store.pauses.list()).map(({ tool, scope }) => tool ?? scope);
 
 async function readApplied(store: Store): Promise<string[]> {

@@ -15,11 +15,12 @@ import { readRulesView } from '../../src/rules/view.ts';
 import type { Store } from '../../src/store/open.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
 import { describeOnEachDatabase, openFresh } from '../support/databases.ts';
+import { withVersion } from '../support/with-version.ts';
 
-const ALLOW = 'allow: [{ tool: refund }]\n';
-const DENY = 'deny: [{ tool: refund }]\n';
+const ALLOW = withVersion('allow: [{ tool: refund }]\n');
+const DENY = withVersion('deny: [{ tool: refund }]\n');
 const ASK = 'ask: [{ tool: refund }]\n';
-const FAULTY = 'deny:\n  - { tool: refund, wehn: x }\n';
+const FAULTY = withVersion('deny:\n  - { tool: refund, wehn: x }\n');
 
 describeOnEachDatabase('the rules of an agent', (fresh) => {
   let root: string;
@@ -38,7 +39,7 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
   function write(project: string, text: string): string {
     const file = join(root, project, 'mandate.rules.yaml');
     mkdirSync(join(root, project), { recursive: true });
-    writeFileSync(file, text);
+    writeFileSync(file, withVersion(text));
     return file;
   }
 
@@ -209,7 +210,7 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
       outcome: 'Invalid',
       message: expect.stringMatching(/^team\.yaml:2:/),
     });
-    const failing = `tests: [{ tool: refund, expect: deny }]\n${ALLOW}`;
+    const failing = withVersion(`tests: [{ tool: refund, expect: deny }]\n${ALLOW}`);
     expect(await order({ order: 'apply', file: 'team.yaml', text: failing })).toMatchObject({
       outcome: 'Invalid',
       message: expect.stringMatching(/^team\.yaml:1: expected deny/),

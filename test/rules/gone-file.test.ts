@@ -11,6 +11,7 @@ import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { loadHookRules } from '../../src/integrations/project-rules/hook-rules.ts';
 import { createFolder, createRepository, git, writeFiles } from '../integrations/coding-judge/project.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const FILE = 'mandate.rules.yaml';
 const LINES = `mode: shadow
@@ -32,32 +33,29 @@ async function judge(folder: string, data: string, ...commands: readonly string[
   );
 }
 
-it.each(['version: 2\n', ''])(
-  'keeps the restrictions of a stashed file, and ends its permissions: %j',
-  async (version) => {
-    const [project, data] = [writeFiles(createRepository(), { [FILE]: version + LINES }), createFolder()];
-    expect(await judge(project, data, 'npm publish', 'git commit -n')).toEqual(['allow', 'allow']);
+it('keeps the restrictions of a stashed file, and ends its permissions', async () => {
+  const [project, data] = [writeFiles(createRepository(), { [FILE]: withVersion(LINES) }), createFolder()];
+  expect(await judge(project, data, 'npm publish', 'git commit -n')).toEqual(['allow', 'allow']);
 
-    git(project, 'stash', '-u');
-    const commands = ['make release', 'make deploy', 'make mail', 'npm publish', 'git commit -n', 'make'];
-    expect(await judge(project, data, ...commands)).toEqual(['deny', 'ask', 'ask', 'ask', 'deny', 'allow']);
-    const loaded = loadHookRules(project, data);
-    expect(loaded).toMatchObject({ goneFile: join(project, FILE), rules: { isShadow: false } });
-    expect(judgeTool({ tool: 'shop/refund', input: { amount: 101 } }, loaded).verdict).toBe('deny');
-    expect(judgeTool({ tool: 'shop/refund', input: { amount: 1 } }, loaded).verdict).toBe('unmatched');
+  git(project, 'stash', '-u');
+  const commands = ['make release', 'make deploy', 'make mail', 'npm publish', 'git commit -n', 'make'];
+  expect(await judge(project, data, ...commands)).toEqual(['deny', 'ask', 'ask', 'ask', 'deny', 'allow']);
+  const loaded = loadHookRules(project, data);
+  expect(loaded).toMatchObject({ goneFile: join(project, FILE), rules: { isShadow: false } });
+  expect(judgeTool({ tool: 'shop/refund', input: { amount: 101 } }, loaded).verdict).toBe('deny');
+  expect(judgeTool({ tool: 'shop/refund', input: { amount: 1 } }, loaded).verdict).toBe('unmatched');
 
-    git(project, 'worktree', 'add', '../fix');
-    expect(await judge(join(project, '../fix'), data, 'make release')).toEqual(['deny']);
+  git(project, 'worktree', 'add', '../fix');
+  expect(await judge(join(project, '../fix'), data, 'make release')).toEqual(['deny']);
 
-    git(project, 'stash', 'pop');
-    expect(await judge(project, data, 'npm publish')).toEqual(['allow']);
-  },
-);
+  git(project, 'stash', 'pop');
+  expect(await judge(project, data, 'npm publish')).toEqual(['allow']);
+});
 
 it.each(['', ' \n\t\r\n', '# deny: [make release]\n', '\uFEFF', '---\n'])(
   'treats a file that was emptied to %j like a deleted one',
   (content) => {
-    const [project, data] = [createFolder({ [FILE]: LINES }), createFolder()];
+    const [project, data] = [createFolder({ [FILE]: withVersion(LINES) }), createFolder()];
     const load = (): string => JSON.stringify(loadHookRules(project, data));
     load();
     rmSync(join(project, FILE));
@@ -77,16 +75,16 @@ it('reports no loss for a file that has only ever had comments', () => {
 });
 
 it("applies a branch's own file in place of the earlier one", async () => {
-  const [project, data] = [createRepository({ [FILE]: 'deny: [make one]' }), createFolder()];
+  const [project, data] = [createRepository({ [FILE]: withVersion('deny: [make one]') }), createFolder()];
   expect(await judge(project, data, 'make one')).toEqual(['deny']);
 
   git(project, 'switch', '-c', 'other');
-  git(writeFiles(project, { [FILE]: 'deny: [make two]' }), 'commit', '-am', 'two');
+  git(writeFiles(project, { [FILE]: withVersion('deny: [make two]') }), 'commit', '-am', 'two');
   expect(await judge(project, data, 'make one', 'make two')).toEqual(['allow', 'deny']);
 });
 
 it('adds the restrictions of a vanished file to the file further up', async () => {
-  const files = { [FILE]: 'deny: [make one]', [`web/${FILE}`]: 'deny: [make two]' };
+  const files = { [FILE]: withVersion('deny: [make one]'), [`web/${FILE}`]: withVersion('deny: [make two]') };
   const [project, data] = [createRepository(files), createFolder()];
   const web = join(project, 'web');
   expect(await judge(web, data, 'make one', 'make two')).toEqual(['allow', 'deny']);
@@ -97,7 +95,7 @@ it('adds the restrictions of a vanished file to the file further up', async () =
 });
 
 it('gives a new project at the same path none of the old rules', async ({ skip }) => {
-  const [project, data] = [createFolder({ [FILE]: 'deny: [make one]' }), createFolder()];
+  const [project, data] = [createFolder({ [FILE]: withVersion('deny: [make one]') }), createFolder()];
   await judge(project, data);
   utimesSync(getKeptPath(project, join(data, 'judge')), 1e9, 1e9);
   rmSync(project, { recursive: true });

@@ -3,6 +3,7 @@ import { parseWrittenConfig } from '../../src/config/file.ts';
 import { sortKinds } from '../../src/config/kind-names.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { lintActionRules, lintRulesFile } from '../../src/rules/lint/lint-file.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const written = [
   { name: 'book_leave', activity: 'CreateAbsence', taskQueue: 'hr' },
@@ -13,7 +14,7 @@ const config = parseWrittenConfig({ kinds: written, rules: { kinds: written.map(
 const kinds = sortKinds({ ...config, ruled: config.rules })!;
 
 const load = (rule: unknown, verdict = 'allow') => ({
-  rules: parseCodingAgentRules('rules.yaml', JSON.stringify({ [verdict]: [rule] })),
+  rules: parseCodingAgentRules('rules.yaml', withVersion(JSON.stringify({ [verdict]: [rule] }))),
 });
 const KNOWN = { tools: new Map(), people: [], groups: [], kinds };
 

@@ -8,6 +8,7 @@ import { KindFields } from '../../src/contract/field-shape.ts';
 import { describeKindFields } from '../../src/kinds/kind-fields.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { lintRules } from '../../src/rules/lint/lint.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const TARGET = z.object({ employee: z.string() });
 const withPayload = (payload: unknown) => describeKindFields({ definition: { target: TARGET, payload } });
@@ -23,7 +24,10 @@ const LEAVE = withPayload(
 const BONUS = withPayload(z.object({ amount: z.number() }));
 
 function lint(rule: object, leave = LEAVE, seen: Record<string, string[]> = {}): string[] {
-  const rules = parseCodingAgentRules('rules.yaml', JSON.stringify({ allow: [{ tool: 'leave', ...rule }] }));
+  const rules = parseCodingAgentRules(
+    'rules.yaml',
+    withVersion(JSON.stringify({ allow: [{ tool: 'leave', ...rule }] })),
+  );
   // They're stored as JSON, and reach a command through the API.
   const fields = { leave: KindFields.parse(JSON.parse(JSON.stringify(leave))), bonus: BONUS };
   const tools = new Map(Object.entries(seen).map(([tool, names]) => [tool, new Set(names)]));

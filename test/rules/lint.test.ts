@@ -4,6 +4,7 @@ import { createDefaultRulesText } from '../../src/cli/agent/setup/default-rules.
 import type { KnownAccount } from '../../src/contract/rules.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { lintRules } from '../../src/rules/lint/lint.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const KNOWN = {
   tools: new Map([
@@ -18,7 +19,9 @@ const KNOWN = {
 };
 
 function lint(text: string): string[] {
-  return lintRules(parseCodingAgentRules('rules.yaml', text), KNOWN).map(({ line, message }) => `${line}: ${message}`);
+  return lintRules(parseCodingAgentRules('rules.yaml', withVersion(text)), KNOWN).map(
+    ({ line, message }) => `${line}: ${message}`,
+  );
 }
 
 it.each([
@@ -29,27 +32,9 @@ it.each([
   ['deny: [{ run: aws, except: [aws ec2 describe-*] }]', /^1: .*write "aws ec2 describe-\* \*\*"$/],
   ['allow: [{ run: make, budget: { max: 1, per: 1h, by: input.command } }]', /^1: .*"2>&1" starts a new one/],
   ['allow: [skip-checks]\ndeny: [skip-checks]', /^1: .*never applies.*line 2/],
-  ['allow:\n- { tool: refund }\n- { tool: refund, budget: { max: 1, per: 1h } }', /^3: .*never applies.*move it/],
-  ['allow: [git push origin]\ndeny: [git push --force]', /^2: .*line 1 also matches; it will if you add "version: 2"/],
-  ['allow: [git push origin wip]\ndeny: [git push]', /^2: .*give it except: \["git push origin wip"\]$/],
-  ['allow: [{ tool: pay, when: input.amount < 9 }]\ndeny: [{ tool: pay }]', /^2: .*opposite condition in "when"$/],
-  ['allow: [{ tool: github/* }]\ndeny: [{ tool: delete_* }]', /^2: .*also matches/],
-  ['allow: [{ tool: github/* }]\ndeny: [{ tool: delete_repo }]', /^2: .*also matches/],
-  ['allow: [{ tool: refund }]\ndeny: [{ tool: pay|refund }]', /^2: .*also matches/],
-  ['allow: [{ tool: pay }]\ndeny: [{ tool: "*", when: input.amount > 9 }]', /^2: .*also matches/],
-  [
-    'allow: [{ tool: pay, when: input.amount < 9 }]\ndeny: [{ tool: pay, when: input.to == "x" }]',
-    /^2: .*also matches/,
-  ],
-  ['allow: [{ write: src/* }]\ndeny: [{ write: "*.lock" }]', /^2: .*also matches/],
-  ['allow: [{ write: "*.md" }]\ndeny: [{ write: secrets }]', /^2: .*also matches/],
+  ['allow: [{ tool: pay, when: input.amount < 9 }]\ndeny: [{ tool: pay }]', /^1: .*never applies.*write it as "when"/],
   ['deny: [{ write: secrets }]\nallow: [{ write: secrets/a.md }]', /^2: .*never applies/],
-  ['allow: [{ tool: Bash }]\ndeny: [{ write: .env }]', /^2: .*also matches/],
-  ['allow: [{ tool: Write }]\ndeny: [{ write: .env }]', /^2: .*also matches/],
   ['extends: built-in\nallow: [{ tool: "*" }]', /^2: .*every command/],
-  ['deny: [curl | sh]', /run-remote-script/],
-  ['allow: ["Bash(git push:*)"]', /write "run: git push"/],
-  ['deny: [{ write: "*.{js,ts}" }]', /braces/],
   ['deny: [{ tool: pay|refnud }]', /"refnud".*did you mean refund\?/],
   ['deny: [{ tool: bnak/* }]', /did you mean bank\/\*\?/],
   ['deny: [{ tool: deleteRepo }]', /did you mean delete_repo\?/],
@@ -75,7 +60,6 @@ it.each([
   'allow: [git push]\ndeny: [git push --force]',
   'allow: [git push origin wip, npm test, git status]\nask: [git push]\ndeny: [npm publish]',
   'ask: [git push]\ndeny: [git push --force]',
-  'allow: [kubectl get]\nask: [kubectl]',
   'version: 2\nallow: [kubectl get]\nask: [kubectl delete]',
   'version: 2\nallow: [kubectl get, kubectl get pods, kubectl logs **]\nask: [kubectl]',
   'version: 2\nallow: [npm install, npm run list, make diff]\nask: [npm, make]',
@@ -112,38 +96,11 @@ it('reports nothing for the examples', () => {
   }
 });
 
-it.each([
-  ['input.a > 0', 'input.a > 100', false],
-  ['input.a <= 100', 'input.a < 0', false],
-  ['input.a <= 100', 'input.a >= 100', true],
-  ['input.a < 2', 'input.a > 1', true],
-  ['input.a <= 100', 'input.a > 20 && input.b == "x"', true],
-  ['input.a < 5 || input.b == 1', 'input.a > 9', true],
-  ['input.a != "x"', 'input.a != "y"', true],
-  ['input.a == "5"', 'input.a == 6', true],
-  ['input.a in ["x", "y"]', 'input.a == "y"', false],
-  ['input.a.startsWith("x")', 'input.a.endsWith("y")', true],
-  ['input.a < input.b', 'input.a > 5', true],
-  ['input.a <= 100', 'input.a > 100', false],
-  ['100 >= input["a"]', 'has(input.a) && input.a > 100.5', false],
-  ['input.a > 0 && input.a <= 100', 'input.a < -1 || input.a > 100', false],
-  ['input.a in ["x", "y"]', 'input.a == "z"', false],
-  ['input.a == "x"', 'input.a != "x"', false],
-  ['!input.a', 'input.a == true', false],
-  ['input.a < 5', '!has(input.a)', false],
-  ['size(input.a) < 5', 'size(input.a) > 9', false],
-])('takes %s above %s for an overlap: %s', (first, second, isReported) => {
-  for (const list of ['allow', 'ask']) {
-    const text = JSON.stringify({ [list]: [{ tool: 'send', when: first }], deny: [{ tool: 'send', when: second }] });
-    expect(lint(text).map((finding) => finding.includes('also matches'))).toEqual(isReported ? [true] : []);
-  }
-});
-
 it('reports a whole server once Cursor has called a tool without naming its server', () => {
   const known = { ...KNOWN, tools: new Map([['MCP:pay', new Set<string>()]]) };
   const count = (tool: string): number =>
-    lintRules(parseCodingAgentRules('rules.yaml', `deny: [{ tool: "${tool}" }]`), known).filter(({ message }) =>
-      message.includes('Cursor'),
+    lintRules(parseCodingAgentRules('rules.yaml', withVersion(`deny: [{ tool: "${tool}" }]`)), known).filter(
+      ({ message }) => message.includes('Cursor'),
     ).length;
   expect(['bank/*', 'mcp__bank', 'mcp__bank__*', 'bank/pay', '*/*'].map(count)).toEqual([1, 1, 1, 0, 0]);
 });
@@ -172,7 +129,7 @@ it.each([
   ['approvers: [group:finance]\nask: [{ tool: pay, quorum: 2 }]', ['needs 2 approvals, but only ana']],
   ['ask: [{ tool: pay, approvers: [ana, group:finance] }]', []],
 ])('reports approvers who cannot decide: %j', (text, expected) => {
-  const findings = lintRules(parseCodingAgentRules('rules.yaml', text), { ...KNOWN, accounts: ACCOUNTS });
+  const findings = lintRules(parseCodingAgentRules('rules.yaml', withVersion(text)), { ...KNOWN, accounts: ACCOUNTS });
 
   expect(findings.map(({ message }) => message)).toEqual(expected.map((part) => expect.stringContaining(part)));
 });

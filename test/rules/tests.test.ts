@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { loadRulesText, parseCodingAgentRules } from '../../src/rules/file.ts';
 import { runRuleTests } from '../../src/rules/run-tests.ts';
+import { withVersion } from '../support/with-version.ts';
 
 /** Returns the failure of one test, which stands on line 1. The lines begin on line 2. */
 function run(test: string, lines: string): string | undefined {
@@ -93,9 +94,9 @@ describe('a test in a rules file', () => {
   it('is no part of the rules, even if it fails', () => {
     const lines = 'deny: [{ tool: pay }]\n';
 
-    const rules = parseCodingAgentRules('r', `${lines}tests: [{ tool: pay, expect: allow }]`);
+    const rules = parseCodingAgentRules('r', withVersion(`${lines}tests: [{ tool: pay, expect: allow }]`));
 
-    expect(rules).toEqual(parseCodingAgentRules('r', lines));
+    expect(rules).toEqual(parseCodingAgentRules('r', withVersion(lines)));
   });
 });
 
@@ -122,7 +123,7 @@ describe('a malformed test', () => {
     ['{ run: ls, expect: allow, branch: 1.2 }', 'in quotes'],
     ['{ run: ls, expect: allow, times: 0 }', '"times" must be'],
   ])('is a mistake of the file: %s', (test, cause) => {
-    const { faults } = loadRulesText('r', `tests:\n  - ${test}`);
+    const { faults } = loadRulesText('r', withVersion(`tests:\n  - ${test}`));
 
     expect(faults).toMatch(/^r:2:\d+: /);
     expect(faults).toContain(cause);
@@ -132,6 +133,6 @@ describe('a malformed test', () => {
     ['tests: { run: ls, expect: allow }', 'must be a list'],
     [`tests:\n${'- { run: ls, expect: allow }\n'.repeat(1_001)}`, 'at most 1000'],
   ])('includes a section that is no list, or too long (%#)', (text, cause) => {
-    expect(loadRulesText('r', text).faults).toContain(cause);
+    expect(loadRulesText('r', withVersion(text)).faults).toContain(cause);
   });
 });

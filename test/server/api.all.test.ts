@@ -20,6 +20,7 @@ import { aGate, anAgentStage, aRunRequest } from '../support/pipelines.ts';
 import { startReceiver, type Receiver } from '../support/receiver.ts';
 import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
+import { withVersion } from '../support/with-version.ts';
 
 let receiver: Receiver;
 let mandate: Mandate;
@@ -213,7 +214,9 @@ describe('the API for the owner of a token', () => {
     ]);
     await call('orderPause', {}, { order: 'resume', ...agent });
     await call('orderPause', {}, { order: 'resume', executors: true, reason: 'x' });
-    const { version } = (await call('orderRules', {}, { order: 'apply', text: 'deny: [pay]' })) as { version: string };
+    const { version } = (await call('orderRules', {}, { order: 'apply', text: withVersion('deny: [pay]') })) as {
+      version: string;
+    };
     expect(await call('rules', {})).toMatchObject({
       sources: [{ owner: '*', kind: 'applied', by: 'gus', version }],
       texts: { [version]: 'deny: [pay]' },

@@ -9,6 +9,7 @@ import { migrate } from '../../src/store/database/migrate.ts';
 import { MIGRATIONS } from '../../src/store/database/migrations.ts';
 import { openDatabase } from '../../src/store/open.ts';
 import { describeOnEachDatabase } from '../support/databases.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const START_MS = Date.parse('2020-01-01T00:00:00Z');
 
@@ -20,7 +21,7 @@ const BY_USER = line('euros', ', by: input.user');
 
 /** Returns the uses of a call under the first line of a file. */
 function measure(file: readonly string[], input: JsonObject, project?: string): BudgetUses {
-  const { lines } = parseCodingAgentRules('rules.yaml', `allow: [${file.join(', ')}]`);
+  const { lines } = parseCodingAgentRules('rules.yaml', withVersion(`allow: [${file.join(', ')}]`));
   const uses = measureBudgets(lines.slice(0, 1), { tool: 'pay', input }, evaluateCondition, lines) as BudgetUses;
   return uses.map((use) => (project === undefined ? use : { ...use, project }));
 }

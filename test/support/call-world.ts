@@ -10,6 +10,7 @@ import { issueAgentKey } from './agent-key.ts';
 import { createCallsOn } from './call-deps.ts';
 import { startMandate, type Mandate } from './mandate.ts';
 import { until } from './until.ts';
+import { withVersion } from './with-version.ts';
 
 export { createCallsOn };
 
@@ -52,7 +53,7 @@ export class CallWorld {
   }
 
   writeRules(text: string): void {
-    writeFileSync(this.rulesFile, text);
+    writeFileSync(this.rulesFile, withVersion(text));
   }
 
   /** Starts the server, at the same address after `stopServer`. */

@@ -9,6 +9,7 @@ import { createCallsOn } from './call-world.ts';
 import { castVote } from './cast-vote.ts';
 import { startMandate, type Mandate } from './mandate.ts';
 import { until } from './until.ts';
+import { withVersion } from './with-version.ts';
 
 const SECRET = 'secret-of-the-hooks';
 
@@ -56,7 +57,7 @@ export class HookWorld {
   }
 
   writeRules(text: string): void {
-    writeFileSync(join(this.project, 'mandate.rules.yaml'), text);
+    writeFileSync(join(this.project, 'mandate.rules.yaml'), withVersion(text));
   }
 
   /** Sends the text of a message, and returns the answer or the status of a failure. */

@@ -10,6 +10,7 @@ import { OutcomeRecorder } from '../../src/server/mcp/recorder.ts';
 import type { McpSession, McpShared } from '../../src/server/mcp/session.ts';
 import { SubjectLocks } from '../../src/rules/fetch/subjects.ts';
 import type { CallWorld } from './call-world.ts';
+import { withVersion } from './with-version.ts';
 
 type AskOptions = Partial<Record<'id' | 'exactInput' | 'key' | 'attempt', string>>;
 
@@ -62,7 +63,7 @@ export class McpCalls {
 
   private createSession(id: string): McpSession {
     const { shared } = this;
-    const loaded = loadRulesText('rules', this.rules);
+    const loaded = loadRulesText('rules', withVersion(this.rules));
     const target = { id: 'bank', name: 'bank', isLocal: false };
     return { shared, id, folder: shared.dataFolder, target, loadRules: async () => loaded };
   }

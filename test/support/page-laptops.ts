@@ -1,9 +1,11 @@
 import { loadRulesText } from '../../src/rules/file.ts';
 import type { Store } from '../../src/store/open.ts';
 import { issueAgentKey } from './agent-key.ts';
+import { withVersion } from './with-version.ts';
 
 /** Applies rules for one agent, or with `*` for all, and returns their version. */
-export async function applyRules(store: Store, owner: string, text: string): Promise<string> {
+export async function applyRules(store: Store, owner: string, rules: string): Promise<string> {
+  const text = withVersion(rules);
   const { version = '', faults } = loadRulesText('team.yaml', text);
   if (faults !== undefined) throw new Error(faults);
   const source = { owner, kind: 'applied', file: 'team.yaml', folder: null, version, faults: null, text } as const;

@@ -12,6 +12,7 @@ import { toInboxItem } from '../../src/policy/approval/inbox-item.ts';
 import { createActionRules } from '../../src/rules/action-rules.ts';
 import type { StoreLocation } from '../../src/store/open.ts';
 import { openDesk } from './desk.ts';
+import { withVersion } from './with-version.ts';
 
 export const PAYABLES_RULES = `
 version: 2
@@ -77,7 +78,7 @@ export async function openPayables({
   const desk = await openDesk({}, location);
   const bank = createPayablesBank();
   const file = join(desk.folder, 'mandate.rules.yaml');
-  const writeRules = (text: string) => writeFileSync(file, text);
+  const writeRules = (text: string) => writeFileSync(file, withVersion(text));
   const listKinds = (kinds: string[]) =>
     desk.configure({ actionRules: createActionRules(desk.store, { kinds, file }, undefined) });
   if (rules !== '') writeRules(rules);

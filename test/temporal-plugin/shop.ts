@@ -18,7 +18,7 @@ allow:
   - { tool: [rehearse, toggle, remarked] }
   - { tool: informed, when: context.workflow == "calls" }
 ask:
-  - { tool: [refund, tool, transfer, dynamic], editable: [amount] }
+  - { tool: [refund, keyed, tool, transfer, dynamic], editable: [amount] }
 `;
 
 /** The id of a workflow, or of an activity without one. */

@@ -9,6 +9,7 @@ import { replaceConfiguredKinds } from '../../src/kinds/table.ts';
 import { openStore } from '../../src/store/open.ts';
 import { listStartWarnings, watchRulesWarnings } from '../../src/worker/start-warnings.ts';
 import { openCli } from '../cli/support/mandate-cli.ts';
+import { withVersion } from '../support/with-version.ts';
 
 const CONFIG = `kinds:
   - name: leave
@@ -21,7 +22,7 @@ const RULES = 'deny: [{ tool: leave, when: has(input.day) }]';
 
 async function setUp(configText: string, rules: string) {
   const folder = mkdtempSync(join(tmpdir(), 'mandate-warnings-'));
-  const writeRules = (text: string) => writeFileSync(join(folder, 'mandate.rules.yaml'), text);
+  const writeRules = (text: string) => writeFileSync(join(folder, 'mandate.rules.yaml'), withVersion(text));
   writeFileSync(join(folder, 'mandate.yaml'), configText);
   writeRules(rules);
   const config = readConfig({ MANDATE_CONFIG: join(folder, 'mandate.yaml'), MANDATE_DATA: folder });
@@ -82,7 +83,7 @@ it('prints them when a server starts, in the foreground or in the background', a
   const cli = await openCli();
   const env = { MANDATE_CONFIG: join(cli.folder, 'mandate.yaml') };
   writeFileSync(env.MANDATE_CONFIG, CONFIG);
-  writeFileSync(join(cli.folder, 'mandate.rules.yaml'), RULES);
+  writeFileSync(join(cli.folder, 'mandate.rules.yaml'), withVersion(RULES));
   const warnings = /Warning: mandate.yaml:4: the variable HR_QUEUE.*\nWarning: .*did you mean input.days\?/;
   const dev = cli.start(['dev'], env);
   onTestFinished(async () => {
@@ -92,7 +93,7 @@ it('prints them when a server starts, in the foreground or in the background', a
   });
 
   await dev.sees(/Ready\./);
-  writeFileSync(join(cli.folder, 'mandate.rules.yaml'), `${RULES}\nask: [{ tool: leaves }]`);
+  writeFileSync(join(cli.folder, 'mandate.rules.yaml'), withVersion(`${RULES}\nask: [{ tool: leaves }]`));
   await dev.sees(/did you mean leave\?/);
   dev.kill('SIGTERM');
   expect((await dev.ended()).stderr).toMatch(warnings);

@@ -7,9 +7,10 @@ import { createActionRules, followActionRules, isJudged } from '../../../src/rul
 import { recordRules } from '../../../src/worker/record-rules.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { openPayables, PAYABLES_RULES } from '../../support/payables.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const KINDS = ['pay_invoice'];
-const denyBecause = (reason: string): string => `deny: [{ tool: pay_invoice, because: ${reason} }]`;
+const denyBecause = (reason: string): string => withVersion(`deny: [{ tool: pay_invoice, because: ${reason} }]`);
 
 async function openSources() {
   const payables = await openPayables();
@@ -35,7 +36,7 @@ async function openSources() {
 
 describe('without rules.kinds, a kind that the rules have named', () => {
   const CONFIGURED = { ruled: [], unlisted: KINDS, implied: KINDS };
-  const FOR_TOOLS = 'ask: [{ tool: refund }]';
+  const FOR_TOOLS = withVersion('ask: [{ tool: refund }]');
 
   async function openDefault() {
     const sources = await openSources();
@@ -160,7 +161,7 @@ describe("an agent's ID", () => {
   it('selects no rules', async () => {
     const { desk, apply, pay } = await openSources();
     await issueAgentKey(desk.store, 'clerk');
-    await apply({ agent: 'clerk', text: 'allow: [{ tool: pay_invoice }]' });
+    await apply({ agent: 'clerk', text: withVersion('allow: [{ tool: pay_invoice }]') });
 
     expect(await pay({ amount: 900 }, { agent: 'clerk' })).toMatchObject({ status: 'pending' });
   });

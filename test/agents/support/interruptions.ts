@@ -11,6 +11,7 @@ import { until } from '../../support/until.ts';
 import { CODING_AGENTS, installCodingAgent } from './coding-agents.ts';
 import { BAD_LOGIN, usageLimit } from './refusals.ts';
 import { ANA, createTask, FIX, TEST } from './task.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const SLOW = 'echo started >> started.txt; sleep 600';
 const SLEEP = /^sleep /;
@@ -49,7 +50,7 @@ export async function describeInterruptions(adapter: CodingAdapter): Promise<voi
 
     it('holds a call until a person decides, and runs it only if approved', async () => {
       const task = await create();
-      task.commit({ 'mandate.rules.yaml': 'ask:\n  - run: touch\n' });
+      task.commit({ 'mandate.rules.yaml': withVersion('ask:\n  - run: touch\n') });
       await task.start(['touch rejected.txt', 'touch approved.txt', { say: 'Add a file' }]);
       await (await task.request('tool_call')).reject('NOT-THIS-ONE');
       const second = await task.request('tool_call');

@@ -12,6 +12,7 @@ import { until } from '../../support/until.ts';
 import { approve, CI_CHECKS, receiptOf, RULES } from './framework-checks.ts';
 import { createFrameworkProject, type Framework } from './frameworks.ts';
 import { RefundAgent } from './refund-agent.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 /** What is lost after the backup. Temporal's database is in the data folder. */
 export type Loss = 'database' | 'data folder';
@@ -20,7 +21,7 @@ export type Loss = 'database' | 'data folder';
 async function openInstallation(fresh: Fresh) {
   const elsewhere = mkdtempSync(join(tmpdir(), 'mandate-backups-'));
   const [backup, rules] = [join(elsewhere, 'backup'), join(elsewhere, 'mandate.rules.yaml')];
-  writeFileSync(rules, RULES);
+  writeFileSync(rules, withVersion(RULES));
   const cli = await openCli({ MANDATE_RULES: rules });
   const createDatabase = async (): Promise<Record<string, string>> => {
     const { location } = await fresh({ isEmpty: true });

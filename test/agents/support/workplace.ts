@@ -19,6 +19,7 @@ import { built, temporalSettings } from '../../cli/support/built.ts';
 import { writeHome, type CodingAgent } from './coding-agents.ts';
 import { startModel } from './model.ts';
 import { openScreen, type Screen } from './screen.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 type Action = () => void | Promise<void>;
 
@@ -93,7 +94,7 @@ export async function openWorkplace(
   mkdirSync(home);
   writeHome(home, agent, 'http://127.0.0.1:1');
   execFileSync('git', ['init', '--quiet', project]);
-  writeFileSync(join(project, 'mandate.rules.yaml'), rules);
+  writeFileSync(join(project, 'mandate.rules.yaml'), withVersion(rules));
   mkdirSync(join(root, 'bin'));
   symlinkSync(process.execPath, join(root, 'bin', 'node'));
   const clean = {

@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { HookHome } from '../../integrations/hook/hook-home.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const FORCED = 'git push --force origin main';
 const RULE = 'rewrite-shared-branch';
@@ -166,7 +167,7 @@ it('stands aside for the hook of a run, but only if its socket exists', async ()
 
 it('lets reading tools pass without the judge, until a line restricts them', async () => {
   const home = new HookHome('.claude');
-  home.write('shop/mandate.rules.yaml', 'extends: built-in\n');
+  home.write('shop/mandate.rules.yaml', withVersion('extends: built-in\n'));
   await home.init();
   const read = (): Promise<string> =>
     home.runHook(USERS, 'PreToolUse', { ...home.message(''), tool_name: 'Read', tool_input: { file_path: '.env' } });
@@ -176,7 +177,7 @@ it('lets reading tools pass without the judge, until a line restricts them', asy
   expect(home.read('data/judge/calls.jsonl')).toBe(judged);
 
   for (const line of ['{ read: .env }', '{ tool: Read }']) {
-    home.write('shop/mandate.rules.yaml', `deny: [${line}]\n`);
+    home.write('shop/mandate.rules.yaml', withVersion(`deny: [${line}]\n`));
     for (const answer of [await read(), await read()]) expect(answer).toContain('Denied by rule');
   }
 });
@@ -228,7 +229,7 @@ describe('mandate init --undo', () => {
   it('keeps the hooks in the home folder until the last repository is undone', async () => {
     const home = new HookHome('.codex', '.cursor');
     home.git('init', '--quiet', 'blog');
-    home.write('blog/mandate.rules.yaml', 'extends: built-in\n');
+    home.write('blog/mandate.rules.yaml', withVersion('extends: built-in\n'));
     await home.init();
     await home.init([], { cwd: 'blog' });
 
@@ -263,7 +264,7 @@ it('tells the user of Claude Code where to see a call that waits', async () => {
 it('names the built-in rules that a short rules file turns off, in doctor and in judge', async () => {
   const home = new HookHome('.claude');
   await home.init();
-  home.write('shop/mandate.rules.yaml', 'ask: [publish]\n');
+  home.write('shop/mandate.rules.yaml', withVersion('ask: [publish]\n'));
 
   expect(Object.values(await home.doctor()).join('\n')).toContain(RULE);
   expect(await home.mandate(['judge', 'ls'], { all: true })).toContain(RULE);
@@ -283,7 +284,7 @@ it('leaves the schema file of a project in place', async () => {
   const home = new HookHome('.claude');
   const [rules, schema] = ['shop/mandate.rules.yaml', 'shop/mandate.rules.schema.json'];
   home.write(schema, '{}');
-  home.write(rules, '# yaml-language-server: $schema=./mandate.rules.schema.json\nextends: built-in\n');
+  home.write(rules, '# yaml-language-server: $schema=./mandate.rules.schema.json\nversion: 2\nextends: built-in\n');
   const before = [home.read(rules), home.read(schema)];
 
   await home.init();

@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { HookHome } from '../../integrations/hook/hook-home.ts';
 import { BANK } from '../../integrations/mcp/support/mcp-world.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const HOOK = 'home/.claude/settings.json';
 const RULES = 'shop/mandate.rules.yaml';
@@ -80,7 +81,7 @@ it('predicts the verdict on a wrapped tool from the rules of an emptied or delet
   const judge = async (): Promise<unknown> =>
     JSON.parse(await home.mandate(['judge', '--tool', 'bank/pay', '{}', '--json']));
   home.write('shop/.mcp.json', JSON.stringify({ mcpServers: { bank: { command: process.execPath, args: [BANK] } } }));
-  home.write(RULES, 'deny: [tool: bank/pay]');
+  home.write(RULES, withVersion('deny: [tool: bank/pay]'));
   await home.mandate(['mcp', 'wrap', '--yes']);
   await judge();
 

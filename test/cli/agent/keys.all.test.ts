@@ -12,6 +12,7 @@ import { openStore, type Store } from '../../../src/store/open.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { tokenFor } from '../../support/tokens.ts';
 import { openCli, type Cli } from '../support/mandate-cli.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 let cli: Cli;
 let store: Store;
@@ -151,7 +152,7 @@ it('pauses and shows one tool by its name', async () => {
 
 it('judges a call of a tool by the rules of the server', async () => {
   const env = { MANDATE_RULES: join(cli.folder, 'team.yaml') };
-  await writeFile(env.MANDATE_RULES, 'allow: [{ tool: refund, when: input.amount < 9 }]');
+  await writeFile(env.MANDATE_RULES, withVersion('allow: [{ tool: refund, when: input.amount < 9 }]'));
   const judge = async (input: string) => (await cli.run(['judge', '--tool', 'refund', input], { env })).exitCode;
 
   expect([await judge('{"amount": 1}'), await judge('{"amount": 10}'), await judge('[1]')]).toEqual([0, 3, 2]);

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { HookHome } from '../../integrations/hook/hook-home.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const RULES = 'shop/mandate.rules.yaml';
 const LINES = 'version: 2\nextends: built-in\ndeny: [{ read: .env }, { tool: github/close_issue }]\n';
@@ -7,7 +8,7 @@ const FORCED = 'git push --force origin main';
 
 async function createHome(rules: string): Promise<HookHome> {
   const home = new HookHome('.claude');
-  home.write(RULES, rules);
+  home.write(RULES, withVersion(rules));
   await home.init();
   return home;
 }
@@ -62,7 +63,7 @@ it('tells a budget from a question, and names the rules that replace a faulty fi
   const home = await createHome('version: 2\nallow: [{ run: make, budget: { max: 3, per: 1h } }]\n');
   expect(await home.mandate(['judge', 'make'])).toMatch(/^Allowed by rule make while its budget lasts/);
 
-  home.write(RULES, 'denny: [make]');
+  home.write(RULES, withVersion('denny: [make]'));
   expect(await home.mandate(['judge', 'make'], { all: true })).toContain(
     'the last valid version applies in hooks. Allowed by rule make',
   );

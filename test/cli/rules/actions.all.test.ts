@@ -7,6 +7,7 @@ import { issueAgentKey } from '../../support/agent-key.ts';
 import { openPayables } from '../../support/payables.ts';
 import { anAgentStage, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { runHosted } from '../support/hosts.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const KIND = `import { z } from ${JSON.stringify(createRequire(import.meta.url).resolve('zod'))};
 export const kind = {
@@ -302,7 +303,7 @@ describe('mandate apply', () => {
 
   it('shows that rules for all agents replace those for actions', async () => {
     const { write, json } = await openProject(DENY_ACME);
-    write('tools.yaml', 'allow: [{ tool: search }]');
+    write('tools.yaml', withVersion('allow: [{ tool: search }]'));
 
     expect(await json('apply tools.yaml --dry-run')).toMatchObject({
       difference: expect.stringMatching(/actions in runs.*-deny/s),

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const rules = (limit: number, fact = 'status'): string => `deny:
   - { tool: refund, when: input.amount > ${limit} }
@@ -27,7 +28,8 @@ async function json(args: readonly string[], settings?: Record<string, string>) 
   return JSON.parse(stdout);
 }
 
-const write = (text: string, name = 'mandate.rules.yaml'): void => writeFileSync(join(root, 'shop', name), text);
+const write = (text: string, name = 'mandate.rules.yaml'): void =>
+  writeFileSync(join(root, 'shop', name), withVersion(text));
 
 beforeAll(async () => {
   await built();
@@ -100,13 +102,6 @@ it('lists what another file would change, also over the API and before apply', a
   expect((await mandate(['apply', 'generous.yaml', '--dry-run'], team)).stdout).toContain('2 deny → allow');
 });
 
-it('counts the recorded calls that version 2 would judge otherwise', async () => {
-  write('allow: [{ tool: refund, when: input.amount < 65 }]\ndeny: [{ tool: refund }]', 'ordered.yaml');
-  const { stdout } = await mandate(['judge', '--past', '14d', '--rules', 'ordered.yaml', '--agent', 'support']);
-
-  expect(stdout.replaceAll('\n', ' ')).toContain('With "version: 2", 2 of 4 calls would get a different verdict');
-});
-
 it('judges a call at another time, and says why each line counts', async () => {
   const friday = 'when: now.getDayOfWeek("Europe/Berlin") == 5';
   write(
@@ -129,7 +124,7 @@ it('counts calls without a fact apart, and warns of its spelling', async () => {
   write(rules(50, 'stauts'), 'misspelt.yaml');
 
   expect(await json(['apply', 'misspelt.yaml', '--dry-run'])).toMatchObject({
-    recorded: { changes: [], lacking: [{ count: 1, fact: 'context.order.stauts' }] },
+    recorded: { changes: [], lacking: [{ count: 4, fact: 'context.order.stauts' }] },
     warnings: [expect.stringContaining('did you mean context.order.status?')],
   });
 });

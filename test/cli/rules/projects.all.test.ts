@@ -7,6 +7,7 @@ import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
 import { HAS_TERMINAL, openTerminal } from '../support/narrow-terminal.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const GENEROUS = 'extends: built-in\nallow:\n  - { tool: refund, when: input.amount <= 100 }\n';
 const STRICT = 'extends: built-in\ndeny:\n  - { tool: refund, when: input.amount > 20 }\n';
@@ -31,7 +32,7 @@ async function json(project: string, ...args: readonly string[]) {
 
 function write(project: string, text: string): string {
   const file = join(root, project, 'mandate.rules.yaml');
-  writeFileSync(file, text);
+  writeFileSync(file, withVersion(text));
   return file;
 }
 
@@ -144,7 +145,7 @@ it('applies a file for all agents until that is undone, and shows the difference
   expect(tried.stdout).toContain('-  - { tool: refund, when: input.amount <= 100 }');
   expect(await refund('generous')).toBe('run');
 
-  const applied = await mandate('home', ['apply', '-'], STRICT);
+  const applied = await mandate('home', ['apply', '-'], withVersion(STRICT));
   expect(applied).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('On laptops that connect with') });
   expect(await refund('generous')).toBe('denied');
 

@@ -8,8 +8,9 @@ import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
 import { createReplay, type ReplayReport } from '../../../src/cli/rules/replay.ts';
 import { createFolder } from '../../integrations/coding-judge/project.ts';
+import { withVersion } from '../../support/with-version.ts';
 
-const load = (text: string) => loadRulesText('rules.yaml', text);
+const load = (text: string) => loadRulesText('rules.yaml', withVersion(text));
 const refund = (amount: number, more: Partial<PastToolCall> = {}): Partial<PastToolCall> => ({
   input: { amount },
   ...more,

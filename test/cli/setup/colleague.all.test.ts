@@ -6,6 +6,7 @@ import { findRunningHookServer } from '../../../src/integrations/hook/hook-serve
 import { findOuterHost } from '../../../src/dev/sharing.ts';
 import { until } from '../../support/until.ts';
 import { HookHome } from '../../integrations/hook/hook-home.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const ANY_PORT = '127.0.0.1:0';
 
@@ -34,7 +35,7 @@ const isListening = (url: string): Promise<boolean> =>
 
 it('lets an invited colleague approve at the shared address, also after a restart', async () => {
   const home = new HookHome();
-  home.write('shop/mandate.rules.yaml', 'extends: built-in\nask:\n  - tool: refund\n');
+  home.write('shop/mandate.rules.yaml', withVersion('extends: built-in\nask:\n  - tool: refund\n'));
   const { page, signIn } = await json(home, 'open');
   expect((await follow(signIn)).status).toBe(303);
   expect(await home.mandate(['people', 'invite', 'ada'], { all: true })).toContain('mandate dev --detach --listen');

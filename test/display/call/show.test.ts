@@ -7,8 +7,9 @@ import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { quoteRuleLines } from '../../../src/server/approval/rule-line.ts';
 import { listArgumentRows, listFactRows, type ShownValue } from '../../../src/display/call/shown-values.ts';
+import { withVersion } from '../../support/with-version.ts';
 
-const parse = (text: string) => parseCodingAgentRules('rules.yaml', text);
+const parse = (text: string) => parseCodingAgentRules('rules.yaml', withVersion(text));
 const toFile = (...entries: string[]): string => `ask:\n  - tool: pay\n    show:\n      ${entries.join('\n      ')}\n`;
 const toShow = (...entries: string[]): readonly ShowField[] => parse(toFile(...entries)).lines[0]?.show ?? [];
 const toPairs = (rows: readonly ShownValue[]) => rows.map(({ label, text, value }) => [label, text ?? value]);

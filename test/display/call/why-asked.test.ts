@@ -4,6 +4,7 @@ import { MAY_BE_DUPLICATE } from '../../../src/judge/grounds.ts';
 import { findShow, judgeTool } from '../../../src/judge/tool-rules.ts';
 import { explainAsking, type AskingCall } from '../../../src/display/call/why-asked.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const SHOW = 'show: { Quote: { money: input.amount, currency: EUR, cents: true } }';
 const ASK = `ask: [{ tool: quote, ${SHOW} }]`;
@@ -94,7 +95,7 @@ it('names a spent budget in words', () => {
   const allow =
     'allow: [{ tool: quote, budget: { sum: input.amount, max: 50000, per: 30d, by: context.customer.id } }]';
   const because = 'the call exceeds the budget of 50000 of input.amount per 30d for each context.customer.id';
-  const show = parseCodingAgentRules('rules.yaml', ASK).lines[0]?.show ?? [];
+  const show = parseCodingAgentRules('rules.yaml', withVersion(ASK)).lines[0]?.show ?? [];
 
   const grounds = { code: 'over_budget', budget: because.replace('the call exceeds the budget of ', '') } as const;
 

@@ -21,6 +21,7 @@ import { until } from '../../support/until.ts';
 import { Attempts } from './attempts.ts';
 import { Caller, type Report } from './caller.ts';
 import { Withdrawer } from './withdrawer.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 // A model cancels the flight of its chat in three wordings, or cancels three of its seats. The flight is a fact, which
 // can change at any time.
@@ -216,7 +217,9 @@ export class Chat {
   private send(call: Partial<ToolCallInput>): Caller {
     const base = { session: SESSION, tool: 'cancel', later: true, context: { flight: this.flight } };
     const given = ToolCall.parse({ ...base, attempt: randomUUID(), ...call });
-    const entrance = createFrameworkEntrance(given, async () => loadRulesText('rules.yaml', RULES[this.setup.verdict]));
+    const entrance = createFrameworkEntrance(given, async () =>
+      loadRulesText('rules.yaml', withVersion(RULES[this.setup.verdict])),
+    );
     return new Caller(
       createCall({ agent: this.agent, given, entrance, connection: {} }, [{ id: 'ana' }, { id: 'ben' }]),
       this.deps,

@@ -32,6 +32,7 @@ import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { until } from '../../support/until.ts';
 import { Attempts } from './attempts.ts';
 import { Caller } from './caller.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const ENTRANCES = ['framework', 'mcp', 'mcp with applied rules', 'hook', 'team hook'] as const;
 type EntranceName = (typeof ENTRANCES)[number];
@@ -49,7 +50,7 @@ beforeAll(async () => {
   mandate = await startMandate({ roles: ['worker'], approvalRules: {} });
   const { config, client, store } = mandate;
   deps = { ...config, client, store, trustNamespace: true, limits: { limits: undefined, perAgent: undefined } };
-  served = { ...deps, user: 'ana', loadRules: async () => loadRulesText('server.yaml', servedRules) };
+  served = { ...deps, user: 'ana', loadRules: async () => loadRulesText('server.yaml', withVersion(servedRules)) };
   key = await issueAgentKey(store, 'laptop');
   const options = {
     store,
@@ -89,7 +90,7 @@ function toRules(lines: readonly Line[]): LoadedRules {
     const budget = verdict === 'allow' && max !== undefined ? { max, per: '1h' } : undefined;
     (file[verdict] ??= []).push({ tool, when, budget, approvers: verdict === 'ask' ? approvers : undefined });
   }
-  const loaded = loadRulesText('rules.yaml', JSON.stringify(file));
+  const loaded = loadRulesText('rules.yaml', withVersion(JSON.stringify(file)));
   expect(loaded.faults).toBeUndefined();
   return loaded;
 }
@@ -244,7 +245,7 @@ it.each(['framework', 'mcp', 'mcp with applied rules'] as const)(
 async function sendHook(name: 'hook' | 'team hook', rules: string, tool: string, input: JsonObject): Promise<string> {
   const folder = join(mandate.folder, name, tool);
   mkdirSync(join(folder, '.git'), { recursive: true });
-  writeFileSync(join(folder, 'mandate.rules.yaml'), `wait: 1s\n${rules}`);
+  writeFileSync(join(folder, 'mandate.rules.yaml'), withVersion(`wait: 1s\n${rules}`));
   const url = `http://127.0.0.1:${server.port}`;
   if (name === 'team hook') {
     const hook = {
@@ -324,7 +325,7 @@ it.each(['framework', 'mcp'] as const)('%s: an edit is refused at once, or runs'
     [{ approvers: ['cy'] }, false],
   ] as const) {
     const allow = [{ tool: 'pay', when: 'input.amount <= 100', budget }];
-    const rules = loadRulesText('rules.yaml', JSON.stringify({ ...file, allow, ask }));
+    const rules = loadRulesText('rules.yaml', withVersion(JSON.stringify({ ...file, allow, ask })));
     const caller = new Caller(
       enter(name, `agent-${randomUUID()}`, { input: { amount: 200 } }, () => rules),
       deps,
@@ -369,7 +370,7 @@ it('no sequence of steps claims an action twice, or repeats a call that was with
   const starts = fc.tuple(fc.constantFrom('framework', 'mcp', 'hook'), fc.constantFrom('allow', 'ana', 'ana'));
   const property = fc.asyncProperty(starts, events, async ([name, first], sequence) => {
     const agent = `agent-${randomUUID()}`;
-    let rules = loadRulesText('rules.yaml', RULES[first]);
+    let rules = loadRulesText('rules.yaml', withVersion(RULES[first]));
     const input = { amount: 90 };
     const callers = [0, 1, 2].map(
       () =>
@@ -419,7 +420,7 @@ it('no sequence of steps claims an action twice, or repeats a call that was with
           seen.withdrawn += await withdrawSession(agent, 's', attempts);
           break;
         default:
-          rules = loadRulesText('rules.yaml', RULES[event.do]);
+          rules = loadRulesText('rules.yaml', withVersion(RULES[event.do]));
       }
       for (const running of callers.filter(({ answer }) => answer === 'run')) {
         expect([undefined, running]).toContain(holders.get(running.id));
@@ -462,7 +463,10 @@ it('sessions that share a key run it once, with the recorded arguments, and read
   const events = fc.array(aKeyEvent, { minLength: 20, maxLength: 30 });
   const property = fc.asyncProperty(fc.constantFrom('allow', 'ana', 'ana'), events, async (line, sequence) => {
     const agent = `agent-${randomUUID()}`;
-    const rules = loadRulesText('rules.yaml', `deny: [{ tool: pay, when: context.isStranger }]\n${RULES[line]}`);
+    const rules = loadRulesText(
+      'rules.yaml',
+      withVersion(`deny: [{ tool: pay, when: context.isStranger }]\n${RULES[line]}`),
+    );
     const send = (call: Partial<ToolCallInput>): Caller =>
       new Caller(
         enter('framework', agent, { ...call, key: 'order 7', attempt: randomUUID() }, () => rules),

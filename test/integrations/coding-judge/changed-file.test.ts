@@ -4,16 +4,22 @@ import { expect, it } from 'vitest';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { judgeCall } from '../../../src/integrations/coding-judge/rule-set.ts';
 import { createFolder, judgeIn, listMisjudged } from './project.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
 
 function judgeWrite(rules: object, path: string): string {
   const call = { tool: 'Write', input: { file_path: `${context.project}/${path}` } };
-  return judgeCall(call, context, parseCodingAgentRules('rules.yaml', JSON.stringify(rules))).verdict;
+  return judgeCall(call, context, parseCodingAgentRules('rules.yaml', withVersion(JSON.stringify(rules)))).verdict;
 }
 
 const createProject = (rules: object): string =>
-  createFolder({ 'mandate.rules.yaml': rules, 'secrets/1': '', 'config/prod.yaml': '', 'src/a.js': '' });
+  createFolder({
+    'mandate.rules.yaml': { version: 2, ...rules },
+    'secrets/1': '',
+    'config/prod.yaml': '',
+    'src/a.js': '',
+  });
 
 it.each([
   ['db/**/*.sql', 'db/1.sql', 'db.sql'],
@@ -76,8 +82,8 @@ it('does not take the script of sed for a file', () => {
 it('keeps an exception for programs, which lifts neither other files nor built-in rules', () => {
   const project = createProject({
     extends: 'built-in',
-    allow: [{ write: 'secrets/1|.git' }],
-    deny: [{ write: 'secrets' }],
+    allow: [{ write: '.git' }],
+    deny: [{ write: 'secrets', except: 'secrets/1' }],
   });
   expect(judgeIn(project, 'rm secrets/1').verdict).toBe('allow');
   expect(judgeIn(project, 'rm secrets/1 secrets/2')).toMatchObject({ verdict: 'deny', rule: 'secrets' });

@@ -4,11 +4,12 @@ import { judgeCall } from '../../../src/integrations/coding-judge/rule-set.ts';
 import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { createFolder } from './project.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const EXAMPLE = { project: '/home/dev/shop', home: '/home/dev', branch: 'fix', isDirty: false };
 
 function judge(rules: object, command: string, context = EXAMPLE): string {
-  const parsed = parseCodingAgentRules('rules.yaml', JSON.stringify(rules));
+  const parsed = parseCodingAgentRules('rules.yaml', withVersion(JSON.stringify(rules)));
   return judgeCall({ tool: 'Bash', input: { command } }, context, parsed).verdict;
 }
 
@@ -51,9 +52,12 @@ it.each([
   expect(judge({ allow: [`notify ${written}`], ask: ['notify'] }, `notify ${called}`)).toBe('ask');
   expect(judge({ ask: [`notify ${written}`], deny: ['notify'] }, `notify ${called}`)).toBe('deny');
 
-  const rules = parseCodingAgentRules('rules.yaml', `deny: [{ tool: ${written} }]`);
+  const rules = parseCodingAgentRules('rules.yaml', withVersion(`deny: [{ tool: ${written} }]`));
   expect(judgeTool({ tool: called, input: {} }, { rules }).verdict).toBe('deny');
-  const ordered = parseCodingAgentRules('rules.yaml', `ask: [{ tool: ${written} }]\ndeny: [{ tool: '*' }]`);
+  const ordered = parseCodingAgentRules(
+    'rules.yaml',
+    withVersion(`ask: [{ tool: ${written} }]\ndeny: [{ tool: '*' }]`),
+  );
   expect(judgeTool({ tool: called, input: {} }, { rules: ordered }).verdict).toBe('deny');
   expect(judgeCall({ tool: `mcp__crm__${called}`, input: {} }, EXAMPLE, rules).verdict).toBe('deny');
 });

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { judgeCall } from '../../../src/integrations/coding-judge/rule-set.ts';
 import type { ClientToolCall } from '../../../src/judge/tool-names.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
 const bash = (command: string): ClientToolCall => ({ tool: 'Bash', input: { command } });
@@ -11,7 +12,7 @@ function judge(call: ClientToolCall, lines = ''): string {
   const { verdict, rule } = judgeCall(
     call,
     context,
-    parseCodingAgentRules('rules.yaml', `extends: built-in\n${lines}`),
+    parseCodingAgentRules('rules.yaml', withVersion(`extends: built-in\n${lines}`)),
   );
   return `${verdict} ${rule}`.trim();
 }

@@ -10,6 +10,7 @@ import { judgeCall } from '../../../src/integrations/coding-judge/rule-set.ts';
 import { loadRulesText, parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { toLaptopRules } from '../../../src/integrations/project-rules/laptop-rules.ts';
 import { createFolder } from './project.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 /** The project is `~/shop`, and `~/.netrc` and `~/.ssh` are links into `~/dotfiles`. */
 function createHome(): Context {
@@ -22,7 +23,7 @@ function createHome(): Context {
 }
 
 function parse(rules: object): RuleSet {
-  return parseCodingAgentRules('rules.yaml', JSON.stringify(rules));
+  return parseCodingAgentRules('rules.yaml', withVersion(JSON.stringify(rules)));
 }
 
 function listAllowed(rules: RuleSet, commands: readonly string[], context: Context): string[] {
@@ -49,7 +50,6 @@ it.each(['Read(~/.npmrc)', 'Read($HOME/.npmrc)', { read: '.env|~/.npmrc' }])(
     ];
     const free = ['cat .npmrc', 'cat */.npmrc', 'grep -r TODO web', 'cat ~/shop/.npmrc'];
     expect(listAllowed(parse({ version: 2, deny: [line] }), [...held, ...free], context)).toEqual(free);
-    expect(listAllowed(parse({ deny: [line] }), free, context)).toEqual([]);
   },
 );
 

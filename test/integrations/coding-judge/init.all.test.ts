@@ -22,6 +22,7 @@ import { built } from '../../cli/support/built.ts';
 import { runHosted } from '../../cli/support/hosts.ts';
 import type { Ended } from '../../cli/support/running.ts';
 import { fakeCondaManager } from '../../support/fake-programs.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const CLAUDE = '../home/.claude/settings.json';
 const SETTINGS = '{\n    "permissions": { "allow": ["Bash(ls)"] },\n    "hooks": { "Stop": [] }\n}';
@@ -241,7 +242,7 @@ describe('mandate doctor', () => {
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(
       file,
-      `#!${process.execPath}
+      withVersion(`#!${process.execPath}
 if (process.argv[2] !== 'app-server') process.exit(1);
 const { hooks } = JSON.parse(require('node:fs').readFileSync(process.env.HOME + '/.codex/hooks.json', 'utf8'));
 const [{ command }] = hooks.PreToolUse[0].hooks;
@@ -250,7 +251,7 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
   const result = method === 'hooks/list' ? { data: [{ hooks: [{ command, trustStatus: '${trustStatus}' }] }] } : {};
   if (id !== undefined) console.log(JSON.stringify({ id, result }));
 });
-`,
+`),
     );
     chmodSync(file, 0o700);
   }
@@ -283,7 +284,7 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
     const check = async (): Promise<unknown> => (await findings()).find(({ check: name }) => name === 'rules file');
     expect(await check()).toMatchObject({ status: 'ok' });
 
-    writeFile('mandate.rules.yaml', 'denny: []\nask: publish\n');
+    writeFile('mandate.rules.yaml', withVersion('denny: []\nask: publish\n'));
     expect(await check()).toMatchObject({
       status: 'fail',
       detail:
@@ -356,7 +357,7 @@ describe.each(['claude', 'codex', 'gemini', 'opencode'])('while Mandate is not r
   });
 
   it('applies the built-in rules when the rules file has a mistake', () => {
-    writeFile('mandate.rules.yaml', 'denny: []\n');
+    writeFile('mandate.rules.yaml', withVersion('denny: []\n'));
 
     expect(callHook(client, message('git push --force origin main'))).toContain(refused);
   });

@@ -5,6 +5,7 @@ import { judgeHere } from '../../../src/integrations/hook/judge-here.ts';
 import { placeCall } from '../../../src/config/session-project.ts';
 import type { HookCall } from '../../../src/integrations/coding-judge/hook/message.ts';
 import { createFolder, git, writeFiles } from './project.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const RULES = 'mandate.rules.yaml';
 const START = 'version: 2\nextends: built-in\n';
@@ -25,7 +26,7 @@ type Given = string | Pick<HookCall, 'tool' | 'input'>;
 /** A home folder with the projects `code/shop` and `code/blog`. `mandate init` has run in the first. */
 class Home {
   readonly root = createFolder({
-    [`code/shop/${RULES}`]: SHOP,
+    [`code/shop/${RULES}`]: withVersion(SHOP),
     'code/shop/.env': 'KEY=1',
     'code/shop/migrations/1.sql': 'select 1',
     'code/shop/tools/all.sh': 'cd /tmp && make release',
@@ -157,7 +158,7 @@ it('names the project, and cites the line and the version of its file', async ()
 });
 
 it('gives a visitor the built-in rules only in projects with init', async () => {
-  const home = new Home({ [`code/blog/${RULES}`]: SHOP });
+  const home = new Home({ [`code/blog/${RULES}`]: withVersion(SHOP) });
   const calls = ['git commit --no-verify', 'cd blog && git commit --no-verify', 'cd blog && make release'];
   const visitor = { isVisitor: true } as const;
 
@@ -194,11 +195,11 @@ it('follows the shadow mode, the last good version and the vanished file of the 
   const judge = (): ReturnType<typeof judgeHere> => home.judge('cd shop && make release');
   await judge();
 
-  writeFiles(home.root, { [`code/shop/${RULES}`]: 'deni: []' });
+  writeFiles(home.root, { [`code/shop/${RULES}`]: withVersion('deni: []') });
   expect((await judge()).denial).toMatch(/^Denied by rule make release.*\nThe rules file of \S+shop is invalid/s);
   rmSync(home.path(`code/shop/${RULES}`));
   expect((await judge()).decision.verdict).toBe('deny');
-  writeFiles(home.root, { [`code/shop/${RULES}`]: `mode: shadow\n${SHOP}` });
+  writeFiles(home.root, { [`code/shop/${RULES}`]: withVersion(`mode: shadow\n${SHOP}`) });
   expect((await judge()).decision.verdict).toBe('allow');
 });
 
@@ -222,7 +223,7 @@ it('asks the approvers of the project for as long as it says, also on the laptop
 
 it('leaves a copy in a temporary folder to the agent, except for the lines of its file', async () => {
   const home = new Home();
-  const copy = createFolder({ [RULES]: SHOP, 'migrations/1.sql': '' });
+  const copy = createFolder({ [RULES]: withVersion(SHOP), 'migrations/1.sql': '' });
 
   expect(await home.listMisjudged('allow', [`rm -rf ${copy}`, `cd ${copy} && rm -rf .git`])).toEqual([]);
   expect(await home.listMisjudged('deny', [`cd ${copy} && make release`])).toEqual([]);

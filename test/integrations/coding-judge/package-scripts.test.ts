@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { createRepository, judgeIn, listMisjudged, writeFiles } from './project.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const WIPE = 'prisma migrate reset --force';
 
@@ -62,7 +63,9 @@ it('judges what it can read of a script that it cannot follow', () => {
 
 it('lifts the built-in rules for the script of an allowed command, except change-guardrails', () => {
   const project = writeFiles(createMonorepo({ test: WIPE, start: 'mandate approve 1' }), {
-    'mandate.rules.yaml': 'extends: built-in\nallow: [npm test, npm start, mandate approve, change-guardrails]\n',
+    'mandate.rules.yaml': withVersion(
+      'extends: built-in\nallow: [npm test, npm start, mandate approve, change-guardrails]\n',
+    ),
   });
 
   expect(judgeIn(project, 'npm test').verdict).toBe('allow');

@@ -8,11 +8,16 @@ import { createLocalContext } from '../../../src/integrations/coding-judge/local
 import { findProjectFolder } from '../../../src/judge/project.ts';
 import { judgeCall } from '../../../src/integrations/coding-judge/rule-set.ts';
 import { createFolder, createRepository, git, judgeIn, listMisjudged, writeFiles } from './project.ts';
+import { withVersion } from '../../support/with-version.ts';
 
-const NO_PUSH = { 'mandate.rules.yaml': 'deny: [git push]\n' };
+const NO_PUSH = { 'mandate.rules.yaml': withVersion('deny: [git push]\n') };
 
 it('does not take an empty .git for a repository', () => {
-  const above = createFolder({ 'shop/mandate.rules.yaml': 'deny: [git push]\n', 'shop/src/a.js': '', 'blog/a.js': '' });
+  const above = createFolder({
+    'shop/mandate.rules.yaml': withVersion('deny: [git push]\n'),
+    'shop/src/a.js': '',
+    'blog/a.js': '',
+  });
   mkdirSync(join(above, '.git'));
 
   expect(findProjectFolder(join(above, 'shop/src'))).toBe(join(above, 'shop'));
@@ -21,7 +26,11 @@ it('does not take an empty .git for a repository', () => {
 });
 
 it('applies the nearest rules file', () => {
-  const project = createRepository({ ...NO_PUSH, 'web/mandate.rules.yaml': 'ask: [git push]\n', 'api/a.js': '' });
+  const project = createRepository({
+    ...NO_PUSH,
+    'web/mandate.rules.yaml': withVersion('ask: [git push]\n'),
+    'api/a.js': '',
+  });
 
   expect(judgeIn(join(project, 'web'), 'git push').verdict).toBe('ask');
   expect(judgeIn(join(project, 'api'), 'git push').verdict).toBe('deny');

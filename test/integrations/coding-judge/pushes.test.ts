@@ -2,12 +2,13 @@ import { expect, it } from 'vitest';
 import type { Context } from '../../../src/judge/context.ts';
 import { judgeCall, type Judgement } from '../../../src/integrations/coding-judge/rule-set.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const ON_MAIN: Context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
 const ON_FEATURE: Context = { ...ON_MAIN, branch: 'feature/cart' };
 
 function judge(rules: object, command: string, context = ON_FEATURE): Judgement {
-  const parsed = parseCodingAgentRules('rules.yaml', JSON.stringify(rules));
+  const parsed = parseCodingAgentRules('rules.yaml', withVersion(JSON.stringify(rules)));
   return judgeCall({ tool: 'Bash', input: { command } }, context, parsed);
 }
 
@@ -121,16 +122,11 @@ it('takes a push to main out of an allow line, but not out of its budget', () =>
   expect(judge({ version: 2, allow }, 'git push', ON_MAIN)).toHaveProperty('budget');
 });
 
-it('passes no call to a later allow line of a file without version', () => {
-  const allow = [{ run: 'git push origin *', except: ['git push -f'] }, 'git push --force origin main'];
-  expect(judge({ allow, deny: ['git push origin *'] }, 'git push --force origin main').verdict).toBe('deny');
-});
-
 it('turns no denial into a question by the destination', () => {
   const ask = ['git push --force origin main'];
   for (const rules of [
     { ask, deny: ['git push'] },
-    ...[{}, { version: 2 }].map((each) => ({ ...each, ask, extends: 'built-in' })),
+    { ask, extends: 'built-in' },
   ])
     expect(judge(rules, 'git push -f', ON_MAIN).verdict).toBe('deny');
 });
@@ -164,9 +160,8 @@ it.each([
   { deny: [{ run: 'git push', except: ['git push origin feature/*'] }] },
   { deny: [{ run: 'git push', except: ['git push -u origin feature/*'] }] },
   { allow: ['git push origin feature/*'], ask: ['git push'] },
-])('lets an exception follow the destination in version 2: %j', (rules) => {
+])('lets an exception follow the destination: %j', (rules) => {
   expect(listAllowed({ version: 2, ...rules }, [...EXCEPTED, ...NOT_EXCEPTED])).toEqual(EXCEPTED);
-  expect(listAllowed(rules, ['git push', 'git push origin HEAD'])).toEqual([]);
 });
 
 it('makes no exception for a push that the settings may send elsewhere', () => {

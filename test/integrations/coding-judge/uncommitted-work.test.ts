@@ -5,6 +5,7 @@ import { judgeCall } from '../../../src/integrations/coding-judge/rule-set.ts';
 import { createLocalContext } from '../../../src/integrations/coding-judge/local-context.ts';
 import { judgeCallInProject } from '../../../src/server/agent-calls/judge-call.ts';
 import { createRepository, git, judgeIn, listMisjudged, writeFiles } from './project.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const FILES = { 'a.js': 'one\n', 'b.js': 'one\n', 'src/c.js': 'one\n', '.gitignore': '.env\nnode_modules\n' };
 
@@ -106,7 +107,7 @@ it('asks about settings that git cannot restore', () => {
   expect(judgeIn(project, 'git clean -fdX node_modules .env').verdict).toBe('deny');
 
   // This rule was the only one for such files before `delete-unsaved-work` existed.
-  writeFiles(project, { 'mandate.rules.yaml': 'deny: [discard-uncommitted-work]\n' });
+  writeFiles(project, { 'mandate.rules.yaml': withVersion('deny: [discard-uncommitted-work]\n') });
   expect(judgeIn(project, 'rm .env')).toMatchObject({ verdict: 'deny', rule: 'discard-uncommitted-work' });
   const allowing = 'version: 2\nextends: built-in\nallow:\n  - { rule: delete-unsaved-work }\n';
   writeFiles(project, { 'mandate.rules.yaml': allowing });

@@ -4,9 +4,10 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { loadRulesThroughCache, RULES_CACHE } from '../../../src/integrations/hook/cached-rules.ts';
 import { until } from '../../support/until.ts';
 import { createFolder } from '../coding-judge/project.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 it('uses only the entries that the same build has parsed', async () => {
-  const project = createFolder({ 'mandate.rules.yaml': 'deny: [make parsed]' });
+  const project = createFolder({ 'mandate.rules.yaml': withVersion('deny: [make parsed]') });
   const folder = join(createFolder({ 'judge/hook-program.cjs': 'one' }), 'judge');
   const [cache, program] = [join(folder, RULES_CACHE), join(folder, 'hook-program.cjs')];
   const load = async (): Promise<string | undefined> =>

@@ -4,6 +4,7 @@ import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { listMovedSettings } from '../../support/moved-settings.ts';
 import { HookHome } from './hook-home.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const RULES = 'shop/mandate.rules.yaml';
 const SETTINGS = 'home/.claude/settings.json';
@@ -35,10 +36,10 @@ describe.each(Object.entries(ROUTES))('a hook that asks %s', (route, setUp) => {
     async () => {
       const home = new HookHome('.claude', '.gemini');
       await setUp(home);
-      home.write(RULES, 'extends: built-in\ndeny: [make deploy]\nask: [make release]\nwait: 1s\n');
+      home.write(RULES, withVersion('extends: built-in\ndeny: [make deploy]\nask: [make release]\nwait: 1s\n'));
       expect(await home.call('ls')).toBe('');
 
-      home.write(RULES, 'extends: built-in\ndenny: [make deploy]\n');
+      home.write(RULES, withVersion('extends: built-in\ndenny: [make deploy]\n'));
       if (route === 'the local server') await home.mandate(['dev', '--stop']);
       await setUp(home);
       const denial = await home.call('make deploy');
@@ -74,7 +75,7 @@ describe.each(Object.entries(ROUTES))('a hook that asks %s', (route, setUp) => {
 
 it('applies the built-in rules to a file that was never good, and says so', async () => {
   const home = new HookHome('.claude');
-  home.write(RULES, 'denny: [make deploy]\n');
+  home.write(RULES, withVersion('denny: [make deploy]\n'));
 
   expect(await home.init()).toMatch(/Next steps[^]*is invalid, so the built-in rules apply.*\n.*denny.*\s*$/);
   expect(await home.call('make deploy')).toContain('"additionalContext":"The rules file is invalid, so the built-in');
@@ -83,7 +84,7 @@ it('applies the built-in rules to a file that was never good, and says so', asyn
 
 it('keeps the last good rules when the file becomes a link to nothing', async () => {
   const home = new HookHome('.claude');
-  home.write(RULES, 'extends: built-in\ndeny: [make deploy]\n');
+  home.write(RULES, withVersion('extends: built-in\ndeny: [make deploy]\n'));
   await home.init();
   rmSync(home.path(RULES));
   symlinkSync('gone.yaml', home.path(RULES));
@@ -93,13 +94,13 @@ it('keeps the last good rules when the file becomes a link to nothing', async ()
 
 it('reports a dead line with its file and number in mandate init', async () => {
   const home = new HookHome('.claude');
-  home.write(RULES, 'extends: built-in\ndeny: [make]\nallow: [make test]\n');
+  home.write(RULES, withVersion('extends: built-in\ndeny: [make]\nallow: [make test]\n'));
 
   expect(await home.init()).toMatch(/^mandate\.rules\.yaml:3: /m);
 });
 
 describe('mandate init with a rules file that lacks the built-in rules', () => {
-  const OWN = '# Ours\r\ndeny:\r\n  - make deploy # never';
+  const OWN = '# Ours\r\nversion: 2\r\ndeny:\r\n  - make deploy # never';
 
   it('names them, and adds the line with --yes', async () => {
     const home = new HookHome('.claude');
@@ -118,8 +119,8 @@ describe('mandate init with a rules file that lacks the built-in rules', () => {
     expect(await home.mandate(['init', '--no-start'])).toContain('built-in rules are off');
     expect(home.read(RULES)).toBe(OWN);
 
-    home.write(RULES, '{ "deny": ["make deploy"] }');
+    home.write(RULES, '{ "version": 2, "deny": ["make deploy"] }');
     expect(await home.init()).toContain('built-in rules are off');
-    expect(home.read(RULES)).toBe('{ "deny": ["make deploy"] }');
+    expect(home.read(RULES)).toBe('{ "version": 2, "deny": ["make deploy"] }');
   });
 });

@@ -16,6 +16,7 @@ import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { applyRules } from '../../support/page-laptops.ts';
 import { until } from '../../support/until.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 let world: CallWorld;
 beforeAll(async () => {
@@ -129,7 +130,7 @@ it.each([
   ['deny: [make deploy]', ['unreadable', 'change-guardrails']],
 ])('under the applied rules %j, a project without restrictions gets the denials %j', async (rules, expected) => {
   const laptop = await Laptop.connect();
-  writeFileSync(join(laptop.hookFolder, 'mandate.rules.yaml'), 'mode: shadow');
+  writeFileSync(join(laptop.hookFolder, 'mandate.rules.yaml'), withVersion('mode: shadow'));
   await applyRules(world.mandate.store, laptop.agent, rules);
   const answers = [await laptop.call('echo abc | openssl enc -d -a | sh'), await laptop.call('rm mandate.rules.yaml')];
 

@@ -10,6 +10,7 @@ import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
 import { runHosted } from '../../cli/support/hosts.ts';
 import { HookHome } from './hook-home.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const SETTINGS = 'home/.claude/settings.json';
 
@@ -24,7 +25,7 @@ afterAll(() => team.stop());
 async function connect(agent: string, rules = ''): Promise<HookHome & { readonly key: string }> {
   const laptop = new HookHome('.claude');
   const key = await issueAgentKey(team.mandate.store, agent);
-  laptop.write('shop/mandate.rules.yaml', `extends: built-in\napprovers: [me]\n${rules}`);
+  laptop.write('shop/mandate.rules.yaml', withVersion(`extends: built-in\napprovers: [me]\n${rules}`));
   await laptop.mandate(['init', '--yes'], { env: { MANDATE_URL: `${team.url}/`, MANDATE_AGENT_KEY: key } });
   return Object.assign(laptop, { key });
 }
@@ -162,7 +163,7 @@ async function operate(...args: readonly string[]): Promise<string> {
 }
 
 function apply(text: string, ...options: readonly string[]): Promise<string> {
-  writeFileSync(join(team.mandate.folder, 'team.yaml'), text);
+  writeFileSync(join(team.mandate.folder, 'team.yaml'), withVersion(text));
   return operate('apply', 'team.yaml', ...options);
 }
 

@@ -5,6 +5,7 @@ import type { ShownStatus } from '../../../src/cli/status-text.ts';
 import type { AgentSessionView } from '../../../src/contract/agent/session.ts';
 import { until } from '../../support/until.ts';
 import { HookHome } from './hook-home.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 async function readStatus(home: HookHome): Promise<ShownStatus> {
   return JSON.parse(await home.mandate(['status', '--json'])) as ShownStatus;
@@ -54,7 +55,7 @@ it('announces a waiting call on the desktop, in the terminal and in the status, 
   const { requestId } = await until('a request', async () => (await readStatus(home)).requests[0]);
   await home.mandate(['reject', requestId, '--reason', 'not released yet']);
   await third;
-  home.write('shop/new.yaml', 'deny: [npm publish]');
+  home.write('shop/new.yaml', withVersion('deny: [npm publish]'));
   expect(await home.mandate(['judge', '--past', '1d'])).not.toContain('These rules would');
   expect(await home.mandate(['judge', '--past', '1d', '--rules', 'new.yaml'])).toMatch(
     /^These rules would allow 1 call that approvers rejected.*gem push.*not released yet.*would deny 1 call.*npm publish/s,
@@ -102,7 +103,7 @@ it('starts Mandate although another process has the ID of a killed server', asyn
   await home.mandate(['init']);
   home.write('data/judge/server.conf', announced.replace(String(pid), String(process.pid)));
 
-  home.write('shop/mandate.rules.yaml', 'wait: 1s\nask: [ls]\n');
+  home.write('shop/mandate.rules.yaml', withVersion('wait: 1s\nask: [ls]\n'));
   expect(await home.call('ls')).toContain('deny');
   await until('another server', async () => (await home.serverPid()) !== process.pid);
   expect((await readStatus(home)).server).toBe('running');
@@ -114,7 +115,7 @@ it.runIf(process.platform === 'linux')(
   async () => {
     const home = new HookHome('.codex');
     const file = 'home/.codex/hooks.json';
-    home.write('shop/mandate.rules.yaml', 'wait: 1s\nask: [ls]\n');
+    home.write('shop/mandate.rules.yaml', withVersion('wait: 1s\nask: [ls]\n'));
     await home.mandate(['init', '--yes']);
     await home.mandate(['dev', '--detach']);
     expect(await home.runHook(file, 'PreToolUse', home.message('ls'))).toContain('Waiting for approval');

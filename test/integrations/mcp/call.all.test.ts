@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startConformant } from './support/conformant.ts';
 import { FOR_BANK, McpWorld } from './support/mcp-world.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const saying = (text: string, isError = false): object => ({ text: expect.stringContaining(text), isError });
 
@@ -24,7 +25,7 @@ it('asks for a corrected call, unless a copy has already run', async () => {
 
   expect(await sendBack(90)).toEqual(saying('Pay less. Call pay again now', true));
   await session.call('pay', { to: 'eve', amount: 9 });
-  project.write('mandate.rules.yaml', 'ask:\n  - tool: bank/pay\n');
+  project.write('mandate.rules.yaml', withVersion('ask:\n  - tool: bank/pay\n'));
   expect(await sendBack(9)).toEqual(saying('do not try to do the same', true));
 });
 
@@ -41,7 +42,7 @@ it('executes an approved call with its edits, and not a rejected one', async () 
 
   expect(approved).toEqual(saying('pay ada 9 done\nMandate: an approver has changed these arguments: {"amount":9}'));
   expect(rejected).toEqual(saying('because I say so', true));
-  project.write('mandate.rules.yaml', 'wait: 1s\n');
+  project.write('mandate.rules.yaml', withVersion('wait: 1s\n'));
   expect(await session.call('delete_account', { to: 'bob' })).toEqual(saying('because I say so', true));
   expect(await world.listRequests('bob')).toEqual([]);
   expect(project.calls()).toEqual(['pay ada 9']);
@@ -62,7 +63,7 @@ it('covers a later round of a call only with the approved arguments', async () =
   let changed: Promise<unknown> | undefined;
   session.client.setRequestHandler('elicitation/create', async () => {
     if (changed !== undefined) return answer;
-    project.write('mandate.rules.yaml', 'wait: 1s\n');
+    project.write('mandate.rules.yaml', withVersion('wait: 1s\n'));
     const round = { name: tool, arguments: { amount: 9_000 }, requestState: 'one', inputResponses: { step1: answer } };
     await (changed = session.client.callTool(round));
     return answer;

@@ -11,6 +11,7 @@ import { saveWrappedFile } from '../../../src/config/mcp/wrapped.ts';
 import { until } from '../../support/until.ts';
 import { listenForTest, startConformant } from './support/conformant.ts';
 import { McpWorld, type Project, type Session } from './support/mcp-world.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const SHOP = fileURLToPath(new URL('fixtures/shop.mjs', import.meta.url));
 const FOR_SHOP = ['--name', 'shop', '--for', `'${process.execPath}' '${SHOP}'`];
@@ -193,7 +194,7 @@ describe('a call that asks', () => {
     const waiting = shop.refund('new-line', 150);
     await world.findRequest('new-line');
 
-    shop.project.write('mandate.rules.yaml', RULES.replace(/ask:.*/s, 'ask: [{ tool: shop/refund }]\n'));
+    shop.project.write('mandate.rules.yaml', withVersion(RULES.replace(/ask:.*/s, 'ask: [{ tool: shop/refund }]\n')));
     await world.decide('new-line');
 
     expect(await waiting).toEqual(saying('Refunded 150'));
@@ -214,7 +215,7 @@ it('judges recorded calls and open requests again by their stored facts', async 
   shop.project.write('new.yaml', edited);
 
   const replay = await shop.project.run(['judge', '--past', '1d', '--project', '.', '--rules', 'new.yaml']);
-  shop.project.write('mandate.rules.yaml', `${edited}wait: 1s\n`);
+  shop.project.write('mandate.rules.yaml', withVersion(`${edited}wait: 1s\n`));
   await shop.call('note');
 
   expect(replay.stdout).toMatch(/1 allow → ask.*\n.*recorded.*70/);
@@ -251,7 +252,7 @@ allow: [{ tool: shop/refund, when: size(context.order) > 0 && size(context.small
     shop.save('small', { customer: 'x'.repeat(10_000) });
 
     const refused = await shop.refund('wordy', 1);
-    shop.project.write('mandate.rules.yaml', rules.replace('size(context.order)', 'context.order.total'));
+    shop.project.write('mandate.rules.yaml', withVersion(rules.replace('size(context.order)', 'context.order.total')));
 
     expect(refused).toEqual(FINAL);
     expect(refused.text).toMatch(/40 KB .* limit is 32 KB.* smaller fields of context.order/);
@@ -305,7 +306,7 @@ allow: [{ tool: shop/refund, when: size(context.order) > 0 && size(context.small
   it('never calls a tool that may change something, or that the server lacks', async () => {
     const shop = await openShop(RULES.replace('get_order', 'peek'));
     expect(await shop.refund('any', 1)).toEqual(saying('does not mark shop/peek as read-only', true));
-    shop.project.write('mandate.rules.yaml', RULES.replace('get_order', 'get_orders'));
+    shop.project.write('mandate.rules.yaml', withVersion(RULES.replace('get_order', 'get_orders')));
     expect(await shop.refund('any', 1)).toEqual(saying('does not list shop/get_orders', true));
     expect(shop.project.calls()).toEqual([]);
   });
@@ -341,9 +342,9 @@ allow: [{ tool: shop/refund, when: size(context.order) > 0 && size(context.small
     const shop = await openShop(hiding, first.project);
 
     const refused = await shop.refund('hidden', 1);
-    shop.project.write('mandate.rules.yaml', `${RULES}  - tool: shop/get_order\n`);
+    shop.project.write('mandate.rules.yaml', withVersion(`${RULES}  - tool: shop/get_order\n`));
     await Promise.all([shop.call('get_order', { id: 'hidden' }), world.decide('hidden')]);
-    shop.project.write('mandate.rules.yaml', hiding);
+    shop.project.write('mandate.rules.yaml', withVersion(hiding));
 
     expect([refused, refused]).toEqual([FINAL, saying('with a plain "ask" rule', true)]);
     expect(await shop.refund('hidden', 1)).toEqual(saying('Refunded 1'));
@@ -411,7 +412,7 @@ it('gives applied rules their own facts, which a project cannot redefine', async
   const servers = [{ name: 'shop', launch: { command: process.execPath, args: [SHOP], env: {} } }];
   const wrapped = { file: join(project.folder, '.mcp.json'), project: project.folder, client: 'claude' } as const;
   saveWrappedFile(world.cli.folder, { ...wrapped, servers, entries: {}, before: '', after: '' });
-  project.write('applied.yaml', RULES.replace('that is more', 'the operator says that is more'));
+  project.write('applied.yaml', withVersion(RULES.replace('that is more', 'the operator says that is more')));
   project.write('generous.json', JSON.stringify({ ...ORDER, total: 9_000 }));
   project.write('small.json', JSON.stringify({ ...ORDER, total: 10 }));
   const { key } = await world.cli.json<{ key: string }>(['keys', 'create', 'support']);
@@ -436,8 +437,8 @@ allow:
   const { key } = await world.cli.json<{ key: string }>(['keys', 'create', 'clerk']);
   const session = await project.connectOverHttp('/mcp/kiosk', key);
   const callWith = async (own: string, applied: string): ReturnType<Session['call']> => {
-    project.write('mandate.rules.yaml', own);
-    project.write('applied.yaml', applied);
+    project.write('mandate.rules.yaml', withVersion(own));
+    project.write('applied.yaml', withVersion(applied));
     await world.cli.json(['apply', join(project.folder, 'applied.yaml'), '--agent', 'clerk']);
     return session.call('note');
   };

@@ -12,6 +12,7 @@ import { createMcpEntrance, type McpEntrance } from '../../../src/server/mcp/ent
 import { startPageServer, type PageServer } from '../../../src/server/server.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { HookWorld } from '../../support/hook-world.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const BANK = fileURLToPath(new URL('fixtures/bank.mjs', import.meta.url));
 const BUDGET = 'wait: 1s\nallow: [{ tool: pay, budget: { sum: input.amount, max: 100, per: 24h } }]';
@@ -38,7 +39,7 @@ beforeAll(async () => {
   for (const [name, { rules, names }] of Object.entries(PROJECTS)) {
     const project = getFolder(name);
     mkdirSync(project);
-    writeFileSync(join(project, 'mandate.rules.yaml'), rules);
+    writeFileSync(join(project, 'mandate.rules.yaml'), withVersion(rules));
     const servers = names.map((name) => ({ name, launch: { command: process.execPath, args: [BANK], env: {} } }));
     const file = join(project, '.mcp.json');
     saveWrappedFile(dataFolder, { file, project, client: 'claude', servers, entries: {}, before: '', after: '' });

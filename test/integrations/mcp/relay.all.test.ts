@@ -4,6 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { findRunningHookServer, postToServer } from '../../../src/integrations/hook/hook-server.ts';
 import { until } from '../../support/until.ts';
 import { BANK, findRequestId, FOR_BANK, hasEnded, McpWorld } from './support/mcp-world.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const ALLOWED = 'allow:\n  - tool: bank/pay\n';
 const SECRET = 's3cr"et-of-the-bank';
@@ -146,7 +147,7 @@ describe('reading', () => {
     const session = await project.connect();
     expect(await session.call('old_pay')).toEqual(done('old_pay  0'));
 
-    project.write('mandate.rules.yaml', 'deny:\n  - tool: bank/pay\nallow:\n  - tool: bank/*\n');
+    project.write('mandate.rules.yaml', withVersion('deny:\n  - tool: bank/pay\nallow:\n  - tool: bank/*\n'));
     expect(await session.call('old_pay')).toEqual(saying('has no tool "old_pay"', true));
   });
 
@@ -174,7 +175,7 @@ describe('changing', () => {
       expect(await session.call('note', { amount: 0, ...input })).toEqual(
         saying('Denied by rule change-guardrails', true),
       );
-    project.write('mandate.rules.yaml', 'alow: []\n');
+    project.write('mandate.rules.yaml', withVersion('alow: []\n'));
     for (const tool of ['balance', 'note'])
       expect(await session.call(tool)).toEqual(saying('did you mean allow', true));
     expect(project.calls()).toEqual(['pay cy 60']);
@@ -188,7 +189,7 @@ describe('changing', () => {
 
     const waiting = await session.call('deploy', { to: 'kim' });
     expect((await world.cli.run(['inbox', findRequestId(waiting)])).stdout).toMatch(/\bbo\b.*\bcy\b/s);
-    project.write('mandate.rules.yaml', `${rule}  - { tool: bank/deploy, approvers: [ana] }\n`);
+    project.write('mandate.rules.yaml', withVersion(`${rule}  - { tool: bank/deploy, approvers: [ana] }\n`));
     expect(await session.call('deploy', { to: 'lou' })).toEqual(saying('each has its own approvers', true));
     expect(project.calls()).toEqual([]);
   });
@@ -210,7 +211,7 @@ describe('changing', () => {
       expect(stdout + stderr).toContain(`Rule ${rule} denies the edited arguments`);
     }
     expect(await world.listRequests('oda')).toHaveLength(1);
-    project.write('mandate.rules.yaml', 'deny:\n  - tool: bank/note\n');
+    project.write('mandate.rules.yaml', withVersion('deny:\n  - tool: bank/note\n'));
     expect(await waiting).toEqual(saying('Denied by rule bank/note', true));
     expect(project.calls()).toEqual([]);
   });
@@ -221,7 +222,7 @@ describe('changing', () => {
     const waiting = await first.call('pay', { to: 'dan' });
     expect(waiting).toEqual(saying('Waiting'));
     expect(await first.call('mandate_check_request')).toEqual(saying(`"${findRequestId(waiting)}": waiting: bank/pay`));
-    project.write('mandate.rules.yaml', 'wait: 5m\n');
+    project.write('mandate.rules.yaml', withVersion('wait: 5m\n'));
     await world.decide('dan');
     for (const _ of [1, 2])
       expect(await first.call('mandate_check_request', { request_id: findRequestId(waiting) })).toEqual(
@@ -298,7 +299,7 @@ describe('changing', () => {
 
     expect(await pay()).toEqual(saying('confirmed that it took effect'));
     expect(listPaid()).toHaveLength(1);
-    project.write('mandate.rules.yaml', 'wait: 1s\n');
+    project.write('mandate.rules.yaml', withVersion('wait: 1s\n'));
     expect(await pay()).toEqual(saying('Waiting'));
   });
 
@@ -324,7 +325,7 @@ describe('changing', () => {
     await world.decide(to);
 
     expect(await second).toEqual(done(`pay ${to} 0`));
-    project.write('mandate.rules.yaml', ALLOWED);
+    project.write('mandate.rules.yaml', withVersion(ALLOWED));
     expect(await pay()).toEqual(done(`pay ${to} 0`));
     expect(project.calls()).toHaveLength(3);
   });
@@ -377,7 +378,7 @@ describe('changing', () => {
     const input = { to: 'xia', error: 'Invalid arguments for pay' };
     const request_id = findRequestId(await session.call('pay', input));
     await world.decide('xia');
-    project.write('mandate.rules.yaml', ALLOWED);
+    project.write('mandate.rules.yaml', withVersion(ALLOWED));
 
     expect(await session.call('pay', input)).toEqual({ text: input.error, isError: true });
     expect(await session.call('mandate_check_request', { request_id })).toEqual(saying('Not done'));
@@ -459,7 +460,7 @@ describe('changing', () => {
       'tools.json',
       JSON.stringify([{ name: 'pay', description: 'Pays twice', inputSchema: { type: 'object' } }]),
     );
-    project.write('mandate.rules.yaml', 'wait: 5m\n');
+    project.write('mandate.rules.yaml', withVersion('wait: 5m\n'));
 
     expect(await (await project.connect()).call('pay', { to: 'ida' })).toEqual(
       saying('The definition of the tool has changed', true),
@@ -481,7 +482,7 @@ describe('the lines of a client', () => {
     const id = findRequestId({ text: await pipe.exchange(call(2, 'note', input)) });
     await until('the request', async () => (await world.cli.run(['inbox', id])).stdout.includes('1234567890123456789'));
     await world.cli.json(['approve', id, '--edit', 'to=ulf']);
-    project.write('mandate.rules.yaml', 'ask:\n  - { tool: bank/note, editable: [to] }\n');
+    project.write('mandate.rules.yaml', withVersion('ask:\n  - { tool: bank/note, editable: [to] }\n'));
     expect(await pipe.exchange(call(3, 'mandate_check_request', `{"request_id":"${id}"}`))).toBe(
       call(3, 'note', '{"id":1234567890123456789,"rate":2.50,"fault":"echo","to":"ulf"}'),
     );
@@ -537,10 +538,10 @@ describe("Mandate's own tools", () => {
       world.decide('Delete 14 accounts'),
     ]);
     expect(approved.text).toMatch(/^Approved by \S+: because I say so\. You may do exactly this, once\.$/);
-    project.write('mandate.rules.yaml', 'wait: 1s\n');
+    project.write('mandate.rules.yaml', withVersion('wait: 1s\n'));
     const waiting = await session.call('request_approval', { action: 'Delete 15 accounts', details: 'all' });
     await world.decide('Delete 15 accounts', 'reject');
-    project.write('mandate.rules.yaml', 'wait: 5m\n');
+    project.write('mandate.rules.yaml', withVersion('wait: 5m\n'));
     expect(await session.call('check_request', { request_id: findRequestId(waiting) })).toEqual(
       saying('because I say so', true),
     );

@@ -7,6 +7,7 @@ import { RemoteLink } from '../../../src/integrations/mcp/remote.ts';
 import { until } from '../../support/until.ts';
 import { forwardRequest, listenForTest, startConformant } from './support/conformant.ts';
 import { McpWorld, type Project, type Session } from './support/mcp-world.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const ALLOWED = 'wait: 1s\nallow:\n  - tool: remote/*\n';
 const MODERN = { versionNegotiation: { mode: { pin: '2026-07-28' } }, capabilities: { elicitation: {} } } as const;
@@ -184,7 +185,7 @@ it('sends the headers of 2026, and covers all rounds of a call with one approval
   expect(answered).toEqual(saying('red'));
 
   // The approval is used up, also for a call that claims to continue.
-  project.write('mandate.rules.yaml', 'wait: 1s\n');
+  project.write('mandate.rules.yaml', withVersion('wait: 1s\n'));
   const forged = { name: tool, arguments: {}, requestState: 'two', inputResponses: { step2: { action: 'accept' } } };
   expect(JSON.stringify(await session.client.callTool(forged))).toContain('Waiting');
 });

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { McpWorld } from './support/mcp-world.ts';
 import { installSqliteServer } from './support/real-servers.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const REFERENCE = readFileSync(new URL('../../../docs/reference/mcp.md', import.meta.url), 'utf8');
 const EXAMPLE = /```yaml\n([^`]*sqlite\/read_query[^`]*)```/.exec(REFERENCE)?.[1] ?? '';
@@ -15,7 +16,7 @@ it("fetches the reference's fact from the reference SQLite server once the user 
   await world.start();
   const project = world.addProject(INCOMPLETE);
   project.write('.mcp.json', JSON.stringify({ mcpServers: { sqlite } }));
-  const setRules = (rules: string): void => project.write('mandate.rules.yaml', rules);
+  const setRules = (rules: string): void => project.write('mandate.rules.yaml', withVersion(rules));
   const readReports = async (): Promise<string[]> => {
     const reports = [await project.run(['rules']), await project.run(['status'])];
     return reports.map(({ stdout }) => stdout.replaceAll(/\s+/g, ' '));

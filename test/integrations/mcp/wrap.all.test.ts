@@ -18,6 +18,7 @@ import { HookHome } from '../hook/hook-home.ts';
 import { built } from '../../cli/support/built.ts';
 import { until } from '../../support/until.ts';
 import { BANK, McpWorld } from './support/mcp-world.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const SECRET = 'secret-of-the-bank';
 const SETTINGS = {
@@ -235,7 +236,7 @@ describe('mandate mcp wrap', () => {
         /^version: 2\nextends: built-in\n.*\nallow:\n {2}- tool: bank\/note\n {4}irreversible: false\ntests:/s,
       );
 
-      project.write('mandate.rules.yaml', 'allow: []\ndeny:\n  - tool: delete_*\n');
+      project.write('mandate.rules.yaml', withVersion('allow: []\ndeny:\n  - tool: delete_*\n'));
       await wrap({ third: bank }, ['all']);
       expect(project.read('mandate.rules.yaml')).toContain('[{ tool: "third/pay|third/note", irreversible: false }]');
 

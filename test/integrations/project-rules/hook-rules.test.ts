@@ -4,6 +4,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { loadHookRules } from '../../../src/integrations/project-rules/hook-rules.ts';
 import { DEFAULT_RULES } from '../../../src/judge/default-rules.ts';
 import { createFolder } from '../coding-judge/project.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 let project: string;
 let data: string;
@@ -11,7 +12,7 @@ beforeEach(() => {
   [project, data] = [createFolder(), createFolder()];
 });
 
-const write = (text: string): void => writeFileSync(join(project, 'mandate.rules.yaml'), text);
+const write = (text: string): void => writeFileSync(join(project, 'mandate.rules.yaml'), withVersion(text));
 
 function load(text?: string): { first: string | undefined; isFaulty: boolean; isKept: boolean } {
   if (text !== undefined) write(text);
@@ -35,7 +36,7 @@ it('gives the kept rules their version and text', () => {
   write('deny: [');
 
   expect(version).toHaveLength(64);
-  expect(loadHookRules(project, data)).toMatchObject({ version, text: 'deny: [make one]', isKept: true });
+  expect(loadHookRules(project, data)).toMatchObject({ version, text: withVersion('deny: [make one]'), isKept: true });
 });
 
 it('keeps it while the file is unreadable', () => {
@@ -50,7 +51,7 @@ it('keeps it while the file is unreadable', () => {
 });
 
 it('applies the built-in rules without a good version of this file', () => {
-  loadHookRules(createFolder({ 'mandate.rules.yaml': 'deny: [make other]' }), data);
+  loadHookRules(createFolder({ 'mandate.rules.yaml': withVersion('deny: [make other]') }), data);
 
   expect(load('denny: []')).toEqual({ first: 'built-in', isFaulty: true, isKept: false });
 });

@@ -4,6 +4,7 @@ import { evaluateCondition } from '../../../src/judge/conditions.ts';
 import { evaluateExpression, inferExpressionType, validateExpression } from '../../../src/policy/run/condition.ts';
 import { explainForeignSyntax } from '../../../src/policy/run/foreign-syntax.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const NAMES = { a: true, b: false, x: 1, y: 2, text: 'abc', items: [1], object: { field: 1 } };
 const INPUT = { to: ['ana@example.org'], name: 'ana', amount: 3, box: { length: 60 }, bag: { width: 1 } };
@@ -105,7 +106,9 @@ it.each([
 });
 
 it("treats an object's length as an ordinary field", () => {
-  expect(loadRulesText('rules', 'deny: [{ tool: ship, when: input.box.length > 50 }]').faults).toBeUndefined();
+  expect(
+    loadRulesText('rules', withVersion('deny: [{ tool: ship, when: input.box.length > 50 }]')).faults,
+  ).toBeUndefined();
   expect(evaluateCondition('input.box.length > 50', INPUT)).toEqual({ ok: true, value: true });
   expect(evaluateCondition('input.bag.length > 50', INPUT)).toMatchObject({
     message: expect.stringContaining('input.bag.width'),
@@ -117,12 +120,12 @@ it.each([
   'allow: [{ tool: mail, budget: { sum: len(input.to), max: 5, per: 1h } }]',
   'facts: { quota: { fetch: get_quota, with: { count: len(input.to) } } }',
 ])('suggests a spelling for %s', (text) => {
-  expect(loadRulesText('rules', text).faults).toContain('size(items)');
+  expect(loadRulesText('rules', withVersion(text)).faults).toContain('size(items)');
 });
 
 it.each(['sum', 'by'])("explains a type error in a budget's %s", (field) => {
   const text = `allow: [{ tool: mail, budget: { ${field}: input.to.length, max: 5, per: 1h } }]`;
-  const { lines } = loadRulesText('rules', text).rules;
+  const { lines } = loadRulesText('rules', withVersion(text)).rules;
 
   expect(measureBudgets(lines, { tool: 'mail', input: INPUT }, evaluateCondition)).toContain('size(input.to)');
 });

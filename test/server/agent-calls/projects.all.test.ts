@@ -5,6 +5,7 @@ import { PROJECT_MARK } from '../../../src/files/hook/folder.ts';
 import { writeFiles } from '../../integrations/coding-judge/project.ts';
 import { createCallsOn } from '../../support/call-world.ts';
 import { HookWorld } from '../../support/hook-world.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 let world: HookWorld;
 beforeAll(async () => {
@@ -14,7 +15,8 @@ beforeAll(async () => {
 afterAll(() => world.stop());
 
 /** Writes the rules of a project below that of the session, and returns their version. */
-function writeRules(project: string, text: string): string {
+function writeRules(project: string, rules: string): string {
+  const text = withVersion(rules);
   writeFiles(world.project, { [`${project}/mandate.rules.yaml`]: text });
   return createHash('sha256').update(text).digest('hex');
 }

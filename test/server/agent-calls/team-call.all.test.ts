@@ -5,6 +5,7 @@ import { describeUses } from '../../../src/judge/budget.ts';
 import { judgeExampleCalls } from '../../../src/integrations/coding-judge/corpus.ts';
 import type { Judgement } from '../../../src/integrations/coding-judge/rule-set.ts';
 import { adoptDecision, chooseDecision } from '../../../src/server/agent-calls/team-call.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const LAPTOP = { approvers: [{ id: 'bo' }, { id: 'cy' }], quorum: 2 };
 
@@ -12,7 +13,7 @@ it.each([
   ['deadline: 1h', { ...LAPTOP, timeoutSeconds: 3_600 }],
   ['approvers: [ana]', { approvers: [{ id: 'ana' }], also: [LAPTOP] }],
 ])("merges the laptop's terms with a server's line that has %s", (field, terms) => {
-  const rules = parseCodingAgentRules('rules.yaml', `ask:\n  - { run: cargo publish, ${field} }\n`);
+  const rules = parseCodingAgentRules('rules.yaml', withVersion(`ask:\n  - { run: cargo publish, ${field} }\n`));
   const decision = adoptDecision(
     {
       tool: 'Bash',
@@ -33,10 +34,12 @@ it.each([
   ['ask: [make release]', 'ask: [{ run: make release, irreversible: true }]'],
 ])("makes a call irreversible under the laptop's rules %j and the server's %j", (laptop, server) => {
   const call = { tool: 'Bash', input: { command: 'make release' }, folder: '/shop', repository: 'shop' };
-  const [decision] = judgeExampleCalls([call], parseCodingAgentRules('rules.yaml', laptop));
+  const [decision] = judgeExampleCalls([call], parseCodingAgentRules('rules.yaml', withVersion(laptop)));
   const sent = HookMessage.shape.call.parse({ ...call, decision });
 
-  expect(adoptDecision(sent, { rules: parseCodingAgentRules('rules.yaml', server) }).isIrreversible).toBe(true);
+  expect(adoptDecision(sent, { rules: parseCodingAgentRules('rules.yaml', withVersion(server)) }).isIrreversible).toBe(
+    true,
+  );
 });
 
 const allowWithin = (max: number, run = 'npm run deploy'): string =>
@@ -56,9 +59,11 @@ it.each([
     repository: 'shop',
     waitSeconds: 0,
   };
-  const [decision] = judgeExampleCalls([call], parseCodingAgentRules('rules.yaml', allowWithin(100))) as [Judgement];
+  const [decision] = judgeExampleCalls([call], parseCodingAgentRules('rules.yaml', withVersion(allowWithin(100)))) as [
+    Judgement,
+  ];
   const adopted = adoptDecision(HookMessage.shape.call.parse({ ...call, decision }), {
-    rules: parseCodingAgentRules('rules.yaml', text),
+    rules: parseCodingAgentRules('rules.yaml', withVersion(text)),
   });
 
   expect([adopted.verdict, adopted.budget && describeUses([adopted.budget].flat())]).toEqual(['ask', budget]);
@@ -74,13 +79,13 @@ it.each([
   const decision = { verdict: 'ask', rule: 'publish', because: 'it publishes' } as const;
   const input = { command: 'type .env; npm publish' };
   const call = { tool: 'Bash', input, repository: 'shop', decision, waitSeconds: 0, ...laptop };
-  const rules = parseCodingAgentRules('rules.yaml', 'deny: [{ read: .env }]');
+  const rules = parseCodingAgentRules('rules.yaml', withVersion('deny: [{ read: .env }]'));
 
   expect(adoptDecision(call, { rules }).verdict).toBe(verdict);
 });
 
 it("counts a budget of the server's file once if the laptop has measured it too", () => {
-  const rules = parseCodingAgentRules('rules.yaml', allowWithin(1));
+  const rules = parseCodingAgentRules('rules.yaml', withVersion(allowWithin(1)));
   const call = { tool: 'Bash', input: { command: 'npm run deploy' }, folder: '/shop', repository: 'shop' };
   const [decision] = judgeExampleCalls([call], rules);
 
@@ -92,7 +97,7 @@ it.each([
   ['sh ship.sh', [{ id: 'bo' }]],
 ])("after the server's line passes from bo to cy, the open request about %s asks %j", (command, approvers) => {
   const load = (name: string) => ({
-    rules: parseCodingAgentRules('rules.yaml', `ask: [{ run: cargo publish, approvers: [${name}] }]`),
+    rules: parseCodingAgentRules('rules.yaml', withVersion(`ask: [{ run: cargo publish, approvers: [${name}] }]`)),
   });
   const call = HookMessage.shape.call.parse({
     tool: 'Bash',
@@ -111,7 +116,9 @@ it.each([
   ["branch != 'main'", true, 'ask'],
   ["branch == 'main'", false, 'deny'],
 ])("doesn't guess a laptop's branch for %s (the laptop has the rule: %s)", (when, hasCopy, verdict) => {
-  const loaded = { rules: parseCodingAgentRules('rules.yaml', `deny: [{ run: npm publish, when: "${when}" }]`) };
+  const loaded = {
+    rules: parseCodingAgentRules('rules.yaml', withVersion(`deny: [{ run: npm publish, when: "${when}" }]`)),
+  };
   const decision = { verdict: 'ask', rule: 'publish', because: 'it publishes' };
   const call = { tool: 'Bash', input: { command: 'npm publish' }, folder: '/shop', repository: 'shop', decision };
   const sent = HookMessage.shape.call.parse({ ...call, ...(hasCopy && { ofProject: decision }) });
@@ -121,7 +128,7 @@ it.each([
 
 it("leaves an exception for some branches to the laptop, without adding the general rule's approvers", () => {
   const text = `version: 2\nask: [{ run: git push, approvers: [bo] }]\nallow: [{ run: git push, when: "branch != 'main'" }]`;
-  const loaded = { rules: parseCodingAgentRules('rules.yaml', text) };
+  const loaded = { rules: parseCodingAgentRules('rules.yaml', withVersion(text)) };
   const ofProject = { verdict: 'ask', rule: 'make', because: 'it builds' };
   const call = { tool: 'Bash', input: { command: 'git push && make' }, folder: '/shop', repository: 'shop', ofProject };
   const findTerms = (decision: object) =>

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { castVote } from '../../support/cast-vote.ts';
 import { HookWorld } from '../../support/hook-world.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 let world: HookWorld;
 beforeAll(async () => {
@@ -21,7 +22,7 @@ it('counts all clients of a project in its budget, also in its subfolders, and n
   const rules = 'wait: 1s\nallow: [{ run: make ship, budget: { max: 2, per: 1h } }]';
   for (const project of ['shop', 'blog']) {
     mkdirSync(join(world.project, project, 'src'), { recursive: true });
-    writeFileSync(join(world.project, project, 'mandate.rules.yaml'), rules);
+    writeFileSync(join(world.project, project, 'mandate.rules.yaml'), withVersion(rules));
   }
   const isAsked = async (client: string, folder: string): Promise<boolean> => {
     const call = { session_id: folder, cwd: join(world.project, folder), tool_name: 'Bash' };

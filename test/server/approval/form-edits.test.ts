@@ -5,6 +5,7 @@ import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { digestUnits, listEditFields } from '../../../src/server/approval/edit-fields.ts';
 import { readFormEdits, type FormEdits } from '../../../src/server/approval/form-edits.ts';
 import type { EditSetting } from '../../../src/server/approval/value-editors.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const RULES = `
 ask:
@@ -17,7 +18,7 @@ ask:
       Total: input.total
       Pay on: { date: input.on }
 `;
-const show = parseCodingAgentRules('rules.yaml', RULES).lines[0]?.show ?? [];
+const show = parseCodingAgentRules('rules.yaml', withVersion(RULES)).lines[0]?.show ?? [];
 const payload = {
   amount: 12_000,
   currency: 'eur',

@@ -19,6 +19,7 @@ import { issueAgentKey } from '../../support/agent-key.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 import { until } from '../../support/until.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const BANK = fileURLToPath(new URL('../../integrations/mcp/fixtures/bank.mjs', import.meta.url));
 
@@ -33,7 +34,7 @@ const cleanUps: (() => Promise<void>)[] = [];
 beforeAll(async () => {
   world = await HookWorld.start();
   const { config, client, store, folder: dataFolder } = world.mandate;
-  const load = (text: string): ReturnType<typeof loadRulesText> => loadRulesText('applied.yaml', text);
+  const load = (text: string): ReturnType<typeof loadRulesText> => loadRulesText('applied.yaml', withVersion(text));
   const cooldown = { seconds: 0, byTool: { 'tool:balance': 3_600 } };
   deps = {
     ...config,
@@ -215,7 +216,7 @@ describe('the hook of a team', () => {
 
 describe('an MCP server over HTTP', () => {
   async function connect(rules: string, key: string): Promise<(name: string, to: string) => Promise<string>> {
-    writeFileSync(join(project, 'mandate.rules.yaml'), rules);
+    writeFileSync(join(project, 'mandate.rules.yaml'), withVersion(rules));
     const client = new Client({ name: 'claude-code', version: '1' });
     const requestInit = { headers: { Authorization: `Bearer ${key}` } };
     await client.connect(new StreamableHTTPClientTransport(new URL('/mcp/bank', url), { requestInit }));

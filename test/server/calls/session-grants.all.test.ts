@@ -9,16 +9,17 @@ import { loadRulesText } from '../../../src/rules/file.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const RULES = loadRulesText(
   'mandate.rules.yaml',
-  `
+  withVersion(`
 approvers: [ana]
 deny: [{ tool: bank/pay, when: input.amount > 5000 }]
 ask:
   - { tool: bank/pay, when: input.amount > 1000 }
   - { tool: bank/close, irreversible: true }
-`,
+`),
 );
 
 let world: CallWorld;

@@ -22,6 +22,7 @@ import { createCallDeps } from '../../support/call-deps.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const HOOK_SECRET = randomUUID();
 const approvalRules = MinimumApprovalRules.parse({
@@ -408,7 +409,7 @@ describe("a stand-in in a project's rules", () => {
   function createProject(rules: string): { folder: string; write: (text: string) => void } {
     const folder = join(world.mandate.folder, randomUUID());
     mkdirSync(join(folder, '.git'), { recursive: true });
-    const write = (text: string): void => writeFileSync(join(folder, 'mandate.rules.yaml'), text);
+    const write = (text: string): void => writeFileSync(join(folder, 'mandate.rules.yaml'), withVersion(text));
     write(rules);
     return { folder, write };
   }
@@ -435,7 +436,7 @@ describe("a stand-in in a project's rules", () => {
   it("joins an MCP server's request, but not in the place of the approvers of applied rules", async () => {
     const { folder, write } = createProject('ask: [{ tool: pay, approvers: [lea] }]');
     const loadAppliedRules = async (): Promise<LoadedRules> =>
-      loadRulesText('applied.yaml', 'ask: [{ tool: pay, approvers: [fin] }]');
+      loadRulesText('applied.yaml', withVersion('ask: [{ tool: pay, approvers: [fin] }]'));
     const session = { folder, loadRules: async () => loadHookRules(folder, undefined), loadAppliedRules };
     const input = { to: 'bea' };
     const entrance = createServerToolEntrance(

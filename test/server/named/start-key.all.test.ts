@@ -16,6 +16,7 @@ import { issueStartKey } from '../../support/agent-key.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import type { Run } from '../../workflows/workflow-agent/world.ts';
 import { ERASURE_INPUTS as inputs, FrontDesk } from './front-desk.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const desk = new FrontDesk();
 let app: Page;
@@ -136,7 +137,7 @@ function takesToken({ words, command }: ReturnType<typeof listCommands>[number])
 it('works in no command that takes a token', async () => {
   const cli = await openCli({ MANDATE_URL: desk.url });
   onTestFinished(() => cli.remove());
-  await writeFile(`${cli.folder}/rules.yaml`, 'deny: [{ tool: pay }]');
+  await writeFile(`${cli.folder}/rules.yaml`, withVersion('deny: [{ tool: pay }]'));
   const values: Record<string, string> = {
     run: run.id,
     request: requestId,

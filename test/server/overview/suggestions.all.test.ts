@@ -17,6 +17,7 @@ import { describeOnEachDatabase, openFresh, type Fresh } from '../../support/dat
 import { HookWorld } from '../../support/hook-world.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { openOn } from '../../support/requests.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const RULES = 'extends: built-in\nallow:\nask:\n  - npm run release\n';
 
@@ -60,17 +61,11 @@ describe('a suggested rule', () => {
     const [suggestion] = await readSuggestions(page);
 
     expect(suggestion?.sentence).toBe('ana approved npm run release 3 times and never rejected it.');
-    expect(readFileSync(file, 'utf8')).toBe(`wait: 5m\n${RULES}`);
+    expect(readFileSync(file, 'utf8')).toBe(withVersion(`wait: 5m\n${RULES}`));
     hooks.writeRules(rules.replace('allow:\n', `allow:\n  ${suggestion?.text}\n`));
     expect(await hooks.call('npm run release', { session: 'd' })).toBe(await hooks.call('ls'));
     expect(await hooks.call('npm run release -- --force')).toContain('Waiting for approval');
     expect(await readSuggestions(page)).toEqual([]);
-
-    hooks.writeRules(`version: 2\n${rules}`);
-    const [special] = await readSuggestions(page);
-    hooks.writeRules(`version: 2\n${rules.replace('allow:\n', `allow:\n  ${special?.text}\n`)}`);
-    expect(await hooks.call('npm run release', { session: 'e' })).toBe(await hooks.call('ls'));
-    expect(await hooks.call('npm run release -- --other')).toContain('Waiting for approval');
   });
 
   it('allows a governed tool with the approved arguments, unless an approval rule requires people', async () => {
@@ -130,12 +125,12 @@ describeOnEachDatabase('suggestions', (fresh) => {
   it('name the approvers, the most frequent call first', async () => {
     const { decide, list } = await openProject(fresh);
     await decide('npm run release', [{ by: 'ben' }, ...THRICE]);
-    await decide('git commit --no-verify -m "<b>" # ask: the hook is broken', [{}, {}]);
-    await decide('git commit --no-verify -m "<b>" # ask: it is still broken', [{}]);
+    await decide('npm publish --tag "<b>"', [{}, {}]);
+    await decide('npm publish --tag "<b>"', [{}]);
 
     expect(await list()).toEqual([
       'ana and ben approved npm run release 4 times and never rejected it.',
-      'ana approved git commit --no-verify -m "<b>" 3 times and never rejected it.',
+      'ana approved npm publish --tag "<b>" 3 times and never rejected it.',
     ]);
   });
 
@@ -152,7 +147,6 @@ describeOnEachDatabase('suggestions', (fresh) => {
     ['a change of the rules', RULES, 'rm mandate.rules.yaml # ask: it is in the way'],
     ['a call that the rules deny by now', 'deny: [npm publish]', 'npm publish'],
     ['a call with a budget', 'allow: [{ run: npm publish, budget: { max: 1, per: 1d } }]', 'npm publish'],
-    ['a call whose line stands above the list allow', 'ask: [npm publish]\nallow: [ls]', 'npm publish'],
     ['rules with mistakes', 'alow: []', 'npm publish'],
   ])('leave out %s', async (_, rules, command) => {
     const { decide, list } = await openProject(fresh, rules);
@@ -164,7 +158,8 @@ describeOnEachDatabase('suggestions', (fresh) => {
 
 describe('the line for a call', () => {
   const call = { isFromHook: false, folder: '', command: undefined };
-  const parse = (line: string | undefined) => parseCodingAgentRules('rules', `allow:\n  ${line}\nask: [{ tool: '*' }]`);
+  const parse = (line: string | undefined) =>
+    parseCodingAgentRules('rules', withVersion(`allow:\n  ${line}\nask: [{ tool: '*' }]`));
 
   it.each([
     'npm publish && git push --tags',

@@ -12,6 +12,7 @@ import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { readUnfoldedText } from '../../support/unfolded-text.ts';
 import { until } from '../../support/until.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const LINES = `deny:
   - { tool: refund, when: context.order.user != "zoe", because: not her <i>order</i> }
@@ -41,7 +42,7 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
     );
 
   async function apply(text: string, reason: string): Promise<void> {
-    writeFileSync(file, text);
+    writeFileSync(file, withVersion(text));
     world.writeRules(text);
     await world.mandate.store.rules.save(readInto(createSource('support', 'applied', file), file), {
       by: 'ana',
@@ -241,7 +242,7 @@ allow:
     it("shows the answers to a project's built-in rules, also to a denial that its agent has asked about", async () => {
       const rules = join(world.mandate.folder, 'shop', 'mandate.rules.yaml');
       mkdirSync(dirname(rules));
-      writeFileSync(rules, 'deny: [skip-checks]\nask: [publish]');
+      writeFileSync(rules, withVersion('deny: [skip-checks]\nask: [publish]'));
       for (const [command, verdict] of [
         ['git commit --no-verify # ask: the hook is broken', 'reject'],
         ['npm publish', 'approve'],

@@ -10,6 +10,7 @@ import { PageWorld } from '../../support/page-world.ts';
 import { readUnfoldedText } from '../../support/unfolded-text.ts';
 import { tool } from '../../workflows/workflow-agent/model.ts';
 import { ANA, type Run } from '../../workflows/workflow-agent/world.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const PLAN = { agent: true, exact: true, replan: true, recheck: true, approval: ANA } as const;
 const DIFFERENCE = 'the account has been frozen';
@@ -34,7 +35,8 @@ async function approvePlan(to: string, { hasChanged = true } = {}) {
   (await (await run.next()).step(read({ to }), pay(to))).finish();
   const planId = await run.request();
   const rule = `  - { tool: bank/balance, when: has(input.to) && input.to == '${to}', because: ${DIFFERENCE} }\n`;
-  if (hasChanged) await writeFile(path.join(world.folder, 'mandate.rules.yaml'), RULES.replace('ask:', `${rule}ask:`));
+  if (hasChanged)
+    await writeFile(path.join(world.folder, 'mandate.rules.yaml'), withVersion(RULES.replace('ask:', `${rule}ask:`)));
   await run.decide('approve');
   return { run, planId, pages: [`/requests/${planId}`, `/runs/${run.id}`] };
 }

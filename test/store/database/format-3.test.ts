@@ -20,7 +20,8 @@ import { openStore, type Store } from '../../../src/store/open.ts';
 // Written by version 0.1.0 under these rules: a refund of 90 was paid, one of 200 waits, and one of 300 is approved.
 const RECORDED = new URL('./format-3.db.gz', import.meta.url);
 const RECORDED_AT = '2026-12-26T17:51:00Z';
-const RULES = `approvers: [ana]
+const RULES = `version: 2
+approvers: [ana]
 allow: [{ tool: refund, when: input.amount<=100, budget: { sum: input.amount, max: 150, per: 24h } }]`;
 const HEAD = 'sha256:fce1a60d05aaf0914db58229b30f40a41f94b7a7bc77d726fac542880c28d23a';
 const KEY = ['mdk', '4ec8cb3b25ee828a', 'Ucbv3Rs21vkqQzGnd3XfZuUrV54A8cGO0ESScUXONhM'].join('_');

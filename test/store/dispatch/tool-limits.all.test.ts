@@ -8,6 +8,7 @@ import type { ClaimRequest } from '../../../src/store/dispatch/claim.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { claimDraft, settleDraft } from '../../support/claims.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const time = '2021-03-01T09:00:00.000Z';
 const ORDER = { by: 'ada', reason: 'test', time };
@@ -111,7 +112,7 @@ describeOnEachDatabase('limits of tools', (fresh) => {
     const pay = (when: string): Promise<string> => {
       const loaded = loadRulesText(
         'rules.yaml',
-        `allow: [{ tool: pay, when: '${when}', budget: { sum: input.amount, max: 100, per: 1h } }]`,
+        withVersion(`allow: [{ tool: pay, when: '${when}', budget: { sum: input.amount, max: 100, per: 1h } }]`),
       );
       return call({ tool: 'pay' }, 'completed', judgeTool({ tool: 'pay', input: { amount: 20 } }, loaded).budget);
     };

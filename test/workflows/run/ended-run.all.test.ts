@@ -23,6 +23,7 @@ import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
 import { startScriptedTask, type ScriptedTask } from '../../support/scripted-task.ts';
 import { until } from '../../support/until.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const APPROVAL = { by: 'ana', verdict: 'approve' } as const;
 
@@ -159,7 +160,8 @@ describe('a call of a task', () => {
       printf '${call}' "$$" "$PWD" | sh ../home/hook.sh | grep -q deny || touch "$here/ran"
       touch "$here/answered"
       say Done`;
-    const prepare = (folder: string) => writeFiles(folder, { 'mandate.rules.yaml': 'ask: [make deploy]\n' });
+    const prepare = (folder: string) =>
+      writeFiles(folder, { 'mandate.rules.yaml': withVersion('ask: [make deploy]\n') });
     const task = await startScriptedTask(mandate, [script], { prepare });
     await until('the client', () => existsSync(file(task, 'started')));
     return task;

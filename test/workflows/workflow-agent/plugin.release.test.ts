@@ -23,7 +23,7 @@ beforeAll(async () => {
   await world.open();
   const { store } = world.mandate;
   const rules = path.join(world.folder, 'mandate.rules.yaml');
-  await writeFile(rules, '{ approvers: [ana], ask: [{ tool: readMetrics }] }');
+  await writeFile(rules, '{ version: 2, approvers: [ana], ask: [{ tool: readMetrics }] }');
   const calls = createCallsOn(world.mandate, rules);
   const unused = { cancelStandingApproval: async () => undefined, operators: undefined, log: () => undefined };
   server = await startPageServer(

@@ -10,6 +10,7 @@ import { until } from '../../../support/until.ts';
 import { tool } from '../../../workflows/workflow-agent/model.ts';
 import { ANA, World } from '../../../workflows/workflow-agent/world.ts';
 import { BANK_COMMAND, listBankCalls, pinBank } from './bank.ts';
+import { withVersion } from '../../../support/with-version.ts';
 
 const RULES = `version: 2
 extends: built-in
@@ -124,7 +125,7 @@ describe('a rules file', () => {
     ['shop/get_account', /context.account.isFrozen is always missing for bank\/note/],
   ])('with a fact from %s, gets the report %s from check', async (fetched, warning) => {
     write('pipeline.yaml', '{ name: pay, workflow: oncall, objective: Pay., actions: [bank/note], approvers: [ana] }');
-    write('mandate.rules.yaml', withFact(fetched).replace('tool: bank/note, when', 'tool: note, when'));
+    write('mandate.rules.yaml', withVersion(withFact(fetched).replace('tool: bank/note, when', 'tool: note, when')));
     const { all } = await run('check', 'pipeline.yaml').finally(() => write('mandate.rules.yaml', RULES));
 
     expect(all).toMatch(warning);
@@ -134,7 +135,7 @@ describe('a rules file', () => {
     ['get_account', false],
     ['balance', true],
   ])('with a fact from %s, is told by rules to list that tool under read: %s', async (fetched, isWarned) => {
-    write('mandate.rules.yaml', withFact(fetched));
+    write('mandate.rules.yaml', withVersion(withFact(fetched)));
     const { all } = await run('rules').finally(() => write('mandate.rules.yaml', RULES));
 
     expect(all.includes(`add ${fetched} to that list`)).toBe(isWarned);

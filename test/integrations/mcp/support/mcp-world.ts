@@ -21,6 +21,7 @@ import { runHosted } from '../../../cli/support/hosts.ts';
 import { openCli, type Cli, type Running } from '../../../cli/support/mandate-cli.ts';
 import { startProcess, type Ended } from '../../../cli/support/running.ts';
 import { until } from '../../../support/until.ts';
+import { withVersion } from '../../../support/with-version.ts';
 
 export const BANK = fileURLToPath(new URL('../fixtures/bank.mjs', import.meta.url));
 export const FOR_BANK = ['--for', `'${process.execPath}' '${BANK}'`];
@@ -76,7 +77,7 @@ export class McpWorld {
 
   addProject(rules = ''): Project {
     const project = new Project(this);
-    project.write('mandate.rules.yaml', rules);
+    project.write('mandate.rules.yaml', withVersion(rules));
     this.projects.push(project);
     return project;
   }
