@@ -40,27 +40,14 @@ function implies(a: Condition, b: Condition): boolean {
   if (b.op === '&&') return b.parts.every((part) => implies(a, part));
   if (a.op !== 'test') return a.parts.some((part) => implies(part, b));
   if (b.op !== 'test') return b.parts.some((part) => implies(a, part));
-  return a.text === b.text || forces(a.comparison, b.comparison, true);
+  return a.text === b.text || forces(a.comparison, b.comparison);
 }
 
-/** Returns whether comparisons with constants prove that a restriction's condition is false whenever another holds. */
-export function areDisjoint(holding: string, restricting: string): boolean {
-  return excludes(readCondition(holding), readCondition(restricting));
-}
-
-function excludes(a: Condition, b: Condition): boolean {
-  if (a.op === '||') return a.parts.every((part) => excludes(part, b));
-  if (b.op === '||') return b.parts.every((part) => excludes(a, part));
-  if (a.op !== 'test') return a.parts.some((part) => excludes(part, b));
-  if (b.op !== 'test') return b.parts.some((part) => excludes(a, part));
-  return forces(a.comparison, b.comparison, false);
-}
-
-/** Returns whether `theirs` has the given result for every value that passes `ours`. */
-function forces(ours: Comparison | undefined, theirs: Comparison | undefined, result: boolean): boolean {
+/** Returns whether every value that passes `ours` also passes `theirs`. */
+function forces(ours: Comparison | undefined, theirs: Comparison | undefined): boolean {
   if (ours === undefined || ours.name !== theirs?.name) return false;
   return listSamples([...ours.constants, ...theirs.constants]).every(
-    (value) => ours.test(value) !== true || theirs.test(value) === result,
+    (value) => ours.test(value) !== true || theirs.test(value) === true,
   );
 }
 

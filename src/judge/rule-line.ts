@@ -76,7 +76,7 @@ export type Evaluate = (
   branch?: string,
 ) =>
   | { readonly ok: true; readonly value: unknown }
-  | { readonly ok: false; readonly message: string; readonly isUnordered?: true; readonly isTypeError?: true };
+  | { readonly ok: false; readonly message: string; readonly isTypeError?: true };
 
 const MAX_QUOTED = 120;
 

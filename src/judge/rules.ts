@@ -119,8 +119,8 @@ export interface RuleMatch {
   readonly what: string;
   /** The files with unsaved work, as people read them. */
   readonly files?: readonly string[];
-  /** The rule that covered this case in earlier versions. It applies in a rules file that lacks or allows `rule`. */
-  readonly formerRule?: RuleName;
+  /** The rule that applies instead if the rules file lacks or allows `rule`. */
+  readonly fallbackRule?: RuleName;
   /** Replaces the risk and the advice of the rule, where a case needs its own. */
   readonly advice?: Partial<Pick<RuleText, 'because' | 'instead'>>;
 }

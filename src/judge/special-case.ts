@@ -8,7 +8,7 @@ export type Yields = ReadonlyMap<LineMatch, LineMatch>;
 // A call that matches hundreds of lines of both sorts asks, so that its time does not grow with their square.
 const MAX_PROOFS = 20_000;
 
-/** Returns the matches that give way in version 2: `ask` lines to their special cases, and built-in rules. */
+/** Returns the matches that give way: `ask` lines to their special cases, and built-in rules. */
 export function yieldByMeaning(matching: Matching, rules: LineSet): Yields {
   const select = (verdict: RuleLine['verdict']): LineMatch[] =>
     matching.matches.filter(({ line }) => line.verdict === verdict && isWritten(line));

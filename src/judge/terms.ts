@@ -121,7 +121,7 @@ export function mergeTerms(first: LineTerms = {}, second: LineTerms = {}): LineT
   return { ...(namesPeople(first) ? others : second), ...first };
 }
 
-export function namesPeople({ approvers, quorum }: LineTerms): boolean {
+function namesPeople({ approvers, quorum }: LineTerms): boolean {
   return approvers !== undefined || quorum !== undefined;
 }
 

@@ -9,7 +9,6 @@ import {
   explainLine,
   isExcepted,
   namesTool,
-  namesToolAsWritten,
   type FactPath,
   type RuleLine,
   type ShowField,
@@ -130,11 +129,8 @@ export function listToolLines(tool: string, rules: RuleSet): RuleLine[] {
 }
 
 function matchTool(tool: string, { lines }: RuleSet): LineMatch[] {
-  return lines.flatMap((line): LineMatch[] => {
-    if (namesTool(line, tool))
-      return isExcepted(line, tool) ? [] : [{ line, isLoose: !namesToolAsWritten(line, tool) }];
-    return restrictsOwnTool(line, tool) && !isExcepted(line, tool) ? [{ line, isLoose: true }] : [];
-  });
+  const naming = lines.filter((line) => namesTool(line, tool) || restrictsOwnTool(line, tool));
+  return naming.filter((line) => !isExcepted(line, tool)).map((line) => ({ line }));
 }
 
 /** Claude's Agent SDK shows a program's own tool `refund` as `mcp__shop__refund`, and people copy that name. */
@@ -147,7 +143,7 @@ function restrictsOwnTool(line: RuleLine, tool: string): boolean {
 
 function weighMatches(matches: readonly LineMatch[], rules: RuleSet): Weighing {
   // Such a call has neither further words nor findings.
-  const matching = { matches, isGuarded: false, isWhole: () => true, meetsRule: () => false, spellsOut: () => false };
+  const matching = { matches, isWhole: () => true, meetsRule: () => false, spellsOut: () => false };
   return weighLines(matching, withConditions(rules));
 }
 

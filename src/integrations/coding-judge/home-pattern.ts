@@ -6,7 +6,7 @@ import type { RuleLine } from '../../judge/rule-line.ts';
 import { hasPlaceholder } from '../../judge/shell/marks.ts';
 import { resolvePath } from './shell/scope.ts';
 
-// From version 2 on, `~/` in the pattern of a file is the home folder of the machine that judges the call.
+// `~/` in the pattern of a file is the home folder of the machine that judges the call.
 
 /** The alternatives of a pattern, apart by where they start. */
 interface SplitPattern {

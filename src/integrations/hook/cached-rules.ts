@@ -70,8 +70,8 @@ function findBuild(hookFolder: string): number | undefined {
 
 function readCache(file: string): readonly CachedRules[] {
   try {
-    // Version 0.3 wrote one entry without a list.
-    return [JSON.parse(readFileSync(file, 'utf8')) as CachedRules | CachedRules[]].flat();
+    const entries: unknown = JSON.parse(readFileSync(file, 'utf8'));
+    return Array.isArray(entries) ? (entries as CachedRules[]) : [];
   } catch {
     // The file is missing, or empty after a power failure.
     return [];

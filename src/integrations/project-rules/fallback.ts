@@ -18,8 +18,8 @@ interface Start {
 }
 
 /**
- * Returns a function that finds this server's file for agents without one of their own: keys of version 0.1.0, and
- * keys from a folder without rules.
+ * Returns a function that finds this server's file for agents without one of their own, such as those whose key was
+ * created in a folder without rules.
  */
 export async function prepareFallback(
   start: Start,

@@ -5,7 +5,7 @@ import type { Json } from '../../contract/json.ts';
 import { findClosestName } from '../../values/closest-name.ts';
 import { describeExpressionError, explainTypeError } from './expression-errors.ts';
 import { explainForeignSyntax } from './foreign-syntax.ts';
-import { toStrictText, Unordered, withStrictComparisons } from './strict-comparison.ts';
+import { toStrictText, withStrictComparisons } from './strict-comparison.ts';
 import { ANYTHING, readValueByName, describeUnknownName, type TemplateContext } from './template-context.ts';
 import { checkTimeValue, checkTimeZone, TIME_FUNCTIONS, TIME_TYPE } from './time-functions.ts';
 import { checkDurationText, checkTimeText, toTime } from './time-values.ts';
@@ -51,7 +51,7 @@ const MOST_VALUES_AMONG_OTHERS = 2_000;
 
 type EvaluationResult =
   | { readonly ok: true; readonly value: Json }
-  | { readonly ok: false; readonly message: string; readonly isUnordered?: true; readonly isTypeError?: true };
+  | { readonly ok: false; readonly message: string; readonly isTypeError?: true };
 
 /**
  * Evaluates an expression. Returns an error if it refers to missing data or would take too long, or with `isStrict`, if
@@ -80,7 +80,7 @@ export function evaluateExpression(
     const unknown = findUnknownName(text, names, now !== undefined);
     if (unknown !== undefined) return { ok: false, message: unknown };
     const message = describeExpressionError(error, evaluated);
-    return { ok: false, message, ...(error instanceof Unordered && { isUnordered: true }) };
+    return { ok: false, message };
   }
 }
 

@@ -86,17 +86,14 @@ function rejectNonObject(value: unknown): false {
 const NUMERIC =
   /^\s*[-+]?(?:[a-z]{0,2}\p{Sc}|[a-z]{3}\s)?\s?[-+]?[.,]?\d[\d.,_'’\s]{0,99}(?:e[-+]?\d+)?\s?(?:\p{Sc}|%|[a-z]{3})?\s*$/iu;
 
-/** Thrown for values that CEL would order, but wrongly. */
-export class Unordered extends Error {}
-
 function compare(a: unknown, b: unknown): bigint {
   const type = nameType(a);
   if (type !== nameType(b)) throw new Error(`can't compare ${type} with ${nameType(b)}`);
   if (/^(?:null|a list|an object)$/.test(type)) throw new Error(`${type} has no order`);
-  if (Number.isNaN(a) || Number.isNaN(b)) throw new Unordered('NaN cannot be ordered');
+  if (Number.isNaN(a) || Number.isNaN(b)) throw new Error('NaN cannot be ordered');
   // By its letters, "1200.00" comes before "500.00".
   if ([a, b].some((each) => typeof each === 'string' && NUMERIC.test(each)))
-    throw new Unordered('a number in a string cannot be ordered; convert it with double()');
+    throw new Error('a number in a string cannot be ordered; convert it with double()');
   const [ours, theirs] = [a, b] as [number, number];
   return ours < theirs ? -1n : BigInt(ours > theirs);
 }

@@ -1,25 +1,20 @@
 import { covers, listAlternatives, matchesExample } from '../../judge/cover.ts';
 import { compileWord, isOption } from '../../judge/pattern.ts';
 import { toPlainPattern } from '../../judge/permission.ts';
-import { namesTool, type RuleLine } from '../../judge/rule-line.ts';
+import type { RuleLine } from '../../judge/rule-line.ts';
 
 /** Returns whether some call matches both lines, apart from their conditions. */
-export function overlaps(first: RuleLine, line: RuleLine, seenTools: readonly string[]): boolean {
+function overlaps(first: RuleLine, line: RuleLine): boolean {
   if (covers(first, line) || covers(line, first)) return true;
-  if (first.kind === 'tool' && line.kind === 'write')
-    return ['Write', 'Edit', 'Bash'].some((tool) => namesTool(first, tool));
-  if (first.kind !== line.kind || line.kind === 'rule') return false;
   const examples = listAlternatives(first).flatMap((a) =>
     listAlternatives(line).flatMap((b) => combine(line.kind, a, b)),
   );
-  const seen = line.kind === 'tool' ? seenTools : [];
-  return [...examples, ...seen].some((example) => matchesExample(first, example) && matchesExample(line, example));
+  return examples.some((example) => matchesExample(first, example) && matchesExample(line, example));
 }
 
 /** Returns texts that match both patterns, if any do. */
 function combine(kind: RuleLine['kind'], a: string, b: string): string[] {
   if (kind === 'run') return [`${a} ${listOptions(b)}`, `${b} ${listOptions(a)}`].filter(() => isSameCommand(a, b));
-  // Any server could have a tool `refund`, so only the tools that were seen count for `github/*`.
   if (kind === 'tool' && !(a.includes('*') && b.includes('*'))) return [a, b];
   const inFolder = kind !== 'tool' && !/[.*][^/]*$/.test(b) ? [`${b}/${a}`] : [];
   return [a, b, a.replaceAll('*', () => b), b.replaceAll('*', () => a), ...inFolder];
@@ -53,7 +48,7 @@ export function explainIdleException(exception: RuleLine, line: RuleLine): strin
 }
 
 function mayMeet(exception: RuleLine, line: RuleLine): boolean {
-  if (overlaps(exception, line, [])) return true;
+  if (overlaps(exception, line)) return true;
   if (line.kind === 'run') return listAlternatives(exception).some((text) => mayContinue(text, line, exception));
   // A name without a server or a folder can be that of any: `delete_repo` is a case of `github/*`.
   const [ours = [], theirs = []] = [exception, line].map(listAlternatives);

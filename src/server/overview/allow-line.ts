@@ -23,7 +23,7 @@ export function createAllowLine({ tool, input, isFromHook }: RepeatedCall, subje
   return line.length > MAX_LENGTH ? undefined : line;
 }
 
-/** Returns the same entry with `run:`, because in version 2 only that is a special case of a line about the command. */
+/** Returns the same entry with `run:`, because only that is a special case of a line about the command. */
 export function createAllowLineForCommand(call: RepeatedCall): string | undefined {
   const command = call.command?.replace(/\s+# ask:.*$/, '') ?? '';
   return PLAIN_COMMAND.test(command) ? createAllowLine(call, `run: ${quoteForYaml(command)}`) : undefined;

@@ -52,7 +52,8 @@ export function findRemovedWork(given: readonly Removal[], scope: Scope, context
   if (names.length === 0) return [];
   const match = createMatch(names);
   if (!files.some(isSettingsFile)) return [match];
-  return [{ ...match, formerRule: 'discard-uncommitted-work', advice: SETTINGS_ADVICE }];
+  // Its secrets may exist nowhere else, so turning off the approval for unsaved work doesn't free a `.env` file.
+  return [{ ...match, fallbackRule: 'discard-uncommitted-work', advice: SETTINGS_ADVICE }];
 }
 
 /** Returns whether a path names a `.env` file with real values, also as `.env*`. */
