@@ -11,6 +11,7 @@ import { createIdentities } from './approval/identities.ts';
 import { createPrincipals, toEmailDigest } from './approval/principals.ts';
 import { createTokens } from './approval/tokens.ts';
 import type { Database } from './database/database.ts';
+import { convertRules } from './database/migrations/0063-rules-version.ts';
 import type { Tables } from './database/tables.ts';
 import { restoreCorrection } from './dispatch/corrections.ts';
 import { RESTRICTIONS_RUN } from './gaps.ts';
@@ -88,7 +89,8 @@ async function restrictAgain(
     case 'rules': {
       const [stored, key] = [createRules(database), { owner: subject.owner, kind: 'applied' } as const];
       if (rules === undefined) return (await stored.remove(key, restriction)) !== undefined;
-      return stored.save({ ...key, ...rules, folder: null, faults: null }, restriction);
+      // The copy may be from before the migration.
+      return stored.save({ ...key, ...rules, ...convertRules(rules.text), folder: null, faults: null }, restriction);
     }
     case 'standingApproval':
       // One that was granted after the backup comes back withdrawn.

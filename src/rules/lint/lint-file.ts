@@ -7,7 +7,11 @@ import { nameSome } from '../../values/plain-text.ts';
 import { isEmptyRulesFile, RULES_FILE } from '../file.ts';
 import { checkKindFields } from './lint-fields.ts';
 import { checkActivityNames, checkKind, checkKindSpelling, checkRunFacts } from './lint-kinds.ts';
+import { CONVERTED_HEADING } from '../../store/database/migrations/0063-rules-version.ts';
 import { lintApprovers, lintRules, type Finding, type KnownNames } from './lint.ts';
+
+const CONVERTED =
+  'these rules had no version, so Mandate converted them, and some calls may now be denied or need approval; add "version: 2" to your file, check it, and run: mandate apply FILE';
 
 /** Returns all warnings about a valid rules file. Set `known.kinds.fields` only if it governs the actions of runs. */
 export function lintRulesFile(loaded: LoadedRules, known: KnownNames): Finding[] {
@@ -104,6 +108,7 @@ export function formatRuleFinding(file: string, { line, message }: Finding): str
 
 function lintText(loaded: LoadedRules, kinds: ConfiguredKinds | undefined): Finding[] {
   if (loaded.text === undefined) return [];
+  if (loaded.text.startsWith(CONVERTED_HEADING)) return [{ line: undefined, message: CONVERTED }];
   if (!isEmptyRulesFile(loaded)) return parseYaml(RULES_FILE, loaded.text).listWarnings('rules');
   // MCP tools are under the rules without being listed.
   const listed = kinds?.ruled.filter((kind) => !isMcpKind(kind) && !kinds.implied?.includes(kind)) ?? [];
