@@ -123,10 +123,7 @@ const Test = z.strictObject({
 });
 
 const RulesFile = z.strictObject({
-  version: z
-    .literal(2)
-    .optional()
-    .describe('Set to 2, so that the order of rules does not matter. Without it, earlier rules win.'),
+  version: z.literal(2).describe('The format of the file.'),
   extends: z.literal('built-in').optional().describe('Turns on all built-in rules.'),
   mode: z
     .enum(['enforce', 'shadow'])

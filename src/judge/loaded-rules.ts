@@ -19,6 +19,8 @@ export interface LoadedRules {
   readonly version?: string;
   /** The text of the rules file, unless it is missing or has mistakes. */
   readonly text?: string;
+  /** Set if `text` lacks `version`, so its `allow` rules must not judge a call. */
+  readonly isUnversioned?: true | undefined;
   /** Set if a server has found no rules file for the tools of agents. */
   readonly isMissing?: true;
 }

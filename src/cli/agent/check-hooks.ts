@@ -74,10 +74,10 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
   ];
 }
 
-function checkRulesFile(file: string, { rules, faults, isKept }: HookRules): CheckOutcome {
+function checkRulesFile(file: string, { rules, faults, isKept, isUnversioned }: HookRules): CheckOutcome {
   if (faults !== undefined)
     return failureWithFix(
-      `invalid, so ${nameFallback({ isKept })} in hooks: ${faults.replaceAll('\n', '; ')}`,
+      `invalid, so ${nameFallback({ isKept, isUnversioned })} in hooks: ${faults.replaceAll('\n', '; ')}`,
       `edit ${file}`,
     );
   const off = describeRulesOff(rules);

@@ -40,7 +40,7 @@ export const LaptopLine = z.object({
 export const LaptopRules = z.object({
   /** The digest of the rules file. Empty if none is applied. */
   version: z.string(),
-  /** The setting `version` of the file, which decides how its lines combine. */
+  /** The setting `version` of the file. Missing without lines, and in a laptop's stored copy of a file that had none. */
   format: z.literal(2).exactOptional(),
   lines: z.array(LaptopLine).readonly(),
 });

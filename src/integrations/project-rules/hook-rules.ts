@@ -7,11 +7,11 @@ import type { HookRules } from '../coding-judge/hook/faults.ts';
 import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import { findFolderOfGoneRules, getKeptPath, hasKeptRules } from '../coding-judge/hook/kept-rules.ts';
 import { QUIET_RULES_FOLDER, READ_MARKS_FOLDER, restrictsQuietTools } from '../coding-judge/hook/quiet-tools.ts';
-import type { RuleLine } from '../../judge/rule-line.ts';
+import { keepRestrictions, keepUnversionedRestrictions } from '../../judge/restricting-lines.ts';
 import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
-import { hasExpressions } from '../../judge/default-rules.ts';
+import { DEFAULT_RULES, hasExpressions } from '../../judge/default-rules.ts';
 import { isWritten } from '../../judge/special-case.ts';
-import { findRulesFile, isEmptyRulesFile, loadRulesFile, loadRulesText, RULES_FILE } from '../../rules/file.ts';
+import { findRulesFile, isEmptyRulesFile, loadPastRules, loadRulesFile, RULES_FILE } from '../../rules/file.ts';
 
 // A missing copy reads as an empty text, so each copy begins with a line.
 const HEADING = '# kept\n';
@@ -19,11 +19,15 @@ const HEADING = '# kept\n';
 /**
  * Returns the rules for coding agents in a folder, and keeps a copy of them in the data folder. While the file is faulty
  * or unreadable, that copy applies, and without one the built-in rules. Once the file has vanished, as after
- * `git stash -u`, or has been emptied, only the restrictions of the copy apply.
+ * `git stash -u`, or has been emptied, only the restrictions of the copy apply. So do those of a file or copy without
+ * `version`.
  */
 export function loadHookRules(folder: string, dataFolder: string | undefined): HookRules {
   const file = findRulesFile(folder);
-  if (dataFolder === undefined) return loadRulesFile(file);
+  if (dataFolder === undefined) {
+    const loaded = loadRulesFile(file);
+    return file === undefined || loaded.faults === undefined ? loaded : findFallback(file, loaded);
+  }
   const hookFolder = join(dataFolder, HOOK_FOLDER);
   const present = file === undefined ? loadRulesFile(file) : loadAndKeep(file, hookFolder);
   const goneFrom = findFolderOfGoneRules(folder, file, hookFolder);
@@ -49,7 +53,12 @@ export function forgetRules(goneFile: string, dataFolder: string): void {
 function loadAndKeep(file: string, hookFolder: string): HookRules {
   const loaded = loadRulesFile(file);
   const kept = loadKept(dirname(file), hookFolder);
-  if (loaded.text === undefined) return kept === undefined ? loaded : { ...kept, faults: loaded.faults, isKept: true };
+  if (loaded.text === undefined) {
+    const fallback = findFallback(file, loaded, kept);
+    if (fallback.isUnversioned && !fallback.isKept)
+      noteQuietRules(file, fallback.text ?? '', fallback.rules, hookFolder);
+    return fallback;
+  }
   if (isEmptyRulesFile(loaded) && kept !== undefined && !isEmptyRulesFile(kept)) {
     noteQuietRules(file, loaded.text, kept.rules, hookFolder);
     return { ...kept, rules: addRestrictions(kept.rules, loaded.rules), goneFile: file };
@@ -59,21 +68,33 @@ function loadAndKeep(file: string, hookFolder: string): HookRules {
   return loaded;
 }
 
+/** Returns the rules that apply while a file is invalid. */
+function findFallback(file: string, invalid: LoadedRules, kept?: LoadedRules): HookRules {
+  const { faults } = invalid;
+  const hasValidCopy = kept !== undefined && !kept.isUnversioned && !isEmptyRulesFile(kept);
+  const own = hasValidCopy ? undefined : loadRulesFile(file, (_name, text) => loadRestrictions(text));
+  if (own?.isUnversioned) return { ...own, faults };
+  return kept === undefined ? invalid : { ...kept, faults, isKept: true };
+}
+
+/** Reduces a text without `version` to its restrictions and the built-in rules. */
+function loadRestrictions(text: string): LoadedRules {
+  const loaded = loadPastRules(text);
+  if (!loaded.isUnversioned) return loaded;
+  const lines = keepUnversionedRestrictions(loaded.rules.lines);
+  return { ...loaded, rules: addRestrictions({ ...loaded.rules, lines }, DEFAULT_RULES) };
+}
+
 function loadKept(folder: string, hookFolder: string): LoadedRules | undefined {
   if (!hasKeptRules(folder, hookFolder)) return undefined;
-  const copy = getKeptPath(folder, hookFolder);
-  const kept = readOptionalText(copy);
-  const last = kept.startsWith(HEADING) ? loadRulesText(copy, kept.slice(HEADING.length)) : undefined;
+  const kept = readOptionalText(getKeptPath(folder, hookFolder));
+  const last = kept.startsWith(HEADING) ? loadRestrictions(kept.slice(HEADING.length)) : undefined;
   return last?.faults === undefined ? last : undefined;
 }
 
 /** Returns the rules that apply without a vanished file, with its `deny` and `ask` lines in front. */
 function addRestrictions(gone: RuleSet, present: RuleSet): RuleSet {
-  const restrictions = gone.lines.filter(isWritten).flatMap(({ budget, ...line }): RuleLine[] => {
-    if (line.verdict !== 'allow') return [line];
-    // Without its line, a call with a budget would have no limit at all.
-    return budget === undefined ? [] : [{ ...line, verdict: 'ask' }];
-  });
+  const restrictions = keepRestrictions(gone.lines.filter(isWritten));
   const hasOwnLines = present.lines.some(isWritten);
   const factSources = gone.factSources && { ...present.factSources, ...gone.factSources };
   const rules = {

@@ -12,7 +12,8 @@ import { finishStage } from '../../../src/activities/agent/finish.ts';
 import { runPreflight } from '../../../src/activities/agent/preflight.ts';
 import { takeTurn } from '../../../src/activities/agent/turn/turn.ts';
 import { createArtifactStore } from '../../../src/store/artifact-store.ts';
-import { loadCodingAgentRules } from '../../../src/rules/file.ts';
+import { loadCodingAgentRules, loadPastRules } from '../../../src/rules/file.ts';
+import { createSource } from '../../../src/rules/source-file.ts';
 import { createMandate } from '../../../src/client.ts';
 import { AgentRunInput } from '../../../src/contract/agent/agent.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
@@ -25,6 +26,7 @@ import { ENFORCEMENT } from '../../support/enforcement.ts';
 import { createGitWorld, writeFiles } from '../../support/git-world.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { until } from '../../support/until.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 // Speaks like Claude Code. `call TOOL INPUT COMMAND` runs the command unless the hook denies the call.
 const CLIENT = String.raw`
@@ -59,7 +61,9 @@ interface Stage {
 async function prepareStage(script: string, settings: object = {}): Promise<Stage> {
   const { root, folder, options } = createGitWorld({
     'cart.js': 'const total = 1;\n',
-    'mandate.rules.yaml': `deny: [make erase, { run: git commit, when: "branch == 'main'" }]\nask: [{ run: make deploy, approvers: [ana] }]\n`,
+    'mandate.rules.yaml': withVersion(
+      `deny: [make erase, { run: git commit, when: "branch == 'main'" }]\nask: [{ run: make deploy, approvers: [ana] }]\n`,
+    ),
   });
   writeFiles(root, { 'client.sh': `${CLIENT}\n${script}\nfinish\n` });
   const command = ['sh', path.join(root, 'client.sh')];
@@ -165,7 +169,7 @@ it.each<[string, (changing: AgentLifecycle) => void]>([
   if (coding === undefined) throw new Error('The stage has no clone.');
   const events = { updateAgent: (change: typeof stop) => agents.update(id, change) };
   const call = { session_id: id, cwd: coding.tree, tool_name: 'Bash', tool_input: { command: 'make deploy' } };
-  const calls = new TurnCalls({ adapter: 'claude', agent, coding, events, deps });
+  const calls = await TurnCalls.create({ adapter: 'claude', agent, coding, events, deps });
   const refusal = calls.answer(JSON.stringify(call), WORK.signal);
   const requestId = await until(
     'the request',
@@ -178,6 +182,20 @@ it.each<[string, (changing: AgentLifecycle) => void]>([
   expect(calls.allowed).toBe(0);
 });
 
+it('ignores the allow rules of a task that started under a file without version', async () => {
+  const { id, deps, agent } = await prepareStage('');
+  if (agent.coding === undefined) throw new Error('The stage has no clone.');
+  const text = 'extends: built-in\nallow: [skip-checks]';
+  const { rules, version = '' } = loadPastRules(text);
+  await deps.store.rules.save({ ...createSource(id, 'project', id), version, text }, { by: null });
+  const coding = { ...agent.coding, rules: JSON.stringify({ ...rules, version }) };
+  const events = { updateAgent: (change: (changing: AgentLifecycle) => void) => deps.store.agents.update(id, change) };
+  const call = { session_id: id, cwd: coding.tree, tool_name: 'Bash', tool_input: { command: 'git commit -n' } };
+  const calls = await TurnCalls.create({ adapter: 'claude', agent, coding, events, deps });
+
+  expect(await calls.answer(JSON.stringify(call), WORK.signal)).toContain('skip-checks');
+});
+
 it("doesn't let the starter of a named run approve its agent's call, although a rule names them", async () => {
   const { id, deps, agent: stored } = await prepareStage('');
   const agent = { ...stored, spec: { ...stored.spec, requester: 'ana', isNamed: true as const } };
@@ -185,7 +203,7 @@ it("doesn't let the starter of a named run approve its agent's call, although a 
   if (coding === undefined) throw new Error('The stage has no clone.');
   const events = { updateAgent: (change: (changing: AgentLifecycle) => void) => deps.store.agents.update(id, change) };
   const call = { session_id: id, cwd: coding.tree, tool_name: 'Bash', tool_input: { command: 'make deploy' } };
-  const calls = new TurnCalls({ adapter: 'claude', agent, coding, events, deps });
+  const calls = await TurnCalls.create({ adapter: 'claude', agent, coding, events, deps });
 
   expect(await calls.answer(JSON.stringify(call), WORK.signal)).toContain('none of the approvers may decide');
   expect(calls.allowed).toBe(0);

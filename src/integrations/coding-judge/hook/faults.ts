@@ -18,13 +18,14 @@ export function explainGoneFile(file: string): { readonly detail: string; readon
 }
 
 /** Names the rules that apply while a rules file has mistakes. */
-export function nameFallback({ isKept }: Pick<HookRules, 'isKept'>): string {
+export function nameFallback({ isKept, isUnversioned }: Pick<HookRules, 'isKept' | 'isUnversioned'>): string {
+  if (isUnversioned) return 'only its deny and ask rules and the built-in rules apply';
   return isKept ? 'the last valid version applies' : 'the built-in rules apply';
 }
 
 /** Returns what an agent reads about the mistakes in the rules file, if it has any. */
 export function explainFaults(
-  loaded: Pick<HookRules, 'faults' | 'isKept'>,
+  loaded: Pick<HookRules, 'faults' | 'isKept' | 'isUnversioned'>,
   name = 'The rules file',
 ): string | undefined {
   if (loaded.faults === undefined) return undefined;

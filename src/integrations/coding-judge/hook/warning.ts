@@ -13,7 +13,7 @@ const MAX_ERROR = 300;
 
 interface RulesSource {
   readonly folder: string;
-  readonly loaded: Pick<HookRules, 'faults' | 'isKept'>;
+  readonly loaded: Pick<HookRules, 'faults' | 'isKept' | 'isUnversioned'>;
 }
 
 /** Returns the warning for the user if a rules file that has judged a call is invalid. */

@@ -12,6 +12,8 @@ import { readHookCall, type HookCall } from '../../coding-judge/hook/message.ts'
 import { addMoves } from '../../coding-judge/hook/moves.ts';
 import { createLocalContext, toPosixPath } from '../../coding-judge/local-context.ts';
 import type { RuleSet } from '../../../judge/loaded-rules.ts';
+import { keepUnversionedRestrictions } from '../../../judge/restricting-lines.ts';
+import { loadPastRules } from '../../../rules/file.ts';
 import { judgeCall, judgeInTime } from '../../coding-judge/rule-set.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, askAboutBudget } from '../../../policy/agent/budget.ts';
@@ -49,6 +51,19 @@ const READ_ONLY = 'nothing may change before the plan is accepted; finish with y
 const FORBIDDEN = ['change-guardrails', 'leak-secrets'];
 const STOPPED = 'Mandate has stopped this turn, so the call did not run. You will be told when to continue.';
 
+interface TaskRules {
+  readonly rules: RuleSet;
+  readonly version: string | undefined;
+}
+
+/** Returns the rules of a task's start. It may have started under a file without `version`. */
+async function loadTaskRules({ coding, deps }: CallOptions): Promise<TaskRules> {
+  const { version, ...rules } = JSON.parse(coding.rules) as RuleSet & { readonly version?: string };
+  const [text = ''] = version === undefined ? [] : Object.values(await deps.store.rules.mapTexts([version]));
+  if (!loadPastRules(text).isUnversioned) return { rules, version };
+  return { rules: { ...rules, lines: keepUnversionedRestrictions(rules.lines) }, version };
+}
+
 /** Judges and records the calls of one turn. */
 export class TurnCalls {
   /** How many calls were let through. */
@@ -62,9 +77,12 @@ export class TurnCalls {
   private readonly rules: RuleSet;
   private readonly version: string | undefined;
 
-  constructor(options: CallOptions) {
+  static async create(options: CallOptions): Promise<TurnCalls> {
+    return new TurnCalls(options, await loadTaskRules(options));
+  }
+
+  private constructor(options: CallOptions, { rules, version }: TaskRules) {
     this.options = options;
-    const { version, ...rules } = JSON.parse(options.coding.rules) as RuleSet & { readonly version?: string };
     this.version = version;
     // Trying rules out is for people who watch their agent.
     this.rules = withConditions({ ...rules, isShadow: false });

@@ -79,7 +79,7 @@ export async function prepareClone(
     const { startDigest, ofMessageHook, ofPreCommit, ...checked } = await withProgress(id, deps, (onStarted) =>
       checkClone({ ...place, onStarted }, source.base.commit, spec, deps, signal),
     );
-    const mistakes = faults && `The rules file is invalid, so ${nameFallback({ isKept })} to this task: ${faults}`;
+    const mistakes = faults && `The rules file is invalid, so ${nameFallback(loaded)} to this task: ${faults}`;
     const warning =
       [mistakes, lacking, ...links, ofClient, ofPreCommit.warning, ofMessageHook].filter(Boolean).join('\n') ||
       undefined;

@@ -43,7 +43,7 @@ export async function runClient(
 ): Promise<{ readonly outcome: AgentTurnOutcome; readonly transcript: Transcript }> {
   const { adapter, program, agent, events, deps } = turn;
   const client = TASK_CLIENTS[adapter];
-  const calls = new TurnCalls(turn);
+  const calls = await TurnCalls.create(turn);
   const { secrets } = deps.passed ?? {};
   const transcript = new Transcript(client, events, calls, secrets);
   const { home } = foldersOf(agent.spec, deps);
