@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { loadRulesFile, parseCodingAgentRules } from '../../src/rules/file.ts';
-import { decideCall, explainDenial, type RuleDecision } from '../../src/integrations/coding-judge/hook/decide.ts';
+import { decideCall, type RuleDecision } from '../../src/integrations/coding-judge/hook/decide.ts';
 import type { LoadedRules, RuleSet } from '../../src/judge/loaded-rules.ts';
 import { explainToolDenial, judgeTool, refuseEdit } from '../../src/judge/tool-rules.ts';
 import { withVersion } from '../support/with-version.ts';

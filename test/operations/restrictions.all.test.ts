@@ -98,7 +98,7 @@ describeOnEachDatabase('restrictions after a restore', (fresh) => {
     const restored = await install(backup);
     await Promise.all([compare(restored), compare(restored)]);
 
-    expect(await readApplied(restored)).toEqual(['deny: [{ tool: pay }]']);
+    expect(await readApplied(restored)).toEqual([withVersion('deny: [{ tool: pay }]')]);
     expect(await listPaused(restored)).toEqual(['pay', 'run', 'everything']);
     expect(await restored.globalStops.getGlobalStop()).toMatchObject({
       reason: expect.stringContaining('olga: fraud'),
@@ -149,7 +149,7 @@ describeOnEachDatabase('restrictions after a restore', (fresh) => {
 
     const first = await restore(backup);
     expect(await listPaused(first)).toEqual(['old', 'pay', 'everything']);
-    expect(await readApplied(first)).toEqual(['deny: [{ tool: third }]']);
+    expect(await readApplied(first)).toEqual([withVersion('deny: [{ tool: third }]')]);
     const laterBackup = await backUp(first);
     await first.pauses.resume(PAY, order());
     // The operator is told that it is paused already, and relies on that.
@@ -206,7 +206,7 @@ it('makes no second copy, and a repeated or replayed one does not undo a later o
   const restored = await install(backup);
   await apply(restored, 'strict');
   await compare(restored);
-  expect(await readApplied(restored)).toEqual(['deny: [{ tool: strict }]']);
+  expect(await readApplied(restored)).toEqual([withVersion('deny: [{ tool: strict }]')]);
 });
 
 it('takes no copy of another database and no malformed one, and stops nothing for them', async () => {

@@ -219,7 +219,7 @@ describe('the API for the owner of a token', () => {
     };
     expect(await call('rules', {})).toMatchObject({
       sources: [{ owner: '*', kind: 'applied', by: 'gus', version }],
-      texts: { [version]: 'deny: [pay]' },
+      texts: { [version]: withVersion('deny: [pay]') },
     });
     expect(await call('orderRules', {}, { order: 'undo' })).toMatchObject({ outcome: 'accepted' });
     expect(await call('seenNames', {})).toMatchObject({ people: expect.arrayContaining(['gus']) });

@@ -161,7 +161,7 @@ it.each(ENTRANCES)(
       const isDenied = isNamed && added.when !== (amount > 50 ? 'input.amount <= 50' : 'input.amount > 50');
 
       expect(await judge(denyFirst(lines, added))).toBeLessThanOrEqual(isDenied ? 0 : before);
-      expect(await judge(toRules([{ ...added, verdict: 'ask' }, ...lines]))).toBeLessThanOrEqual(isDenied ? 1 : 3);
+      expect(await judge(toRules([{ ...added, verdict: 'ask' }, ...lines]))).toBeLessThanOrEqual(before);
       expect(await judge(rules, { [`tool:${added.tool}`]: {} })).toBe(isNamed ? Math.min(before, 1) : before);
     });
     await fc.assert(property, { numRuns: 100 });

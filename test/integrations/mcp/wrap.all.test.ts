@@ -261,7 +261,9 @@ describe('mandate mcp wrap', () => {
     ['\uFEFFallow: # ours\r\n# why\r\n- ls\r\n', '\uFEFFallow: # ours\r\n- LINE\r\n# why\r\n- ls\r\n'],
     ['allow:\n  # - ls\ndeny: [rm]\n', 'allow:\n  - LINE\n  # - ls\ndeny: [rm]\n'],
     ['allow: [ls] # ours\n', 'allow: [LINE, ls] # ours\n'],
-  ])('adds a line to the rules %j', (text, changed) => {
+  ])('adds a line to the rules %j', (given, added) => {
+    const start = /^\uFEFF?/;
+    const [text, changed] = [given.replace(start, '$&version: 2\n'), added.replace(start, '$&version: 2\n')];
     expect(addAllowLine(text, { tool: 'a/b', irreversible: false })).toBe(
       changed
         .replace(/( *)- LINE(\r?\n)/, '$1- tool: a/b$2$1  irreversible: false$2')
@@ -269,9 +271,12 @@ describe('mandate mcp wrap', () => {
     );
   });
 
-  it.each(['{ "deny": ["rm"] }', 'allow: &both [ls]\nask: *both\n'])('leaves the rules %j alone', (text) => {
-    expect(() => addAllowLine(text, { tool: 'a/b', irreversible: false })).toThrow('Add this rule');
-  });
+  it.each(['{ "version": 2, "deny": ["rm"] }', 'version: 2\nallow: &both [ls]\nask: *both\n'])(
+    'leaves the rules %j alone',
+    (text) => {
+      expect(() => addAllowLine(text, { tool: 'a/b', irreversible: false })).toThrow('Add this rule');
+    },
+  );
 
   it.each([
     '[mcp_servers]\r\na = { command = "x" }\r\nb.command = "y"\r\n',

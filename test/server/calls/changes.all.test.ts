@@ -5,6 +5,7 @@ import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
+import { withVersion } from '../../support/with-version.ts';
 
 const BY_ANA = 'ask: [{ tool: refund, approvers: [ana] }]';
 const BY_FINANCE = 'ask: [{ tool: refund, approvers: [ben, cy], quorum: 2 }]';
@@ -127,7 +128,7 @@ it('takes the report of a revoked key only from the holder of the claim', async 
 
 it('names the version and the line that decided', async () => {
   const rules = 'deny:\n  - tool: wipe\nallow:\n  - tool: ping\nask:\n  - tool: refund\n';
-  const rulesVersion = createHash('sha256').update(rules).digest('hex');
+  const rulesVersion = createHash('sha256').update(withVersion(rules)).digest('hex');
   const call = aCall();
   world.writeRules('allow: [{ tool: ping }]');
   await world.call({ ...call, tool: 'ping', attempt: undefined });

@@ -94,8 +94,8 @@ describeOnEachDatabase('stored rules without version', (fresh) => {
   });
 
   it('are converted when a restore applies them again', async () => {
-    const { location, open } = await fresh();
-    const [store, database] = [await open(), await openDatabase(location)];
+    const empty = await fresh();
+    const [store, database] = [await empty.open(), await openDatabase(empty.location)];
     const rules = { file: 'rules.yaml', version: toDigest(PUSHES), text: PUSHES };
     const restriction = { subject: { kind: 'rules', owner: 'bot' }, by: 'ana', time: '2020-01-01', rules } as const;
 
