@@ -51,7 +51,7 @@ export function convertRules(original: string): { readonly version: string; read
   const isAskFirst = allowing.length > 0 && lists.indexOf('ask') < lists.indexOf('allow');
   const asking = (file.ask ?? []).flatMap(splitBareWord);
   const ask = asking.map((rule, index) => {
-    const named = keepApprovers(rule, [...asking.slice(index + 1), ...(isAskFirst ? allowing : [])], file);
+    const named = keepApprovers(rule, [...asking.slice(index + 1), ...allowing.slice(isAskFirst ? 0 : 1)], file);
     return isAskFirst || mayNarrowAllow(rule, allowing) ? forbidExceptions(named) : named;
   });
   const allow = allowing.flatMap((rule, index) => {
