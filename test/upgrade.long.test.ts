@@ -128,7 +128,8 @@ it('a task that waits for its review under 0.3.0 gets another round, and is push
   });
   await task.decideNext();
 
-  expect([(await task.result()).status, task.pushed('cart.js')]).toEqual(['completed', '3']);
+  expect((await task.result()).status).toBe('completed');
+  expect(task.pushed('cart.js')).toBe('3');
 });
 
 it('actions that wait under 0.6.0 follow the rules and the key that their kind gets after the upgrade', async () => {

@@ -91,10 +91,10 @@ describe.runIf(isRoot)('an agent that runs as another user', () => {
     const { runId } = await client.start(aRunRequest([{ ...stage, agent }]));
 
     const { status, stages } = await client.result(runId);
-    expect([status, stages[0]?.error]).toEqual([
-      'failed',
+    expect(status).toBe('failed');
+    expect(stages[0]?.error).toEqual(
       expect.stringMatching(/Overseer chief gave no plan: Agent chief runs the process \d+ \(root-sleep\) as root/),
-    ]);
+    );
   });
 
   it('cannot submit a file that it may not read, even if it replaces its file with a link', async () => {

@@ -75,7 +75,8 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
       ),
     );
     expect(results[0]).not.toMatch(/schema/i);
-    expect([read('d.txt'), read('mandate.rules.yaml')]).toEqual(['late', rules]);
+    expect(read('d.txt')).toBe('late');
+    expect(read('mandate.rules.yaml')).toEqual(rules);
   });
 
   it('reaches a wrapped server through its proxy, with a login that may still only read', async () => {

@@ -303,10 +303,8 @@ it.each(PYTHON_HOSTS)('%s ends the first error as it does without Mandate', asyn
 
   expect(bare.thrownError.told[0] ?? bare.thrownError.status).toMatch(/^An error occurred|^thrown: ValueError/);
   expect(governed.thrownError).toMatchObject({ inputs: ONCE });
-  expect([governed.thrownError.told[0], governed.thrownError.status]).toEqual([
-    bare.thrownError.told[0],
-    bare.thrownError.status,
-  ]);
+  expect(governed.thrownError.told[0]).toEqual(bare.thrownError.told[0]);
+  expect(governed.thrownError.status).toEqual(bare.thrownError.status);
 });
 
 it.each(PYTHON_HOSTS)("%s keeps the application's handling of errors, and quotes none to a retry", async (host) => {

@@ -149,7 +149,8 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     await mandate.work(['agents']);
 
     expect((await task.result()).status).toBe('completed');
-    expect([(await task.entries('check.ran')).length, (await task.entries('effect.claimed')).length]).toEqual([1, 1]);
+    expect((await task.entries('check.ran')).length).toBe(1);
+    expect((await task.entries('effect.claimed')).length).toBe(1);
   });
 
   it('revokes an agent at its fourth equal denial', async () => {
@@ -252,7 +253,8 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     await task.start([{ say: 'ALREADY-FIXED' }]);
     await (await task.request('answer')).approve();
 
-    expect([(await task.result()).status, task.pushed()]).toEqual(['completed', '']);
+    expect((await task.result()).status).toBe('completed');
+    expect(task.pushed()).toBe('');
   });
 
   it('fails with the output of a program that prints no JSON', async () => {

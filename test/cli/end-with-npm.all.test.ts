@@ -23,5 +23,6 @@ it('ends a server whose npx was killed', async () => {
 
   const [ended] = (await once(shell.stdout, 'data')) as [Buffer];
 
-  expect([String(up), String(ended)]).toEqual(['up\n', 'ended\n']);
+  expect(String(up)).toBe('up\n');
+  expect(String(ended)).toBe('ended\n');
 });

@@ -34,7 +34,8 @@ describe('the code cache', () => {
 
     await listInbox('once');
 
-    expect([mode & 0o777, statSync(join(file, '..')).mode & 0o777]).toEqual([0o600, 0o700]);
+    expect(mode & 0o777).toBe(0o600);
+    expect(statSync(join(file, '..')).mode & 0o777).toBe(0o700);
     expect(statSync(file).ino).toBe(ino);
   });
 

@@ -150,8 +150,10 @@ it.each(FOR_OPERATORS)('lets only operators run: mandate %s', async (command) =>
   const agent = command.startsWith('run ') ? undefined : await run(command, { MANDATE_AGENT_KEY: agentKey });
   const operator = await run(command, { MANDATE_TOKEN: tokens.operator });
 
-  expect([auditor.exitCode, auditor.stdout + auditor.stderr]).toEqual([3, expect.stringContaining('read-only')]);
-  expect([person.exitCode, person.stdout + person.stderr]).toEqual([3, expect.stringContaining('Only operators')]);
+  expect(auditor.exitCode).toBe(3);
+  expect(auditor.stdout + auditor.stderr).toEqual(expect.stringContaining('read-only'));
+  expect(person.exitCode).toBe(3);
+  expect(person.stdout + person.stderr).toEqual(expect.stringContaining('Only operators'));
   expect(agent?.exitCode).not.toBe(0);
   expect(operator).toMatchObject({ exitCode: 0 });
 });

@@ -25,7 +25,8 @@ describe('a data folder', () => {
     const warnings = await prepare();
 
     expect(warnings).toEqual([]);
-    expect([await modeOf(folder), await modeOf(home, 'a')]).toEqual(['700', '700']);
+    expect(await modeOf(folder)).toBe('700');
+    expect(await modeOf(home, 'a')).toBe('700');
     expect(await readdir(folder)).toEqual([]);
   });
 

@@ -18,7 +18,8 @@ describe('the configuration file', () => {
     const without = readConfig({ MANDATE_DATA: folder });
     const empty = await configOf('# nothing yet\n');
 
-    expect([without.hardening, empty.hardening]).toEqual([undefined, undefined]);
+    expect(without.hardening).toBeUndefined();
+    expect(empty.hardening).toBeUndefined();
     expect(without.notifications.defaults).toEqual(['log']);
   });
 

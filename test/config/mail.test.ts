@@ -23,15 +23,11 @@ const settings = (env: Record<string, string>) => readConfig({ MANDATE_DATA: '/t
 describe('the settings of mail', () => {
   it('are none by default, also where compose hands over nothing', () => {
     for (const env of [{}, Object.fromEntries([...Object.keys(OUT), ...Object.keys(IN)].map((name) => [name, '']))]) {
-      expect([readOutgoingMailSettings(settings(env)), readIncomingMailSettings(settings(env))]).toEqual([
-        undefined,
-        undefined,
-      ]);
+      expect(readOutgoingMailSettings(settings(env))).toBeUndefined();
+      expect(readIncomingMailSettings(settings(env))).toBeUndefined();
     }
-    expect([
-      readOutgoingMailSettings(settings({ MANDATE_MAIL_SECRET: SECRET })),
-      readIncomingMailSettings(settings({ MANDATE_MAIL_SECRET: SECRET })),
-    ]).toEqual([undefined, undefined]);
+    expect(readOutgoingMailSettings(settings({ MANDATE_MAIL_SECRET: SECRET }))).toBeUndefined();
+    expect(readIncomingMailSettings(settings({ MANDATE_MAIL_SECRET: SECRET }))).toBeUndefined();
   });
 
   it('are read whole', () => {

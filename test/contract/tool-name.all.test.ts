@@ -90,7 +90,8 @@ it.each([
   const pauses = findToolPauses([pauseKey({ scope: 'tool', tool: pattern })], toToolSubject(tool), 'support');
 
   expect(judgeTool(call, { rules: load('allow') }).verdict).toBe('unmatched');
-  expect([judgeCall(call, context, load('deny')).verdict === 'deny', pauses.length > 0]).toEqual([isHeld, isHeld]);
+  expect(judgeCall(call, context, load('deny')).verdict === 'deny').toEqual(isHeld);
+  expect(pauses.length > 0).toEqual(isHeld);
 });
 
 it.each(['stripe.refund', 'stripe:refund', 'stripe.rückgabe'])('restricts a tool by the single word %s', (tool) => {
@@ -99,5 +100,6 @@ it.each(['stripe.refund', 'stripe:refund', 'stripe.rückgabe'])('restricts a too
     withVersion(JSON.stringify({ deny: [tool], allow: [{ tool: 'stripe*' }] })),
   );
   const call = { tool, input: {} };
-  expect([judgeTool(call, { rules }).verdict, judgeCall(call, context, rules).verdict]).toEqual(['deny', 'deny']);
+  expect(judgeTool(call, { rules }).verdict).toBe('deny');
+  expect(judgeCall(call, context, rules).verdict).toBe('deny');
 });

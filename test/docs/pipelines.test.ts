@@ -94,7 +94,8 @@ describe('the published schema of pipelines', () => {
   ])('judges the short form with %j as the code does', (changed, expected) => {
     const pipeline: unknown = JSON.parse(JSON.stringify({ ...SHORT_PIPELINE, ...changed }));
 
-    expect([isValid(pipeline), ExpandedPipeline.safeParse(pipeline).success]).toEqual([expected, expected]);
+    expect(isValid(pipeline)).toEqual(expected);
+    expect(ExpandedPipeline.safeParse(pipeline).success).toEqual(expected);
   });
 });
 

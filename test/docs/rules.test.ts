@@ -122,6 +122,7 @@ describe('the published schema of rules', () => {
     ['tests: [{ run: make, expect: deny, at: 2030-12-24 }]', false],
   ])('judges %j as the parser does', (given, isValid) => {
     const text = withVersion(given);
-    expect([loadRulesText('rules', text).faults === undefined, fitsSchema(text)]).toEqual([isValid, isValid]);
+    expect(loadRulesText('rules', text).faults === undefined).toEqual(isValid);
+    expect(fitsSchema(text)).toEqual(isValid);
   });
 });

@@ -110,7 +110,8 @@ describe('npm start', { timeout: 300_000 }, () => {
     const { child, readScreen, waitForQuestion } = await startDemo(IN_TERMINAL);
     await waitForQuestion(1);
     const [first, second] = [...readScreen().matchAll(/(\d+)\)/g)].map(([, pid]) => Number(pid));
-    expect([isGone(first!), isGone(second!)]).toEqual([true, false]);
+    expect(isGone(first!)).toBe(true);
+    expect(isGone(second!)).toBe(false);
     expect(readPayments()).toEqual([]);
 
     child.stdin.write('y\r');

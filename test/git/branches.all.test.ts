@@ -59,10 +59,8 @@ describe('a follow-up', () => {
     expect(await push()).toBeUndefined();
     expect(git(remote, 'rev-parse', branch, `${branch}~`)).toBe(`${commit}\n${tip}`);
     const later = world.pushElsewhere({ 'later.js': '1\n' }, branch);
-    expect([await hasCommit(remote, later, commit, options), await hasCommit(remote, main, commit, options)]).toEqual([
-      true,
-      false,
-    ]);
+    expect(await hasCommit(remote, later, commit, options)).toBe(true);
+    expect(await hasCommit(remote, main, commit, options)).toBe(false);
   });
 
   it('leaves a branch alone that was moved, rewound or deleted', async () => {
@@ -114,7 +112,8 @@ describe('in a fork', () => {
 
     expect(base).toMatchObject({ remote, commit: main, pushRemote: fork });
     expect(await push()).toBeUndefined();
-    expect([git(fork, 'rev-parse', branch), git(remote, 'branch', '--list', branch)]).toEqual([commit, '']);
+    expect(git(fork, 'rev-parse', branch)).toEqual(commit);
+    expect(git(remote, 'branch', '--list', branch)).toBe('');
     expect(await findBase({ folder, branch }, world.options)).toMatchObject({
       remote: fork,
       commit,

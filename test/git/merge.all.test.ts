@@ -80,7 +80,8 @@ it('keeps the ignored files, submodules and set-up files that a clean merge brin
   const clean = path.join(root, 'clean');
   await checkOut({ ...made, gitFolder, into: clean }, options);
 
-  expect([made.diff, await made.push()]).toEqual(['', undefined]);
+  expect(made.diff).toBe('');
+  expect(await made.push()).toBeUndefined();
   expect(git(world.remote, 'diff', '--name-only', 'main', branch)).toBe('cart.js');
   expect(await listRewritten(made.commit, { tree: clean, gitFolder, setUp }, options)).toEqual([]);
 });

@@ -29,7 +29,8 @@ it.each<[string, JsonObject]>([
   ['has(input.options.force) && input.options.force', { options: '{"force":true}' }],
   ['input.amount > 100', { amount: null }],
 ])('denies and does not allow if %s meets %j', (when, input) => {
-  expect([judge('deny', when, input), judge('allow', when, input)]).toEqual(['deny', 'unmatched']);
+  expect(judge('deny', when, input)).toBe('deny');
+  expect(judge('allow', when, input)).toBe('unmatched');
 });
 
 it.each<[string, JsonObject, boolean]>([

@@ -42,7 +42,8 @@ allow:
     const rules = load('ask: [{ tool: send, when: context.isDraft, irreversible: false }]');
     const send = (context: Record<string, unknown>) => judgeTool({ tool: 'send', input: {}, context }, rules);
 
-    expect([send({ isDraft: true }).isIrreversible, send({}).isIrreversible]).toEqual([false, undefined]);
+    expect(send({ isDraft: true }).isIrreversible).toBe(false);
+    expect(send({}).isIrreversible).toBeUndefined();
   });
 
   it('are not quoted by an evaluation error', () => {

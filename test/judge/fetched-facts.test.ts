@@ -216,16 +216,15 @@ describe('the subject of a fetch', () => {
 
   it('is free after its release, and no longer awaited by a client that has left', async () => {
     const locks = new SubjectLocks();
-    expect([locks.take('a', 'first'), locks.take('a', 'first'), locks.take('a', 'second')]).toEqual([
-      true,
-      true,
-      false,
-    ]);
+    expect(locks.take('a', 'first')).toBe(true);
+    expect(locks.take('a', 'first')).toBe(true);
+    expect(locks.take('a', 'second')).toBe(false);
     expect(await locks.waitFor('a', 60_000, AbortSignal.abort())).toBe(false);
 
     const waiting = locks.waitFor('a', 60_000, new AbortController().signal);
     locks.release('first');
 
-    expect([await waiting, locks.take('a', 'second')]).toEqual([true, true]);
+    expect(await waiting).toBe(true);
+    expect(locks.take('a', 'second')).toBe(true);
   });
 });

@@ -18,7 +18,9 @@ it('needs both tiers of approvers, and asks below a budget', () => {
 - { tool: pay, when: input.amount > 100, approvers: [lea] }
 - { tool: pay, when: input.amount > 5000, approvers: [fay, fin], quorum: 2 }`;
   const { terms, line, lines } = pay(load(tiers), { amount: 50_000 });
-  expect([listApproverSets(terms).length, line, lines]).toEqual([2, 3, [2, 3]]);
+  expect(listApproverSets(terms).length).toBe(2);
+  expect(line).toBe(3);
+  expect(lines).toEqual([2, 3]);
   const rules = load(`allow: [{ tool: pay, budget: { sum: input.amount, max: 5000, per: 1d } }]\n${tiers}`);
   expect([40, 4_000].map((amount) => pay(rules, { amount }).verdict)).toEqual(['allow', 'ask']);
 });

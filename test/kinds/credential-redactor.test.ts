@@ -48,13 +48,15 @@ describe("a module's credential", () => {
 
     const error = (await ready.inspect(CONTEXT).catch((caught: unknown) => caught)) as Error;
 
-    expect([error.message, error.cause]).toEqual([message, undefined]);
+    expect(error.message).toEqual(message);
+    expect(error.cause).toBeUndefined();
   });
 
   it('stays in receipts and facts if it is an address or an identifier', async () => {
     const data = { link: 'https://bank.example/payments/7', project: 'PAYMENTS' };
     const ready = prepare({ context: () => data, execute: async () => ({ happened: data }) });
 
-    expect([await ready.context?.(CONTEXT), await ready.execute(CONTEXT)]).toEqual([data, { happened: data }]);
+    expect(await ready.context?.(CONTEXT)).toEqual(data);
+    expect(await ready.execute(CONTEXT)).toEqual({ happened: data });
   });
 });

@@ -122,7 +122,8 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
       const invalid = { verdict: 'approve', reason: marker, edits: { to: `${marker}!` } } as const;
       const denied = await ana.decide(id, await sign(id, invalid));
       const foreign = await ana.decide(id, await sign(id, { verdict: 'approve', reason: marker, edits }, eveToken));
-      expect([denied.outcome, foreign.outcome]).toEqual(['Invalid', 'NotAnApprover']);
+      expect(denied.outcome).toBe('Invalid');
+      expect(foreign.outcome).toBe('NotAnApprover');
       await vote(id, { verdict: 'approve', reason: marker, edits });
       await execute({ ...call, edits });
     },

@@ -91,11 +91,9 @@ it('repeats no payment unasked after the loss of both databases', async () => {
 
   for (const command of ['restored', 'status', 'doctor']) {
     const { exitCode, stdout } = await cli.run([command]);
-    expect([command, exitCode, stdout]).toEqual([
-      command,
-      command === 'restored' ? 3 : 1,
-      expect.stringContaining(gap.until),
-    ]);
+    expect(command).toEqual(command);
+    expect(exitCode).toEqual(command === 'restored' ? 3 : 1);
+    expect(stdout).toEqual(expect.stringContaining(gap.until));
   }
   expect(await call(allowed)).toMatchObject({ status: 'waiting' });
   expect(await cli.run(['restored', '--close-gap'])).toMatchObject({ exitCode: 2 });

@@ -67,7 +67,8 @@ it('shows calls that fail, until a call succeeds', async () => {
   ]);
 
   await change('drop trigger broken');
-  expect([await call(), await readCalls()]).toEqual([200, true]);
+  expect(await call()).toBe(200);
+  expect(await readCalls()).toBe(true);
 });
 
 it.each([
@@ -81,7 +82,8 @@ it.each([
 
   const answer = await new PageWorld(store).get('/ready');
 
-  expect([answer.status, ((await answer.json()) as Readiness).stoppedItself]).toEqual([200, stoppedItself]);
+  expect(answer.status).toBe(200);
+  expect(((await answer.json()) as Readiness).stoppedItself).toEqual(stoppedItself);
   expect(await askCommands(cli)).toEqual([expected, expected]);
 });
 
@@ -127,7 +129,8 @@ describeOnSqlite('a full disk', (fresh) => {
     const write = database.write((tx) => sql`create table large as select zeroblob(5000000)`.execute(tx));
 
     await expect(write).rejects.toThrow(/no disk space left/);
-    expect([before, health.isDiskFull()]).toEqual([false, true]);
+    expect(before).toBe(false);
+    expect(health.isDiskFull()).toBe(true);
     vi.setSystemTime(Date.now() + 30_000);
     expect(health.isDiskFull()).toBe(false);
   });

@@ -195,7 +195,8 @@ describe('mandate report --requests', () => {
     const text = (await cli.run(REPORT)).stdout.trimEnd().split('\n');
     const csv = (await cli.run([...REPORT, '--format', 'csv'])).stdout.trimEnd().split('\r\n');
 
-    expect([text.length, csv.length]).toEqual([3 + 11 + 3, 1 + 11]);
+    expect(text.length).toEqual(3 + 11 + 3);
+    expect(csv.length).toEqual(1 + 11);
     expect(text.find((line) => line.includes('99.90 EUR'))).toMatch(
       /support +payout .* 4: payout +edited +ana approved at .* \[no longer counts\]; ben edited and approved at .* \("without shipping"\); ana approved at .* ben: cents 12990 → 9990 +done/,
     );
@@ -256,7 +257,8 @@ describe('"Decided"', () => {
     const html = await read(`/inbox?tab=decided&${filters}`);
     const link = /href="([^"]*)" download="requests.csv"/.exec(html)?.[1]?.replaceAll('&amp;', '&') ?? '';
 
-    expect([countRows(html), (await read(link)).split('\r\n').length - 2]).toEqual([count, count]);
+    expect(countRows(html)).toEqual(count);
+    expect((await read(link)).split('\r\n').length - 2).toEqual(count);
     expect((await page.store.ledger.getLastEntry())?.body).toMatchObject({ by: 'ben', via: 'page', what: 'requests' });
   });
 
@@ -300,7 +302,8 @@ it('keeps people, times, answers and outcomes after retention, and nothing that 
   const { open: _open, unknown: _unknown, ...after } = await readCases(store);
   for (const [name, { title, amount, decisions, ...kept }] of Object.entries(after)) {
     expect(before[name]).toMatchObject(kept);
-    expect([title, amount]).toEqual([REMOVED, undefined]);
+    expect(title).toEqual(REMOVED);
+    expect(amount).toBeUndefined();
     expect(decisions).toEqual(
       before[name]?.decisions.map(({ reason, edits, ...decision }) => ({
         ...decision,

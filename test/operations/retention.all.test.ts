@@ -112,7 +112,8 @@ describeOnEachDatabase('retention', (fresh) => {
     expect(exists(digest)).toBe(true);
     expect(await pruneIn(401, store)).toEqual(announced);
 
-    expect([exists(digest), await workspaces()]).toEqual([false, []]);
+    expect(exists(digest)).toBe(false);
+    expect(await workspaces()).toEqual([]);
     for (const table of Object.keys(TABLES).filter((name) => name !== 'ledger'))
       expect(JSON.stringify({ table, rows: await database.query(`select * from ${table}`) })).not.toContain(SECRET);
     expect(await store.claims.get(done)).toEqual(claim);
@@ -176,11 +177,9 @@ describeOnEachDatabase('retention', (fresh) => {
 
     expect(pruned).toMatchObject({ counts: { workspaces: 1, runs: 1, requests: 0, artifacts: 0 }, kept: { count: 2 } });
     expect(await workspaces()).toEqual(['foreign', 'open', 'undelivered', 'unknown']);
-    expect([exists(shared), exists(undelivered), existsSync(join(dataFolder, 'mcp', 'files.json'))]).toEqual([
-      true,
-      true,
-      true,
-    ]);
+    expect(exists(shared)).toBe(true);
+    expect(exists(undelivered)).toBe(true);
+    expect(existsSync(join(dataFolder, 'mcp', 'files.json'))).toBe(true);
     expect(await waiting.item()).toMatchObject({ title: SECRET });
   });
 

@@ -52,7 +52,8 @@ describeOnEachDatabase('the status', (fresh) => {
 
     const [live, ready] = [await world.get('/live'), await world.get('/ready')];
 
-    expect([live.status, ready.status]).toEqual([200, 503]);
+    expect(live.status).toBe(200);
+    expect(ready.status).toBe(503);
     expect(await ready.json()).toMatchObject({ ready: false, checks: { schema: false } });
   });
 });

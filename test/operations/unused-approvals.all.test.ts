@@ -202,7 +202,8 @@ describeOnSharedDatabases('unused approvals', (useDatabase) => {
     const call = (later: boolean) => world.call({ session: randomUUID(), tool: 'slow-note', input: {}, later });
     const [, plain, later] = [await call(false), await call(false), await call(true)];
 
-    expect([plain.status, later.status]).toEqual(['waiting', 'waiting']);
+    expect(plain.status).toBe('waiting');
+    expect(later.status).toBe('waiting');
     expect(await findListed(plain.id ?? '', 71)).toBeUndefined();
     expect(await findListed(later.id ?? '', 71)).toMatchObject({ isAsked: false, isLater: true });
   });

@@ -18,7 +18,8 @@ it('plans no attempt after the approval has expired', () => {
 });
 
 it('lets a call hold up later ones for five minutes after an error, unless its tool is missing', () => {
-  expect([planTurnEndMs(false, 0), planTurnEndMs(true, 0)]).toEqual([300_000, 0]);
+  expect(planTurnEndMs(false, 0)).toBe(300_000);
+  expect(planTurnEndMs(true, 0)).toBe(0);
 });
 
 it('opens the circuit breaker again if its probe was a retry that failed', () => {

@@ -67,7 +67,8 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
     await remember('billing', write('b', DENY));
     server = await startIn(write('playground', ASK));
 
-    expect([await judge('support'), await judge('billing')]).toEqual(['allow', 'deny']);
+    expect(await judge('support')).toBe('allow');
+    expect(await judge('billing')).toBe('deny');
   });
 
   it('ask about every call, and say whether a file or only a line is missing', async () => {
@@ -155,7 +156,8 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
     expect(await judge('billing')).toBe('unmatched');
 
     expect(await judge('support', one)).toBe('deny');
-    expect([await judge('support', other), await judge('billing', other)]).toEqual(['deny', 'allow']);
+    expect(await judge('support', other)).toBe('deny');
+    expect(await judge('billing', other)).toBe('allow');
   });
 
   it('deny every call while the file is a link without a target', async () => {
@@ -185,12 +187,14 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
     const withSetting = createAgentRules(store, write('setting', ASK));
     await order({ order: 'apply', text: DENY });
     await order({ order: 'apply', text: `# own\n${ALLOW}`, agent: 'support' });
-    expect([await judge('support', withSetting), await judge('billing', withSetting)]).toEqual(['allow', 'deny']);
+    expect(await judge('support', withSetting)).toBe('allow');
+    expect(await judge('billing', withSetting)).toBe('deny');
 
     await order({ order: 'undo', agent: 'support' });
     expect(await judge('support', withSetting)).toBe('deny');
     await order({ order: 'undo' });
-    expect([await judge('support', withSetting), await judge('support')]).toEqual(['ask', 'allow']);
+    expect(await judge('support', withSetting)).toBe('ask');
+    expect(await judge('support')).toBe('allow');
     expect(await server.loadApplied('support')).toBeUndefined();
   });
 
@@ -245,7 +249,8 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
 
     expect(await keepEarlierFile(root, store)).toMatch(/: support\./);
     server = await startIn(write('b', ALLOW));
-    expect([await judge('support'), await judge('billing')]).toEqual(['deny', 'ask']);
+    expect(await judge('support')).toBe('deny');
+    expect(await judge('billing')).toBe('ask');
     await issueAgentKey(store, 'new');
     expect(await keepEarlierFile(root, store)).toBeUndefined();
   });

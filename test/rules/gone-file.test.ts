@@ -63,7 +63,8 @@ it.each(['', ' \n\t\r\n', '# deny: [make release]\n', '\uFEFF', '---\n'])(
 
     writeFileSync(join(project, FILE), content);
 
-    expect([load(), load()]).toEqual([deleted, deleted]);
+    expect(load()).toEqual(deleted);
+    expect(load()).toEqual(deleted);
   },
 );
 

@@ -25,11 +25,13 @@ it.each([
 ])('warns once that the allow rule %j names an activity, and suggests %s', (rule, kind) => {
   const warnings = [{ line: 1, message: expect.stringMatching(`names an activity.*did you mean ${kind}\\?`) }];
 
-  expect([lintRulesFile(load(rule), KNOWN), lintActionRules(load(rule), kinds)]).toEqual([warnings, warnings]);
+  expect(lintRulesFile(load(rule), KNOWN)).toEqual(warnings);
+  expect(lintActionRules(load(rule), kinds)).toEqual(warnings);
 });
 
 it.each([{ tool: 'CreateAbsence' }, 'CreateAbsence'])('accepts the deny rule %j', (rule) => {
-  expect([lintRulesFile(load(rule, 'deny'), KNOWN), lintActionRules(load(rule, 'deny'), kinds)]).toEqual([[], []]);
+  expect(lintRulesFile(load(rule, 'deny'), KNOWN)).toEqual([]);
+  expect(lintActionRules(load(rule, 'deny'), kinds)).toEqual([]);
 });
 
 it.each(['book_leave', 'notify', 'CreateAbsence|book_leave'])('accepts %s', (tool) => {

@@ -92,7 +92,9 @@ it('reports nothing for the examples', () => {
   expect(files).not.toEqual([]);
   for (const file of files) {
     const text = readFileSync(new URL(file, examples), 'utf8');
-    expect([file, text.includes('extends: built-in'), lint(text)]).toEqual([file, true, []]);
+    expect(file).toEqual(file);
+    expect(text.includes('extends: built-in')).toBe(true);
+    expect(lint(text)).toEqual([]);
   }
 });
 

@@ -84,7 +84,8 @@ describeOnEachDatabase('the page', (fresh) => {
     expect(await list('project=shop&agent=packer')).toEqual(['First']);
     const form = fieldsOf(await (await world.get(`/requests/${id}`, ana)).text());
     await world.send(`/requests/${id}`, { ...form, verdict: 'reject', reason: 'no' }, ana);
-    expect([await list('tab=decided&project=shop_2'), await list('tab=decided&project=shop')]).toEqual([['Third'], []]);
+    expect(await list('tab=decided&project=shop_2')).toEqual(['Third']);
+    expect(await list('tab=decided&project=shop')).toEqual([]);
   });
 
   it('shows a plan as Markdown under the name of its agent, and a text that is sent literally', async () => {
@@ -220,7 +221,10 @@ describeOnEachDatabase('the page', (fresh) => {
     const decided = await world.send('/inbox', { ...form, request: shown }, ana);
 
     expect(shown.map((value) => value.split(' ')[0])).toEqual([one, two]);
-    expect([mixed.status, stale.status, unreasoned.status, decided.status]).toEqual([400, 409, 409, 303]);
+    expect(mixed.status).toBe(400);
+    expect(stale.status).toBe(409);
+    expect(unreasoned.status).toBe(409);
+    expect(decided.status).toBe(303);
     expect(before).toEqual([]);
     const after = await world.get(decided.headers.get('location') ?? '', ana);
     expect(await after.text()).toContain('You rejected 2 requests.');
@@ -244,7 +248,8 @@ describeOnEachDatabase('the page', (fresh) => {
     const allowed = await world.send(`/requests/${id}/ask-again`, fieldsOf(ofAna), ana);
 
     expect([ofAna, ofBen].map((page) => page.includes('Let the agent ask again'))).toEqual([true, false]);
-    expect([refused.status, allowed.status]).toEqual([409, 200]);
+    expect(refused.status).toBe(409);
+    expect(allowed.status).toBe(200);
     expect(await pageFor(ana)).not.toContain('Let the agent ask again');
   });
 
@@ -308,7 +313,8 @@ describeOnEachDatabase('the page', (fresh) => {
     decide.mockRestore();
 
     const [, notice = ''] = /class="notice"[^>]*>(.*?)<\/section>/s.exec(await mixed.text()) ?? [];
-    expect([mixed.status, late.status]).toEqual([200, 409]);
+    expect(mixed.status).toBe(200);
+    expect(late.status).toBe(409);
     expect(notice).toContain('You approved 1 of 2 requests. Mandate has saved 1 decision,');
     expect(notice).not.toContain('danger');
     expect(await late.text()).toMatch(/has saved 1 decision.*<span class="danger">.*deadline/s);
@@ -330,7 +336,9 @@ describeOnEachDatabase('the page', (fresh) => {
     const late = await world.send('/inbox', { ...form, decision: 'another' }, ana);
     decide.mockRestore();
 
-    expect([first.status, again.status, late.status]).toEqual([303, 303, 409]);
+    expect(first.status).toBe(303);
+    expect(again.status).toBe(303);
+    expect(late.status).toBe(409);
     expect(again.headers.get('location')).toBe(first.headers.get('location'));
   });
 
@@ -475,7 +483,9 @@ describeOnEachDatabase('the page', (fresh) => {
     // The keyboards of phones add a space to a suggested word.
     const right = await world.send(`/requests/${id}`, { ...approve, confirmation: '4.2.0 ' }, ana);
 
-    expect([without.status, wrong.status, right.status]).toEqual([400, 400, 303]);
+    expect(without.status).toBe(400);
+    expect(wrong.status).toBe(400);
+    expect(right.status).toBe(303);
     expect(page).toContain(String.raw`pattern="\s*4\.2\.0\s*"`);
     // The browser shows this for a wrong word.
     expect(page).toContain('title="Type exactly: 4.2.0"');
@@ -600,7 +610,9 @@ describeOnEachDatabase('the page', (fresh) => {
 
     const stale = await world.send('/stop', { ...shown, order: 'start' }, ana);
 
-    expect([shown['step'], stale.status, fieldsOf(await stale.text())['step']]).toEqual(['decisions', 409, 'effects']);
+    expect(shown['step']).toBe('decisions');
+    expect(stale.status).toBe(409);
+    expect(fieldsOf(await stale.text())['step']).toBe('effects');
     expect((await globalStops.getGlobalStop())?.still).toEqual(['effects', 'runs']);
   });
 
@@ -632,7 +644,10 @@ describeOnEachDatabase('the page', (fresh) => {
       body: new URLSearchParams(approve),
     });
 
-    expect([stranger.status, nobody.status, forged.status, led.status]).toEqual([409, 401, 403, 403]);
+    expect(stranger.status).toBe(409);
+    expect(nobody.status).toBe(401);
+    expect(forged.status).toBe(403);
+    expect(led.status).toBe(403);
     expect((await world.store.requests.get(id))?.state.question?.approval.status).toBe('pending');
   });
 
@@ -669,7 +684,8 @@ describeOnEachDatabase('the page', (fresh) => {
         ?.at(0);
 
     expect(await noticeOf(own.id)).toBe('The agent may do the same 5 more times');
-    expect([await noticeOf(withdrawn.id), await noticeOf(other.id)]).toEqual([undefined, undefined]);
+    expect(await noticeOf(withdrawn.id)).toBeUndefined();
+    expect(await noticeOf(other.id)).toBeUndefined();
   });
 
   it('lets operators and its approver withdraw a standing approval', async () => {
@@ -722,7 +738,9 @@ describeOnEachDatabase('the page', (fresh) => {
     const { form } = fieldsOf(await (await world.get('/me', session)).text());
     await world.send('/sign-out', { form: form ?? '' }, session);
 
-    expect([first.status, first.headers.get('location'), again.status]).toEqual([303, '/inbox', 403]);
+    expect(first.status).toBe(303);
+    expect(first.headers.get('location')).toBe('/inbox');
+    expect(again.status).toBe(403);
     expect(cookie).toMatch(/HttpOnly; SameSite=Lax/);
     expect((await world.get('/inbox', session)).status).toBe(303);
   });

@@ -122,7 +122,8 @@ describeOnSqlite('the security of the page', (fresh) => {
     }
 
     expect(stays).toEqual(stays.map(() => true));
-    expect([await isIn(world, ana), await isIn(world, ben)]).toEqual([false, false]);
+    expect(await isIn(world, ana)).toBe(false);
+    expect(await isIn(world, ben)).toBe(false);
     expect(stays).toHaveLength(14);
     expect(polls.slice(0, 3)).toEqual([200, 200, 303]);
   });
@@ -138,7 +139,8 @@ describeOnSqlite('the security of the page', (fresh) => {
     const before = await ask();
     later(61);
 
-    expect([before, await ask()]).toEqual([200, 401]);
+    expect(before).toBe(200);
+    expect(await ask()).toBe(401);
     expect(await world.store.sessions.listActive('ana', new Date().toISOString())).toEqual([]);
   });
 
@@ -179,7 +181,8 @@ describeOnSqlite('the security of the page', (fresh) => {
     const second = await world.send('/sign-in', { token: await createOneTimeSignInToken('ana', world.store) }, first);
     const { token } = await personalToken(world, 'ana');
 
-    expect([prolonged.status, second.status]).toEqual([403, 303]);
+    expect(prolonged.status).toBe(403);
+    expect(second.status).toBe(303);
     expect(await isIn(world, first)).toBe(false);
     expect(await isIn(world, `mandate_session=${token}`)).toBe(false);
   });
@@ -301,7 +304,8 @@ describeOnSqlite('the security of the page', (fresh) => {
 
     const answer = await world.app.request('/api/schedules', { headers });
 
-    expect([answer.status, await answer.text()]).toEqual([503, expect.not.stringContaining('undefined')]);
+    expect(answer.status).toBe(503);
+    expect(await answer.text()).toEqual(expect.not.stringContaining('undefined'));
     expect(world.events).toMatchObject([
       { level: 'ERROR', path: '/api/schedules', error: expect.stringContaining('TypeError') as string },
     ]);
@@ -314,7 +318,8 @@ describeOnSqlite('the security of the page', (fresh) => {
 
     const answer = await world.app.request('/api/requests/events', { headers });
 
-    expect([answer.status, await answer.text()]).toEqual([200, '']);
+    expect(answer.status).toBe(200);
+    expect(await answer.text()).toBe('');
     expect(world.events).toMatchObject([
       { level: 'ERROR', path: '/api/requests/events', error: expect.stringContaining('away') as string },
     ]);

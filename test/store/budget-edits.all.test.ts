@@ -75,7 +75,8 @@ describeOnEachDatabase('the spending of a budget', (fresh) => {
     await pay([EUROS, DOLLARS], 400);
     await pay([DOLLARS, EUROS], 10);
 
-    expect([await pay([DOLLARS_2, EUROS_2], 1), await pay([EUROS_2, DOLLARS_2], 1)]).toEqual([400, 400]);
+    expect(await pay([DOLLARS_2, EUROS_2], 1)).toBe(400);
+    expect(await pay([EUROS_2, DOLLARS_2], 1)).toBe(400);
   });
 
   it("passes to a wider pattern, but not to another tool's line or to another agent", async () => {

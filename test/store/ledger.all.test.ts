@@ -99,7 +99,9 @@ describeOnEachDatabase('ledger', (fresh) => {
       ledger.append([aFact({ entryId: 'last' })]),
     ]);
 
-    expect([first?.status, refused?.status, last?.status]).toEqual(['fulfilled', 'rejected', 'fulfilled']);
+    expect(first?.status).toBe('fulfilled');
+    expect(refused?.status).toBe('rejected');
+    expect(last?.status).toBe('fulfilled');
     expect((await ledger.listEntries()).map((entry) => entry.entryId)).toEqual(['first', 'last']);
   });
 

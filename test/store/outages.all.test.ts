@@ -160,7 +160,8 @@ describeOnPostgresql('PostgreSQL', (fresh) => {
     proxy.loseNextCommit();
     const issued = await store.tokens.issueToActivePerson(token, by);
 
-    expect([added.outcome, issued]).toEqual(['added', 'issued']);
+    expect(added.outcome).toBe('added');
+    expect(issued).toBe('issued');
     expect(await store.tokens.issueToActivePerson({ ...token, publicKey: 'another' }, by)).toBe('id_taken');
     proxy.loseNextCommit();
     expect(await store.tokens.revokeWithSessions(token.id, by)).toMatchObject({ outcome: 'revoked' });

@@ -14,5 +14,6 @@ it('keeps the latest value of each key after it has moved them to disk', () => {
   moveToDisk();
 
   expect(keys.map((key) => runs.get(key))).toEqual(keys.map((key) => ({ key, version: key === 'plain' ? 2 : 1 })));
-  expect([others.get('plain'), runs.get('large')]).toEqual([undefined, undefined]);
+  expect(others.get('plain')).toBeUndefined();
+  expect(runs.get('large')).toBeUndefined();
 });

@@ -193,7 +193,8 @@ export function checkActivities(shop: Shop): void {
 
       await expect(handle.result()).rejects.toMatchObject({ cause: { name: 'CancelledFailure' } });
       await shop.withdrawn(id);
-      expect([shop.paidBy(handle), await shop.replay(handle)]).toEqual([[], ['replayed']]);
+      expect(shop.paidBy(handle)).toEqual([]);
+      expect(await shop.replay(handle)).toEqual(['replayed']);
     });
 
     it.for(['completes', 'is terminated'])('loses its request if the workflow %s', async (end) => {
@@ -203,7 +204,8 @@ export function checkActivities(shop: Shop): void {
       await (end === 'completes' ? handle.signal('leave', 'complete') : handle.terminate());
 
       await shop.withdrawn(id);
-      expect([shop.paidBy(handle), await shop.replay(handle)]).toEqual([[], ['replayed']]);
+      expect(shop.paidBy(handle)).toEqual([]);
+      expect(await shop.replay(handle)).toEqual(['replayed']);
     });
 
     it('keeps its request if the next run of the workflow waits for it', async () => {
@@ -322,7 +324,9 @@ export function checkStandaloneActivities(shop: Shop): void {
     await expect(execute(denied.workflowId, 9_000)).rejects.toMatchObject({ cause: { type: 'Mandate.denied' } });
     const [result] = await Promise.all([execute(approved.workflowId, 250), shop.approve(approved, { amount: 200 })]);
 
-    expect([result, shop.paidBy(approved), shop.paidBy(denied)]).toEqual([200, ['200'], []]);
+    expect(result).toBe(200);
+    expect(shop.paidBy(approved)).toEqual(['200']);
+    expect(shop.paidBy(denied)).toEqual([]);
   });
 
   it.for([

@@ -57,7 +57,8 @@ describe('a note in AI SDK 5', () => {
     notes.add('paid', 'Edited.');
     notes.add(RECEIPT, 'Edited.');
 
-    expect([notes.read('paid'), notes.read(RECEIPT)]).toEqual([undefined, 'Edited.']);
+    expect(notes.read('paid')).toBeUndefined();
+    expect(notes.read(RECEIPT)).toBe('Edited.');
     expect(warnings).toHaveLength(1);
   });
 });

@@ -48,7 +48,8 @@ describe('context', () => {
     await call({ order: 'A-1' }, { callId: 'first' });
     context.mockReturnValueOnce({ order: anOrder({ status: 'cancelled' }) }).mockImplementation(refuse);
 
-    expect([await call({ order: 'A-1' }), await call({ order: 'A-1' })]).toEqual(['ok', 'ok']);
+    expect(await call({ order: 'A-1' })).toBe('ok');
+    expect(await call({ order: 'A-1' })).toBe('ok');
     expect(context.mock.calls[0]).toMatchObject([{ order: 'A-1' }, { tool: 'cancel', runtime: { callId: 'first' } }]);
     expect(spy).toHaveBeenCalledOnce();
   });

@@ -198,7 +198,8 @@ describe('waiting', () => {
     const seen = new Set<string>();
     const { call, spy } = aTool('ping', { url: await startProxy((path) => seen.size < seen.add(path).size) });
 
-    expect([await call({}), await call({})]).toEqual(['ok', 'ok']);
+    expect(await call({})).toBe('ok');
+    expect(await call({})).toBe('ok');
     expect(spy).toHaveBeenCalledOnce();
   });
 
@@ -264,7 +265,8 @@ describe('errors of the tool', () => {
     const { call, spy } = aTool('ping', { lookUp }, hangUp);
     const { actionId = '' } = await errorOf(call({ n: 1 }));
 
-    expect([await call({ n: 1 }), await call({ n: 1 })]).toEqual(['found', 'found']);
+    expect(await call({ n: 1 })).toBe('found');
+    expect(await call({ n: 1 })).toBe('found');
     expect(lookUp).toHaveBeenLastCalledWith({ n: 1 }, actionId);
     expect(await world.client.draft(actionId)).toMatchObject({ status: 'completed' });
     expect(spy).toHaveBeenCalledOnce();
@@ -335,7 +337,9 @@ describe('errors of the tool', () => {
       return parts;
     };
 
-    expect([await read({ n: 1 }), await read({ n: 1 }), await read({ n: 2 }, 1)]).toEqual([[1, 2], [2], [2]]);
+    expect(await read({ n: 1 })).toEqual([1, 2]);
+    expect(await read({ n: 1 })).toEqual([2]);
+    expect(await read({ n: 2 }, 1)).toEqual([2]);
     expect(await errorOf(read({ n: 2 }))).toMatchObject({ status: 'unknown' });
   });
 });
@@ -375,7 +379,8 @@ describe('the arguments', () => {
       throw new Error('socket hang up');
     });
 
-    expect([await call({ amount: 1 }), seen]).toEqual([{ amount: 1 }, [1]]);
+    expect(await call({ amount: 1 })).toEqual({ amount: 1 });
+    expect(seen).toEqual([1]);
   });
 
   it('can have half an emoji, as can facts and results', async () => {
@@ -383,7 +388,8 @@ describe('the arguments', () => {
     const { call, spy } = aTool('ping', { context: { half } }, () => half);
     const input = { text: `😀${half}`, [half]: String.raw`\ud83d` };
 
-    expect([await call(input), await call(input)]).toEqual([half, '\uFFFD']);
+    expect(await call(input)).toEqual(half);
+    expect(await call(input)).toBe('\uFFFD');
     expect(spy.mock.calls.map(([got]) => got)).toEqual([{ text: '😀\uFFFD', '\uFFFD': String.raw`\ud83d` }]);
   });
 });
@@ -420,7 +426,8 @@ it('executes a call whose key is false as one without a key', async () => {
   const [one, other] = [aTool('ping', { key: () => false }), aTool('ping', { key: () => false })];
   await Promise.all([one.call({}), one.call({}), other.call({})]);
 
-  expect([one.spy.mock.calls.length, other.spy.mock.calls.length]).toEqual([1, 1]);
+  expect(one.spy.mock.calls.length).toBe(1);
+  expect(other.spy.mock.calls.length).toBe(1);
 });
 
 it('does not execute an edit that changes the key', async () => {

@@ -304,7 +304,8 @@ describe('remarks', () => {
     const ping = govern(spy, { ...chat.access, session: 'chat', name: 'ping', waitSeconds: 0, ...options });
     for (const reason of ['wet box', 'damaged items']) await ping({ reason }).catch(() => undefined);
 
-    expect([spy.mock.calls.length, chat.warnings.length]).toEqual([runs, warned]);
+    expect(spy.mock.calls.length).toEqual(runs);
+    expect(chat.warnings.length).toEqual(warned);
   });
 });
 

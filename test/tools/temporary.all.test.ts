@@ -68,7 +68,8 @@ describe('a temporary failure without later', () => {
     const refund = govern(spy, optionsOf(isTemporary));
     await chat.approve(await idOf(refund({ amount: 250 })));
 
-    expect([await refund({ amount: 250 }), await refund({ amount: 250 })]).toEqual([{ error: 'down' }, 'paid']);
+    expect(await refund({ amount: 250 })).toEqual({ error: 'down' });
+    expect(await refund({ amount: 250 })).toBe('paid');
   });
 
   it('is final at the sixth attempt', async () => {
@@ -145,7 +146,8 @@ describe('a temporary failure with later', () => {
     };
 
     await idOf(read());
-    expect([parts[0], reports]).toEqual(['paying', 1]);
+    expect(parts[0]).toBe('paying');
+    expect(reports).toBe(1);
   });
 
   it('is not retried behind the back of a reader that gets the error of a returned stream', async () => {

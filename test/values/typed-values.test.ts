@@ -94,7 +94,8 @@ describe('a typed amount', () => {
       const format = new Intl.NumberFormat(locale, { style: 'currency', currency });
       for (const cents of [5, 123_456_789, -987_654_321]) {
         const text = format.format(cents / units);
-        expect([text, parseTypedMoney(text, -1, { currency, isInCents: true })]).toEqual([text, { value: cents }]);
+        expect(text).toEqual(text);
+        expect(parseTypedMoney(text, -1, { currency, isInCents: true })).toEqual({ value: cents });
       }
     }
   });

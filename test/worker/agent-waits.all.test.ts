@@ -27,7 +27,8 @@ it('shows that no worker takes an agent, and alerts operators once after 3 minut
     await withClockAhead(60_000, watch);
     return (await listWaits(run))[0];
   });
-  expect([wait, await listAlerts()]).toEqual([{ cause: 'agent_worker', stage: 'work' }, []]);
+  expect(wait).toEqual({ cause: 'agent_worker', stage: 'work' });
+  expect(await listAlerts()).toEqual([]);
   await withClockAhead(200_000, () => watch().then(watch));
   expect(await listAlerts()).toHaveLength(1);
 

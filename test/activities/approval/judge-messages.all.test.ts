@@ -183,7 +183,8 @@ describe('a deadline that is not the end', () => {
     await request.judge();
 
     // There is no further level, and no notification says so.
-    expect([approvers, onTimeout]).toEqual([['ana', 'ben', 'zoe'], 'reject']);
+    expect(approvers).toEqual(['ana', 'ben', 'zoe']);
+    expect(onTimeout).toBe('reject');
     expect(await resultOf(request)).toMatchObject({ status: 'expired', default: 'reject' });
   });
 

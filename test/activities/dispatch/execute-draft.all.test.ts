@@ -49,7 +49,9 @@ describe('the executor', () => {
     const nothing = receiver.count(request.draftId);
     const done = await desk.carryOut(request.draftId);
 
-    expect([early.next.do, elsewhere.next.do, nothing]).toEqual(['wait', 'carry out', 0]);
+    expect(early.next.do).toBe('wait');
+    expect(elsewhere.next.do).toBe('carry out');
+    expect(nothing).toBe(0);
     expect(done.next).toMatchObject({ do: 'end', result: { status: 'completed', digest: digestOf(request.action) } });
     expect(receiver.bodies(request.draftId)).toEqual(['{"text":"Ship it on Monday."}']);
     expect(await desk.recorded(request.run)).toEqual([

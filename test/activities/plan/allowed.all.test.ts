@@ -27,7 +27,9 @@ const listNeeds = ({ steps }: ExactPlan) => steps.map(({ needsPerson }) => needs
 
 async function expectWaiting(run: Run, paid: readonly number[] = []) {
   const request = await run.readPlan();
-  expect([request.status, request.allowedBy, run.bank.paid]).toEqual(['pending', undefined, paid]);
+  expect(request.status).toBe('pending');
+  expect(request.allowedBy).toBeUndefined();
+  expect(run.bank.paid).toEqual(paid);
 }
 
 /** Returns a run whose allowed plan has paid 1, and has 2 and 3 left. */
@@ -173,7 +175,8 @@ describe('a plan waits, and marks the cause, if it has', () => {
     await run.openTurn('PLAN');
 
     expect(await run.readPlan()).toMatchObject({ status: 'expired' });
-    expect([(await run.readAgent()).error, run.bank.paid]).toEqual([expect.stringContaining('not accepted'), []]);
+    expect((await run.readAgent()).error).toEqual(expect.stringContaining('not accepted'));
+    expect(run.bank.paid).toEqual([]);
   });
 });
 
@@ -312,7 +315,8 @@ describe('an allowed list needs a person, and so does the one after it,', () => 
     const paid = [...run.bank.paid];
     const next = await run.list([invoice(20, { vendor: 'other' })]);
 
-    expect([next.needsPerson?.code, listNeeds(next)]).toEqual([code, [undefined]]);
+    expect(next.needsPerson?.code).toEqual(code);
+    expect(listNeeds(next)).toEqual([undefined]);
     await expectWaiting(run, paid);
     await run.vote('lea');
     await run.nextTurn();
@@ -359,6 +363,7 @@ describe("a client's imitation of an allowed plan is asked as usual", () => {
     await openApprovalRequest(request, call, run.desk.workerDeps);
 
     const opened = await run.readRequest({ draftId: id });
-    expect([opened?.status, opened?.allowedBy]).toEqual(['pending', undefined]);
+    expect(opened?.status).toBe('pending');
+    expect(opened?.allowedBy).toBeUndefined();
   });
 });

@@ -118,7 +118,9 @@ async function openJobs(location: StoreLocation) {
     if (own !== undefined || hasVotes) return;
 
     const [claim] = await desk.store.ledger.listEntries({ type: 'effect.claimed', fields: { draftId } });
-    expect([claim?.body['verdict'], step.change, draft?.charges?.length]).toEqual(['allow', 'nothing', 1]);
+    expect(claim?.body['verdict']).toBe('allow');
+    expect(step.change).toBe('nothing');
+    expect(draft?.charges?.length).toBe(1);
     expect(step.size).toBeLessThanOrEqual(LIMIT);
     expect(unapproved).toBeLessThanOrEqual(BUDGET);
     seen.add('allowed');

@@ -120,7 +120,8 @@ async function openJobs(location: StoreLocation) {
       if (each.hasChanged) books.pages.set('acme', `views: ${(count += 1)}`);
       const turn = await advance(run);
       if (approved === undefined || (each.hasChanged && slowTurns === 3)) {
-        expect([turn, bank.paid]).toEqual([undefined, []]);
+        expect(turn).toBeUndefined();
+        expect(bank.paid).toEqual([]);
         return;
       }
       if (!each.hasChanged) {
@@ -128,7 +129,8 @@ async function openJobs(location: StoreLocation) {
         seen.add('equal');
         return;
       }
-      expect([turn?.rechecksPlan, bank.paid]).toEqual([true, []]);
+      expect(turn?.rechecksPlan).toBe(true);
+      expect(bank.paid).toEqual([]);
 
       await sendEvents(run, each);
       // An executor's attempt may finish late.

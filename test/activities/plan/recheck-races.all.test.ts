@@ -11,7 +11,8 @@ it('stops a plan whose reads are no longer stored', async () => {
   vi.spyOn(run.store.keptReads, 'findSet').mockResolvedValue(undefined);
   await run.nextTurn();
 
-  expect([(await run.readAgent()).planProgress?.stop?.cause, run.bank.paid]).toEqual(['refused', []]);
+  expect((await run.readAgent()).planProgress?.stop?.cause).toBe('refused');
+  expect(run.bank.paid).toEqual([]);
 });
 
 it("waits for a server whose outage followed the agent's good answer", async () => {
@@ -82,7 +83,8 @@ it('runs nothing if a redirect arrives during the reads', async () => {
   await expect(run.nextTurn()).rejects.toThrow('new instructions');
   await run.nextTurn();
 
-  expect([(await run.readAgent()).planProgress?.stop?.cause, run.bank.paid]).toEqual(['redirected', []]);
+  expect((await run.readAgent()).planProgress?.stop?.cause).toBe('redirected');
+  expect(run.bank.paid).toEqual([]);
 });
 
 it("doesn't record a plan as kept if a sub-agent clears it while the turn is being closed", async () => {

@@ -31,7 +31,8 @@ describe('an approved plan', () => {
     const run = await approveRechecked();
 
     expect(await run.nextTurn()).not.toHaveProperty('rechecksPlan');
-    expect([run.bank.paid, run.books.calls]).toEqual([[1, 2], ['acme']]);
+    expect(run.bank.paid).toEqual([1, 2]);
+    expect(run.books.calls).toEqual(['acme']);
     expect(await run.listEvents('plan_rechecked')).toMatchObject([{ outcome: 'same', reads: 1 }]);
     expect(await auditDatabase(run.store)).toMatchObject({ ok: true });
   });
@@ -44,7 +45,8 @@ describe('an approved plan', () => {
 
     await withClockAhead(10 * MINUTE, run.nextTurn);
 
-    expect([run.bank.paid, run.books.calls]).toEqual([[1, 2], ['acme']]);
+    expect(run.bank.paid).toEqual([1, 2]);
+    expect(run.books.calls).toEqual(['acme']);
   });
 
   it('needs no executor if it rests on no reads', async () => {
@@ -54,7 +56,8 @@ describe('an approved plan', () => {
     await run.vote('lea');
     await run.nextTurn();
 
-    expect([bank.paid, executor.orders]).toEqual([[1], []]);
+    expect(bank.paid).toEqual([1]);
+    expect(executor.orders).toEqual([]);
   });
 
   it("can't propose its first step before its recheck has passed", async () => {
@@ -160,7 +163,8 @@ describe('an approved plan', () => {
     const waiting = await withClockAhead(25 * HOUR, run.apply);
 
     expect(await run.listEvents('plan_rechecked')).toMatchObject([{ outcome: 'same' }]);
-    expect([waiting?.status, run.bank.paid]).toEqual(['pending', []]);
+    expect(waiting?.status).toBe('pending');
+    expect(run.bank.paid).toEqual([]);
   });
 });
 
@@ -198,7 +202,8 @@ describe('a run that started on 0.9.0', () => {
     run.books.pages.set('acme', 'status: disputed');
     await run.nextTurn();
 
-    expect([run.bank.paid, run.books.calls]).toEqual([[1], []]);
+    expect(run.bank.paid).toEqual([1]);
+    expect(run.books.calls).toEqual([]);
   });
 
   it('is only rechecked before its first step is proposed, and for its own reads', async () => {
@@ -210,7 +215,8 @@ describe('a run that started on 0.9.0', () => {
     await run.vote('lea');
     await run.nextTurn();
 
-    expect([run.bank.paid, run.books.calls]).toEqual([[1, 2], ['acme']]);
+    expect(run.bank.paid).toEqual([1, 2]);
+    expect(run.books.calls).toEqual(['acme']);
   });
 
   it.each([null, ' \n'])('fails if its agent returns %j about the differences', async (outcome) => {
@@ -252,7 +258,8 @@ describe('the agent is told of a read', () => {
   it('whose server was out of order both times', async () => {
     const outage = { outcome: 'failed', reason: 'Too many requests', isToolError: true } as const;
     const { prompt, paid } = await recheck(outage, () => undefined);
-    expect([prompt, paid]).toEqual([expect.stringContaining('NOT CHECKED'), []]);
+    expect(prompt).toEqual(expect.stringContaining('NOT CHECKED'));
+    expect(paid).toEqual([]);
   });
 
   it('that now fails', async () => {
@@ -301,10 +308,8 @@ describe('a slow turn', () => {
     const run = await reachRecheckTurn();
     await withClockAhead(6 * MINUTE, () => keep(run).then(run.nextTurn));
 
-    expect([run.bank.paid, run.books.calls]).toEqual([
-      [1, 2],
-      ['acme', 'acme'],
-    ]);
+    expect(run.bank.paid).toEqual([1, 2]);
+    expect(run.books.calls).toEqual(['acme', 'acme']);
   });
 
   it('gets the differences from the answers that it kept, and has to keep the plan again', async () => {
@@ -329,7 +334,8 @@ describe('a slow turn', () => {
     }
 
     expect(turns.map((turn) => turn?.rechecksPlan)).toEqual([true, true, undefined]);
-    expect([(await run.readAgent()).error, run.bank.paid]).toEqual([expect.stringContaining('kept it 3 times'), []]);
+    expect((await run.readAgent()).error).toEqual(expect.stringContaining('kept it 3 times'));
+    expect(run.bank.paid).toEqual([]);
     expect(await auditDatabase(run.store)).toMatchObject({ ok: true });
   });
 });
@@ -369,10 +375,8 @@ describe('the reads wait', () => {
     }
     await run.nextTurn();
 
-    expect([run.bank.paid, run.books.calls]).toEqual([
-      [1, 2],
-      ['acme', 'acme'],
-    ]);
+    expect(run.bank.paid).toEqual([1, 2]);
+    expect(run.books.calls).toEqual(['acme', 'acme']);
   });
 
   it('while their tool is paused', async () => {
@@ -417,7 +421,8 @@ describe('the reads wait', () => {
 
     run.books.pages.delete('acme');
     await withClockAhead(9 * MINUTE, run.nextTurn);
-    expect([run.bank.paid, (await run.readAgent()).workflowTurn?.stall]).toEqual([[1, 2], undefined]);
+    expect(run.bank.paid).toEqual([1, 2]);
+    expect((await run.readAgent()).workflowTurn?.stall).toBeUndefined();
   });
 
   it("and name the server's fault, although a slow executor was suspected first", async () => {
@@ -444,8 +449,10 @@ describe('the reads wait', () => {
     await run.executor.repeat(run.executor.orders[0]!);
 
     const { error, workflowTurn } = await run.endTurn();
-    expect([error, workflowTurn?.stall]).toEqual([expect.stringContaining('within 24 hours'), undefined]);
-    expect([run.bank.paid, run.books.calls]).toEqual([[], []]);
+    expect(error).toEqual(expect.stringContaining('within 24 hours'));
+    expect(workflowTurn?.stall).toBeUndefined();
+    expect(run.bank.paid).toEqual([]);
+    expect(run.books.calls).toEqual([]);
     expect(await auditDatabase(run.store)).toMatchObject({ ok: true });
   });
 });

@@ -39,7 +39,8 @@ describe('the turn about changed reads', () => {
     const next = await run.nextTurn();
     expect(next).not.toHaveProperty('rechecksPlan');
     expect(next?.prompt).toContain(KEEP.reason);
-    expect([run.bank.paid, run.books.calls]).toEqual([[2], ['acme']]);
+    expect(run.bank.paid).toEqual([2]);
+    expect(run.books.calls).toEqual(['acme']);
     expect(await run.listEvents('plan_rechecked')).toMatchObject([
       { outcome: 'changed', reads: 1, changed: 1, tools: ['books/show'] },
       { outcome: 'kept', reply: KEEP.reason },
@@ -79,7 +80,8 @@ describe('the turn about changed reads', () => {
       for (const each of when === 'before' ? [event, KEEP] : [KEEP, event]) await run.send(each);
       const { planProgress, error } = await run.endTurn();
 
-      expect([planProgress?.stop?.cause, error]).toEqual(['withdrawn', expect.any(String)]);
+      expect(planProgress?.stop?.cause).toBe('withdrawn');
+      expect(error).toEqual(expect.any(String));
       await expectNothingRan(run);
     });
   });
@@ -112,7 +114,8 @@ describe('the turn about changed reads', () => {
     await run.endTurn();
 
     expect(await run.nextTurn()).not.toHaveProperty('rechecksPlan');
-    expect([(await run.readAgent()).planProgress?.stop?.cause, run.bank.paid]).toEqual(['redirected', []]);
+    expect((await run.readAgent()).planProgress?.stop?.cause).toBe('redirected');
+    expect(run.bank.paid).toEqual([]);
   });
 
   it('runs nothing after a cancellation, although it keeps the plan', async () => {
@@ -135,7 +138,8 @@ describeOnEachDatabase('the plan after a withdrawal', (fresh) => {
     expect(await run.readEvidence()).toMatchObject({ reads: [{ text: 'status: disputed' }], changes: DISPUTED });
     await run.vote('lea');
     expect(await run.nextTurn()).not.toHaveProperty('rechecksPlan');
-    expect([run.bank.paid, run.books.calls]).toEqual([[3], ['acme', 'acme']]);
+    expect(run.bank.paid).toEqual([3]);
+    expect(run.books.calls).toEqual(['acme', 'acme']);
     expect(await auditDatabase(run.store)).toMatchObject({ ok: true });
   });
 
@@ -153,7 +157,8 @@ describeOnEachDatabase('the plan after a withdrawal', (fresh) => {
     expect((await run.readEvidence())?.changes).toMatchObject(DISPUTED);
     expect(facts.size).toBeGreaterThan(0);
     expect(await run.store.callLog.mapFacts(requestId)).toEqual(facts);
-    expect([status, run.bank.paid]).toEqual(['pending', []]);
+    expect(status).toBe('pending');
+    expect(run.bank.paid).toEqual([]);
     await run.vote('lea');
     await run.nextTurn();
     expect(run.bank.paid).toEqual([2]);

@@ -104,7 +104,8 @@ describe('a step that a restore has held, and that is then rejected,', () => {
   it('is reported as rejected', async () => {
     const { prompt, stop, step } = await rejectHeldStep();
 
-    expect([stop?.cause, step?.status]).toEqual(['rejected', 'not_run']);
+    expect(stop?.cause).toBe('rejected');
+    expect(step?.status).toBe('not_run');
     expect(prompt).toContain('This step was rejected');
   });
 

@@ -90,7 +90,8 @@ describe.each(['context', 'rules', 'inspect', 'check'] as const)('while %s is un
 
     // The claim doesn't call `inspect`.
     const isHeld = moment === 'opens' || part !== 'inspect';
-    expect([counts[3], counts.at(-1)]).toEqual([0, isHeld ? 1 : 0]);
+    expect(counts[3]).toBe(0);
+    expect(counts.at(-1)).toEqual(isHeld ? 1 : 0);
   });
 });
 

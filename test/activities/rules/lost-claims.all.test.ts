@@ -96,7 +96,8 @@ it.each([
   expect(await listCharged(id)).toEqual(charged);
   await recover(id, 1);
 
-  expect([await listCharged(id), await payAgain(invoice)]).toEqual([charged, next]);
+  expect(await listCharged(id)).toEqual(charged);
+  expect(await payAgain(invoice)).toEqual(next);
 });
 
 it.each([
@@ -111,10 +112,12 @@ it.each([
   await restore(backup);
   if (workflow === 'has failed') await handle.cancel().then(() => handle.result().catch(() => undefined));
   await recover(id, 1);
-  expect([await listCharged(id), await payAgain(invoice)]).toEqual([[40], 'key_held']);
+  expect(await listCharged(id)).toEqual([40]);
+  expect(await payAgain(invoice)).toBe('key_held');
   await settle(id, outcome);
 
-  expect([await listCharged(id), await payAgain(invoice)]).toEqual([charged, next]);
+  expect(await listCharged(id)).toEqual(charged);
+  expect(await payAgain(invoice)).toEqual(next);
 });
 
 it('holds the key of a running effect, and charges once if its executor survives', async () => {
@@ -130,7 +133,9 @@ it('holds the key of a running effect, and charges once if its executor survives
   answer?.({ happened: {} });
   await handle.result();
 
-  expect([meanwhile, await listCharged(id), await payAgain(invoice)]).toEqual(['key_held', [40], 'key_used']);
+  expect(meanwhile).toBe('key_held');
+  expect(await listCharged(id)).toEqual([40]);
+  expect(await payAgain(invoice)).toBe('key_used');
 });
 
 it('recovers the key of a lost edit, even after the restored database has cancelled the action', async () => {
@@ -147,7 +152,8 @@ it('recovers the key of a lost edit, even after the restored database has cancel
   await restoreCall(await getCopyId(id, mandate.store), getDeps());
   await recover(id, 2);
 
-  expect([await payAgain('R-17'), await payAgain(invoice)]).toEqual(['key_held', 'completed']);
+  expect(await payAgain('R-17')).toBe('key_held');
+  expect(await payAgain(invoice)).toBe('completed');
   await settle(id, 'happened');
 });
 

@@ -149,7 +149,8 @@ describeOnEachDatabase('a start by name', (fresh) => {
   it('refuses such an action if there is no operator', async () => {
     const state = await openUnnamedAction({ operators: [{ group: 'ops' }] });
 
-    expect([state?.question, state?.draft?.error]).toEqual([undefined, expect.stringContaining('no operator to ask')]);
+    expect(state?.question).toBeUndefined();
+    expect(state?.draft?.error).toEqual(expect.stringContaining('no operator to ask'));
   });
 
   it('is remembered by the runs that continue it', async () => {

@@ -58,7 +58,8 @@ export async function describeInterruptions(adapter: CodingAdapter): Promise<voi
       await second.approve();
       await task.request('git_push');
 
-      expect([task.has('rejected.txt'), task.has('approved.txt')]).toEqual([false, true]);
+      expect(task.has('rejected.txt')).toBe(false);
+      expect(task.has('approved.txt')).toBe(true);
       expect(task.requests.at(-1)).toContain('NOT-THIS-ONE');
     });
 

@@ -236,7 +236,8 @@ describe('mandate init --undo', () => {
     expect(await home.mandate(['init', '--undo'])).toContain(`kept: still used by ${home.path('blog')}`);
     expect(home.read('home/.codex/hooks.json')).toContain('hook.sh');
     await home.mandate(['init', '--undo'], { cwd: 'blog' });
-    expect([home.read('home/.codex/hooks.json'), home.read(CURSOR)]).toEqual([undefined, undefined]);
+    expect(home.read('home/.codex/hooks.json')).toBeUndefined();
+    expect(home.read(CURSOR)).toBeUndefined();
   });
 
   it('keeps the committed hook and rules of the team', async () => {

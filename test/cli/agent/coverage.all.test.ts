@@ -70,7 +70,8 @@ it('applies the rules after the data folder was deleted, as long as Mandate is i
 
   home.write('bin/mandate', `#!/bin/sh\nexec '${process.execPath}' '${await built()}' "$@"\n`);
   for (const [client, call] of Object.entries(clients)) {
-    expect([client, await call('ls')]).toEqual([client, client === 'cursor' ? '{"permission":"allow"}' : '']);
+    expect(client).toEqual(client);
+    expect(await call('ls')).toEqual(client === 'cursor' ? '{"permission":"allow"}' : '');
     expect(await call(DENIED)).toContain('skip-checks');
     expect(await call('npm publish')).toMatch(/data folder of Mandate is gone.*mandate init/);
   }

@@ -42,7 +42,8 @@ it('creates, lists and revokes keys, and never shows a secret again', async () =
   const { stdout } = await cli.run(['keys', 'create', 'support', '--expires', '30d']);
   const [, second = ''] = /^MANDATE_URL=\S+\nMANDATE_AGENT_KEY=(\S+)\n?$/.exec(stdout) ?? [];
   expect(url).toBe('http://127.0.0.1:8320');
-  expect([await authenticate(key), await authenticate(second)]).toEqual(['support', 'support']);
+  expect(await authenticate(key)).toBe('support');
+  expect(await authenticate(second)).toBe('support');
 
   await cli.json(['keys', 'revoke', id]);
   // The variables of an agent do not make commands use the API.
@@ -74,7 +75,8 @@ it('creates, lists and revokes a start key, and never calls it an agent', async 
   expect(stdout).not.toContain('Rules for helpdesk');
   expect((await cli.run(['people'])).stdout).toMatch(/helpdesk +start key/);
   const agents = (await store.roster.listById({ limit: 100 })).map(({ agent }) => agent);
-  expect([agents.includes('clerk'), agents.includes('helpdesk')]).toEqual([true, false]);
+  expect(agents.includes('clerk')).toBe(true);
+  expect(agents.includes('helpdesk')).toBe(false);
 
   expect((await cli.run(['keys', 'revoke', key])).stdout).toContain(`Revoked start key ${id}`);
   await expect(findStartKeyHolder(key, store)).rejects.toThrow(`Start key ${id} was revoked`);
@@ -123,7 +125,9 @@ it('lets a key use no operation of people, sign in nowhere, and prove no message
     const headers = { Authorization: `Bearer ${given}` };
     for (const { method, path } of ofPeople) {
       const answer = await page.app.request(`/api${path.replaceAll(/\{\w+\}/g, 'x')}`, { method, headers });
-      expect([method, path, answer.status]).toEqual([method, path, 401]);
+      expect(method).toEqual(method);
+      expect(path).toEqual(path);
+      expect(answer.status).toBe(401);
     }
     expect((await page.app.request('/', { headers })).headers.get('location')).toMatch(/^\/sign-in/);
     expect((await page.send('/sign-in', { token: given })).status).toBe(403);
@@ -155,5 +159,7 @@ it('judges a call of a tool by the rules of the server', async () => {
   await writeFile(env.MANDATE_RULES, withVersion('allow: [{ tool: refund, when: input.amount < 9 }]'));
   const judge = async (input: string) => (await cli.run(['judge', '--tool', 'refund', input], { env })).exitCode;
 
-  expect([await judge('{"amount": 1}'), await judge('{"amount": 10}'), await judge('[1]')]).toEqual([0, 3, 2]);
+  expect(await judge('{"amount": 1}')).toBe(0);
+  expect(await judge('{"amount": 10}')).toBe(3);
+  expect(await judge('[1]')).toBe(2);
 });

@@ -30,7 +30,8 @@ it('links several logins with a person, each with one person, and records the ch
   expect(await link('ben', 'ana-smith', '--remove')).toMatchObject({ outcome: 'unchanged' });
   expect(await link('ana', 'ana_acme', '--remove')).toMatchObject({ outcome: 'unlinked' });
 
-  expect([await ownerOf('ana-smith'), await ownerOf('ana_acme')]).toEqual(['ana', undefined]);
+  expect(await ownerOf('ana-smith')).toBe('ana');
+  expect(await ownerOf('ana_acme')).toBeUndefined();
   const entries = await store.ledger.listEntries({ type: 'principal.changed' });
   expect(entries.slice(2).map(({ body }) => body['change'])).toEqual(['linked', 'linked', 'unlinked']);
 });

@@ -7,7 +7,8 @@ const draw = (text: string): string[] => stripVTControlCharacters(drawQrCode(tex
 it('draws dark modules as blocks, inside a light margin', () => {
   const lines = draw('ntfy://ntfy.sh/mdt-abcdefghijklmnop');
 
-  expect([lines[0]?.trim(), lines.at(-1)?.trim()]).toEqual(['', '']);
+  expect(lines[0]?.trim()).toBe('');
+  expect(lines.at(-1)?.trim()).toBe('');
   expect(lines[1]).toMatch(/^ {2}█▀▀▀▀▀█ .{13} █▀▀▀▀▀█ {2}$/);
 });
 

@@ -200,7 +200,8 @@ it('starts nothing without a reason or a way to deliver, and says why', async ()
   world.git(world.remote, 'branch', PULL_BRANCH, 'main');
   const expectEnd = async (args: string[], exitCode: number, text: string, env = {}): Promise<void> => {
     const ended = await world.run(args, '', env);
-    expect([ended.exitCode, ended.stdout + ended.stderr]).toEqual([exitCode, expect.stringContaining(text)]);
+    expect(ended.exitCode).toEqual(exitCode);
+    expect(ended.stdout + ended.stderr).toEqual(expect.stringContaining(text));
   };
   const pr = ['--pr', '12'];
 

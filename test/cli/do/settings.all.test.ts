@@ -65,11 +65,9 @@ describe('--save', () => {
     const { stage } = await print(['--agent', 'claude', '--check', 'c', '--plan']);
     await print(['--no-saved', '--agent', 'gemini', '--save']);
 
-    expect([stage?.agent.model, stage?.verify.map(({ name }) => name), stage?.plan?.agent]).toEqual([
-      undefined,
-      ['c'],
-      true,
-    ]);
+    expect(stage?.agent.model).toBeUndefined();
+    expect(stage?.verify.map(({ name }) => name)).toEqual(['c']);
+    expect(stage?.plan?.agent).toBe(true);
     expect(config().match(/^mandate.*/gm)).toEqual(['mandate.agent=gemini']);
   });
 
@@ -81,7 +79,8 @@ describe('--save', () => {
     const refused = await print(['--budget', 'much', '--save']);
 
     expect(stderr).toMatch(/Never saved: --no-sandbox --branch --allow-host localhost --env KEY=\.\.\.$/);
-    expect([refused.exitCode, config().match(/^mandate.*/gm)]).toEqual([2, ['mandate.agent=codex']]);
+    expect(refused.exitCode).toBe(2);
+    expect(config().match(/^mandate.*/gm)).toEqual(['mandate.agent=codex']);
   });
 
   it('does not confirm what something else has written', async () => {
@@ -94,7 +93,8 @@ describe('--save', () => {
 
     for (const each of refusals)
       expect(each).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/did not write.*example\.org/) });
-    expect([confirmed.exitCode, (await print()).stage?.agent.sandbox]).toEqual([0, { hosts: ['example.org'] }]);
+    expect(confirmed.exitCode).toBe(0);
+    expect((await print()).stage?.agent.sandbox).toEqual({ hosts: ['example.org'] });
   });
 });
 

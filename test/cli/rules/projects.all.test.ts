@@ -70,11 +70,13 @@ it("names the server's file for a key from a folder without rules", async () => 
 });
 
 it('judges two projects by their own rules, also after a restart from another folder', async () => {
-  expect([await refund('generous'), await refund('strict')]).toEqual(['run', 'denied']);
+  expect(await refund('generous')).toBe('run');
+  expect(await refund('strict')).toBe('denied');
 
   await mandate('home', ['dev', '--stop']);
   await json('strict', 'dev', '--detach');
-  expect([await refund('generous'), await refund('strict')]).toEqual(['run', 'denied']);
+  expect(await refund('generous')).toBe('run');
+  expect(await refund('strict')).toBe('denied');
 });
 
 it('names the version and the line that decided a call', async () => {

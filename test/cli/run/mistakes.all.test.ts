@@ -25,23 +25,27 @@ it('refuses a day that the calendar does not have', async () => {
     'agents promote bot T2 --reason x --until 2999-02-31T00:00:00Z'.split(' '),
   );
 
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining("date doesn't exist")]);
+  expect(exitCode).toBe(2);
+  expect(stderr).toEqual(expect.stringContaining("date doesn't exist"));
 });
 
 it('asks for the zone of a schedule if that of the machine has no name', async () => {
   const { exitCode, stderr } = await cli.run(['schedule', file, '--cron', '0 2 * * *'], { env: { TZ: 'CEST-2' } });
 
-  expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/TZ=CEST-2[^]*--time-zone/)]);
+  expect(exitCode).toBe(2);
+  expect(stderr).toEqual(expect.stringMatching(/TZ=CEST-2[^]*--time-zone/));
 });
 
 it.each(['0 2 * * *', '@every 2h'])('names the missing quotes around %s', async (times) => {
   const { exitCode, stderr } = await cli.run(['schedule', file, '--cron', ...times.split(' ')]);
 
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('quotes')]);
+  expect(exitCode).toBe(2);
+  expect(stderr).toEqual(expect.stringContaining('quotes'));
 });
 
 it('warns of a minConfidence without an overseer', async () => {
   const { exitCode, stderr } = await cli.run(['check', file]);
 
-  expect([exitCode, stderr]).toEqual([0, expect.stringMatching(/minConfidence.*overseer/)]);
+  expect(exitCode).toBe(0);
+  expect(stderr).toEqual(expect.stringMatching(/minConfidence.*overseer/));
 });

@@ -137,7 +137,8 @@ describe('mandate run', () => {
     expect(doctor.filter(({ status }) => status !== 'ok')).toEqual([]);
     for (const name of await readdir(cli.folder)) {
       const { mode } = await stat(join(cli.folder, name));
-      expect([name, mode & 0o077]).toEqual([name, 0]);
+      expect(name).toEqual(name);
+      expect(mode & 0o077).toBe(0);
     }
   });
 });

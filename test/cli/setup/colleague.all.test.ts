@@ -96,7 +96,8 @@ it('lets an invited colleague approve at the shared address, also after a restar
   await until('the former address', async () => (await json(home, 'status')).shared === shared);
   expect(await isListening(shared)).toBe(true);
   await home.mandate(['dev', '--no-listen']);
-  expect([await isListening(shared), await isListening(page)]).toEqual([false, true]);
+  expect(await isListening(shared)).toBe(false);
+  expect(await isListening(page)).toBe(true);
   expect(await home.mandate(['dev', '--listen', taken], { all: true })).toContain('the port is already in use');
   expect(await json(home, 'dev')).not.toHaveProperty('shared');
 });

@@ -23,7 +23,8 @@ it('undoes the hooks and wrapped settings of all projects, stops Mandate, and ke
   expect(home.read(USERS)).not.toBe(own);
   const done = await home.mandate(['uninstall', '--yes'], { cwd: 'home' });
 
-  expect([home.read(USERS), home.read('blog/.mcp.json')]).toEqual([own, servers]);
+  expect(home.read(USERS)).toEqual(own);
+  expect(home.read('blog/.mcp.json')).toEqual(servers);
   for (const file of ['blog/.claude/mandate/.gitignore', 'home/.copilot/hooks/mandate.json'])
     expect(home.read(file)).toBeUndefined();
   expect(findRunningHookServer(home.path('data/judge'))).toBeUndefined();

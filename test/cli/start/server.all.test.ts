@@ -203,7 +203,8 @@ it("doesn't claim a folder if it can't find Temporal", async () => {
 
   const { exitCode } = await cli.run(START, { env: { MANDATE_DATA: folder, TEMPORAL_CLI_PATH: join(folder, 'none') } });
 
-  expect([exitCode, existsSync(join(folder, 'server.json'))]).toEqual([1, false]);
+  expect(exitCode).toBe(1);
+  expect(existsSync(join(folder, 'server.json'))).toBe(false);
 });
 
 it('stops on SIGTERM, after which commands report an outage and start nothing', async () => {
@@ -217,7 +218,8 @@ it('stops on SIGTERM, after which commands report an outage and start nothing', 
     ['run', cli.file('gate.yaml')],
   ]) {
     const { exitCode, stdout, stderr } = await cli.run(args);
-    expect([exitCode, stdout + stderr]).toEqual([1, expect.stringContaining('mandate start')]);
+    expect(exitCode).toBe(1);
+    expect(stdout + stderr).toEqual(expect.stringContaining('mandate start'));
     expect(stdout + stderr).not.toContain('mandate dev');
   }
 });

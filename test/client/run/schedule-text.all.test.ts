@@ -16,7 +16,8 @@ it('shows an interval as it was typed', async () => {
   await mandate.schedules.delete('often');
 
   const [first = 0, second = 0] = made.nextRuns.map((time) => Date.parse(time));
-  expect([made.cron, second - first]).toEqual(['@every 120m', 7_200_000]);
+  expect(made.cron).toBe('@every 120m');
+  expect(second - first).toBe(7_200_000);
 });
 
 it('refuses the name of an inherited member like other words', async () => {

@@ -63,7 +63,8 @@ describe('show', () => {
     ['input.x', '/stop', undefined],
   ])('links %s with %j to %s', (link, x, href) => {
     const row = showOne(`{ link: ${link} }`, { x });
-    expect([row?.value, row?.link?.href]).toEqual([x, href]);
+    expect(row?.value).toEqual(x);
+    expect(row?.link?.href).toEqual(href);
   });
 
   it('hides no argument that it does not name, and lets none take a label', () => {
@@ -124,7 +125,8 @@ describe('show', () => {
     const rules = parse(toFile('A: { money: input.x, currency: USD, cents: true }').replace('pay', 'bank/send_money'));
     const getTitle = (x: Json) => judgeTool({ tool: 'bank/send_money', input: { x } }, { rules }).title;
 
-    expect([getTitle(482_050), getTitle('a lot')]).toEqual(['Send money 4,820.50 USD in bank', undefined]);
+    expect(getTitle(482_050)).toBe('Send money 4,820.50 USD in bank');
+    expect(getTitle('a lot')).toBeUndefined();
   });
 
   it.each([

@@ -32,7 +32,8 @@ describeOnSharedDatabases('the report of a call', (useDatabase) => {
     await world.calls.report('support', id, { attempt, outcome: 'happened', result });
 
     const { status, receipt } = await world.client.draft(id);
-    expect([status, JsonObject.parse(receipt)]).toEqual(['completed', expected]);
+    expect(status).toBe('completed');
+    expect(JsonObject.parse(receipt)).toEqual(expected);
   });
 
   it.each([

@@ -118,7 +118,8 @@ describe('a condition', () => {
     const judge = (branches: string[]) =>
       judgeCall({ tool: 'mcp__git__push', input: { branches } }, createExampleContext({}), rules).verdict;
 
-    expect([judge(['fix']), judge(['main'])]).toEqual(['allow', 'deny']);
+    expect(judge(['fix'])).toBe('allow');
+    expect(judge(['main'])).toBe('deny');
   });
 });
 
@@ -202,6 +203,7 @@ describe('in a real repository', () => {
     const { decision, judgeAgain } = await judgeCallInProject(call, {});
     git(folder, 'switch', 'main');
 
-    expect([decision.verdict, (await judgeAgain()).verdict]).toEqual(['ask', 'deny']);
+    expect(decision.verdict).toBe('ask');
+    expect((await judgeAgain()).verdict).toBe('deny');
   });
 });

@@ -80,7 +80,8 @@ it('gives hooks without a launcher the current judge with the first command, and
   for (const file of files) expect(await home.runHook(file, 'PreToolUse', home.message(FORCED))).toContain(RULE);
   expect(await home.runPlugin(FORCED)).toContain(RULE);
   expect(files.map((file) => home.read(file))).toEqual(before);
-  expect([home.read('home/.claude/settings.json'), home.read('data/judge/start.json')]).toEqual([undefined, undefined]);
+  expect(home.read('home/.claude/settings.json')).toBeUndefined();
+  expect(home.read('data/judge/start.json')).toBeUndefined();
 });
 
 it('is found by a hook of 0.9.0 right after an upgrade', async () => {

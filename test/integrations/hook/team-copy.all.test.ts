@@ -121,7 +121,8 @@ it("gives a laptop no lines of the server's file, which no operator has applied"
   await world.mandate.store.rules.remove({ owner: laptop.agent, kind: 'applied' }, { by: 'ana' });
   await updateCopy(laptop);
 
-  expect([await laptop.call('ls', DOWN), await laptop.call('make deploy', DOWN)]).toEqual(['', '']);
+  expect(await laptop.call('ls', DOWN)).toBe('');
+  expect(await laptop.call('make deploy', DOWN)).toBe('');
 });
 
 it.each([
@@ -184,7 +185,8 @@ it('passes neither stops nor denials on to the key of another agent', async () =
   laptop.network = UP;
   await laptop.useNewKey();
 
-  expect([await laptop.call('ls', DOWN), await laptop.call('ls')]).toEqual(['', '']);
+  expect(await laptop.call('ls', DOWN)).toBe('');
+  expect(await laptop.call('ls')).toBe('');
   expect(await laptop.countDenials()).toBe(0);
 });
 
@@ -247,7 +249,8 @@ it('needs one request for an allowed call, also with new rules and late denials'
   laptop.requests = 0;
 
   expect(await laptop.call('ls')).toBe('');
-  expect([laptop.requests, await laptop.countDenials()]).toEqual([1, 1]);
+  expect(laptop.requests).toBe(1);
+  expect(await laptop.countDenials()).toBe(1);
   expect(await laptop.call('make release', DOWN)).toContain('Denied by rule');
   expect(await laptop.call('make deploy', DOWN)).toBe('');
 });

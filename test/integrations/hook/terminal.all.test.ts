@@ -66,7 +66,9 @@ it('asks in the terminal, starts nothing, and records whether each call ran', as
   });
   for (const id of ['failed', 'no', 'interrupted', 'killed'])
     expect(await call(home, `./release.sh ${id}`, { tool_use_id: id })).toBe('ask');
-  expect([await end('call_1'), await end('failed', 'PostToolUseFailure'), await end('other')]).toEqual(['', '', '']);
+  expect(await end('call_1')).toBe('');
+  expect(await end('failed', 'PostToolUseFailure')).toBe('');
+  expect(await end('other')).toBe('');
   writeResult('no', { toolDenialBeforeRun: true });
   writeResult('interrupted', { toolCallEnded: 'stopped_during_run' });
   // A later call has the same id.

@@ -125,7 +125,8 @@ describe('the entry of a server', () => {
     const server = resolveServer({ name: 'shop', ...translate(client, fields) }, '/shop', {});
     const upstream = new Upstream({ server, folder: '', dataFolder: '', onPacket: () => undefined });
 
-    expect([upstream.startSeconds, server.launch.callSeconds]).toEqual([startSeconds, callSeconds]);
+    expect(upstream.startSeconds).toEqual(startSeconds);
+    expect(server.launch.callSeconds).toEqual(callSeconds);
   });
 
   it.each([

@@ -73,7 +73,8 @@ it('judges a call by fetched facts in each form of answer, and fetches nothing f
   shop.client.setNotificationHandler('notifications/message', (message) => void logged.push(message));
   for (const form of ['text', 'object', 'value', 'file', 'wrapped']) {
     shop.save(form, { form, total: 80 });
-    expect([await shop.refund(form, 30), await shop.refund(form, 80)]).toEqual([saying('Refunded 30'), TOO_MUCH]);
+    expect(await shop.refund(form, 30)).toEqual(saying('Refunded 30'));
+    expect(await shop.refund(form, 80)).toEqual(TOO_MUCH);
   }
   await shop.call('note', { order: 'text' });
 
@@ -241,7 +242,8 @@ describe('a fetch that fails', () => {
     expect(await shop.refund('text', 1)).toEqual(saying('the condition cannot be evaluated', true));
     const [session] = await world.cli.json<{ sessionId: string }[]>(['runs', '--sessions']);
     expect((await world.cli.run(['show', session?.sessionId ?? ''])).stdout).toContain('has asked for input');
-    expect([shop.listRefunds(), isAsked]).toEqual([[], false]);
+    expect(shop.listRefunds()).toEqual([]);
+    expect(isAsked).toBe(false);
   });
 
   it('is final if the facts are too large, until the rules use less of the largest', async () => {
@@ -346,7 +348,8 @@ allow: [{ tool: shop/refund, when: size(context.order) > 0 && size(context.small
     await Promise.all([shop.call('get_order', { id: 'hidden' }), world.decide('hidden')]);
     shop.project.write('mandate.rules.yaml', withVersion(hiding));
 
-    expect([refused, refused]).toEqual([FINAL, saying('with a plain "ask" rule', true)]);
+    expect(refused).toEqual(FINAL);
+    expect(refused).toEqual(saying('with a plain "ask" rule', true));
     expect(await shop.refund('hidden', 1)).toEqual(saying('Refunded 1'));
   });
 
@@ -501,6 +504,7 @@ allow:
   project.write('go', '');
   await running;
 
-  expect([overBudget, withinBudget]).toEqual([saying('Waiting'), saying('Refunded 40')]);
+  expect(overBudget).toEqual(saying('Waiting'));
+  expect(withinBudget).toEqual(saying('Refunded 40'));
   expect(project.calls()).not.toContain('refund shared 90');
 });

@@ -171,7 +171,8 @@ it.each<[Partial<Hosted>, string]>([
 
   const { exitCode, stdout, stderr } = await project.run(['mcp', 'wrap', '--yes']);
 
-  expect([exitCode, project.read('.mcp.json')]).toEqual([1, before]);
+  expect(exitCode).toBe(1);
+  expect(project.read('.mcp.json')).toEqual(before);
   expect(stderr).toContain(cause);
   expect(stderr).not.toContain('Try again');
   expect(stdout).toContain('mandate init');

@@ -141,7 +141,8 @@ it('keeps a server behind /mcp/NAME to the folders in its settings, whatever the
     return asked > 2;
   });
 
-  expect([await read('open'), await read('closed')]).toEqual(['In open', expect.stringContaining('Access denied')]);
+  expect(await read('open')).toBe('In open');
+  expect(await read('closed')).toEqual(expect.stringContaining('Access denied'));
 });
 
 it('builds a graph in the file that a variable of the client names', () =>

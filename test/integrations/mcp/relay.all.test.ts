@@ -269,10 +269,8 @@ describe('changing', () => {
       const answer = await session.call('pay', input);
       return !answer.text.startsWith('Outcome unknown') && answer;
     });
-    expect([text.indexOf('\n'), text.slice(12_000_000)]).toEqual([
-      12_000_000,
-      expect.stringContaining('It was not run a second time'),
-    ]);
+    expect(text.indexOf('\n')).toBe(12_000_000);
+    expect(text.slice(12_000_000)).toEqual(expect.stringContaining('It was not run a second time'));
     expect(project.calls()).toEqual(['pay  0', 'cancelled']);
     expect((await session.call('pay', input)).text.length).toBe(12_000_000);
     expect(project.calls()).toHaveLength(3);

@@ -38,8 +38,10 @@ describeOnEachDatabase('the relay', (fresh) => {
         files.call('write_file', { path: at('b.txt'), content: 'new' }),
         world.decide('b.txt', 'reject'),
       ]);
-      expect([written.text, project.read('a.txt')]).toEqual([expect.stringContaining('Successfully wrote'), 'new']);
-      expect([rejected.text, project.read('b.txt')]).toEqual([expect.stringContaining('because I say so'), undefined]);
+      expect(written.text).toEqual(expect.stringContaining('Successfully wrote'));
+      expect(project.read('a.txt')).toBe('new');
+      expect(rejected.text).toEqual(expect.stringContaining('because I say so'));
+      expect(project.read('b.txt')).toBeUndefined();
       expect((await files.call('read_text_file', { path: at('a.txt') })).text).toBe('new');
       for (const bytes of [3_000_000, 12_000_000]) {
         project.write(`${bytes}.log`, 'x'.repeat(bytes));
@@ -83,7 +85,8 @@ describeOnEachDatabase('the relay', (fresh) => {
       ).toMatch(/^Approved by/);
       expect((await bank.call('note', { to: 'bob', until: 'go' })).text).toBe('note bob 0 done');
       expect((await bank.call('balance', { fault: 'state' })).text).toBe(state.replace('1 calls', '5 calls'));
-      expect([await world.listUnknown(), await world.listRequests('')]).toEqual([[], []]);
+      expect(await world.listUnknown()).toEqual([]);
+      expect(await world.listRequests('')).toEqual([]);
       expect(project.calls().slice(1, -1)).toEqual(['note bob 0', 'pay ada 0', 'note bob 0']);
     }));
 });

@@ -136,7 +136,8 @@ describe('mandate mcp wrap', () => {
     const moved = { cwd: 'store' };
     expect(await home.mandate(['status'], moved)).toMatch(/bank in .* is no longer wrapped/);
     await home.mandate(['mcp', 'wrap', '--yes'], moved);
-    expect([listLocal('shop'), listLocal('store')]).toEqual([[], ['bank', 'declined', 'mandate']]);
+    expect(listLocal('shop')).toEqual([]);
+    expect(listLocal('store')).toEqual(['bank', 'declined', 'mandate']);
     await home.mandate(['mcp', 'wrap', '--undo'], moved);
     expect(listLocal('store')).toEqual([]);
     expect(home.read('store/.mcp.json')).toBe(committed);
@@ -288,7 +289,8 @@ describe('mandate mcp wrap', () => {
     const change = (next?: typeof entry): object =>
       Object.fromEntries(readEntries(place, writeEntry(place, text, 'a', next)));
 
-    expect([change(entry), change()]).toEqual([{ a: entry, b: { command: 'y' } }, { b: { command: 'y' } }]);
+    expect(change(entry)).toEqual({ a: entry, b: { command: 'y' } });
+    expect(change()).toEqual({ b: { command: 'y' } });
   });
 });
 

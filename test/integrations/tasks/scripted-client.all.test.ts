@@ -107,7 +107,9 @@ it('refuses a write before the plan is accepted, and allows it afterwards', asyn
   const file = path.join(stage.agent.coding?.tree ?? '', 'round.js');
   const planned = await stage.takeTurn('PLAN');
 
-  expect([existsSync(file), planned.phase, planned.error]).toEqual([false, 'EXECUTE', undefined]);
+  expect(existsSync(file)).toBe(false);
+  expect(planned.phase).toBe('EXECUTE');
+  expect(planned.error).toBeUndefined();
   expect(await stage.takeTurn('EXECUTE')).toMatchObject({ hasWorked: true });
   expect(existsSync(file)).toBe(true);
 });

@@ -223,10 +223,8 @@ describeOnSharedDatabases('verifying the report', (use) => {
     const { ok, report } = await world.mandate.verifyLedger();
     await forgeRequest(database, id, ({ draft }) => (draft.request.action.payload = { cents: 15, currency: 'EUR' }));
 
-    expect([ok, report?.unchecked]).toEqual([
-      true,
-      [{ column: 'content', reason: 'no_retention', rows: 1, firstRequestId: id }],
-    ]);
+    expect(ok).toBe(true);
+    expect(report?.unchecked).toEqual([{ column: 'content', reason: 'no_retention', rows: 1, firstRequestId: id }]);
     expect(await readFindings()).toEqual([`${id} amount`]);
   });
 
@@ -309,7 +307,8 @@ describeOnSharedDatabases('verifying the report', (use) => {
 
     const { report } = await world.mandate.verifyLedger();
 
-    expect([report?.differingRows, report?.differences.length]).toEqual([11, 10]);
+    expect(report?.differingRows).toBe(11);
+    expect(report?.differences.length).toBe(10);
   });
 
   // Last, because `undo` leaves its entries in the ledger.

@@ -179,7 +179,8 @@ describe('an agent whose outputs were changed afterwards', () => {
       changing.endTurn('EXECUTE', undefined);
     }).agent;
 
-    expect([recovering.status, again.status]).toEqual(['RECOVERING', 'RUNNING']);
+    expect(recovering.status).toBe('RECOVERING');
+    expect(again.status).toBe('RUNNING');
     expect(nextAgentStep(recovering)).toMatchObject({ do: 'take a turn', turn: { phase: 'EXECUTE' } });
     expect(nextAgentStep(again)).toEqual({ do: 'finish' });
     expect(corrupted(again).error).toMatch(/changed after agent worker-1 had reported them: notes/);

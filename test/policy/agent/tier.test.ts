@@ -13,7 +13,9 @@ describe('a tier', () => {
   it('allows everything by default, except T0, which only observes', () => {
     const of = (tier: Tier) => violationOf({}, tier, webhook('https://api.example.com/'));
 
-    expect([of('T0'), of('T1'), of('T4')]).toEqual(['FORBIDDEN_ACTION', undefined, undefined]);
+    expect(of('T0')).toBe('FORBIDDEN_ACTION');
+    expect(of('T1')).toBeUndefined();
+    expect(of('T4')).toBeUndefined();
   });
 
   it('allows production from T4 if production is configured', () => {
@@ -55,7 +57,9 @@ describe('a tier', () => {
   });
 
   it("of a stage can only lower the agent's tier", () => {
-    expect([pickLowerTier('T3', 'T1'), pickLowerTier('T1', 'T3'), pickLowerTier('T2')]).toEqual(['T1', 'T1', 'T2']);
+    expect(pickLowerTier('T3', 'T1')).toBe('T1');
+    expect(pickLowerTier('T1', 'T3')).toBe('T1');
+    expect(pickLowerTier('T2')).toBe('T2');
   });
 });
 

@@ -99,7 +99,8 @@ describe('a layer that is switched off for a while', () => {
     const meanwhile = asked({ ...limiter, limits: OFF }, 50);
     const { answer } = asked({ ...meanwhile.limiter, limits }, 60);
 
-    expect([meanwhile.answer.kind, answer.kind]).toEqual(['granted', refusal]);
+    expect(meanwhile.answer.kind).toBe('granted');
+    expect(answer.kind).toEqual(refusal);
   });
 
   it('keeps the state of the breaker and the thermal pause', () => {

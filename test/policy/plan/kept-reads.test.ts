@@ -18,13 +18,15 @@ describe('a repeated read has changed', () => {
     const [before, same, other] = ['open', 'open', 'closed'].map((text) => aRead('a', { text, keepsResults: false }));
 
     expect(JSON.stringify(before)).not.toContain('open');
-    expect([hasChanged(before!, same!), hasChanged(before!, other!)]).toEqual([false, true]);
+    expect(hasChanged(before!, same!)).toBe(false);
+    expect(hasChanged(before!, other!)).toBe(true);
   });
 
   it('if only a redacted credential differs', () => {
     const [before, now] = ['a', 'b'].map((letter) => aRead('a', { text: `ghp_${letter.repeat(36)}` }));
 
-    expect([before!.text === now!.text, hasChanged(before!, now!)]).toEqual([true, true]);
+    expect(before!.text === now!.text).toBe(true);
+    expect(hasChanged(before!, now!)).toBe(true);
   });
 
   it('if it fails with the same words, or is refused again', () => {
@@ -79,5 +81,6 @@ it('a full turn keeps no more results, and only short arguments', () => {
   const [short, long] = ['a', 'x'.repeat(2 * KIB)].map((name) => fitIntoTurn(aRead(name), 4 * KIB * KIB));
 
   expect(short).toMatchObject({ input: { name: 'a' }, notKept: 'size' });
-  expect([short?.text, long?.input]).toEqual([undefined, undefined]);
+  expect(short?.text).toBeUndefined();
+  expect(long?.input).toBeUndefined();
 });

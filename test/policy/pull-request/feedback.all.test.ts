@@ -25,7 +25,8 @@ it('ends a log at its last error, without times, colours and credentials', () =>
   const { text, isCut } = cleanLog(lines.map((line) => `2020-01-02T10:00:00.1234567Z ${line}\r\n`).join(''), 1_000);
 
   expect(text).toMatch(/^token .*\nexpected 0.3\n##\[error\]Exit code 1.$/);
-  expect([text.includes('a1a1'), isCut]).toEqual([false, false]);
+  expect(text.includes('a1a1')).toBe(false);
+  expect(isCut).toBe(false);
 });
 
 it.each(['x', '{{', '大', '"\n'])('fits any amount of %j into a pipeline, and says what it leaves out', (letter) => {
@@ -73,7 +74,8 @@ it('passes on a long comment or description whole, or else not at all', () => {
   const long = `Merge it ${'soon '.repeat(13_000)}but not today.`;
   const [whole, overlong] = [compose(long), compose(`Merge it ${'大'.repeat(60_000)}`)];
 
-  expect([whole.files.map(({ text }) => text.includes(long)), whole.leftOut]).toEqual([[true, true], []]);
+  expect(whole.files.map(({ text }) => text.includes(long))).toEqual([true, true]);
+  expect(whole.leftOut).toEqual([]);
   expect(JSON.stringify(overlong.files)).not.toContain('Merge it');
   expect(overlong).toMatchObject({ comments: ['1@1'], leftOut: ['the overlong description', '1 overlong comment'] });
 });

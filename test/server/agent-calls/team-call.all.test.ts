@@ -66,7 +66,8 @@ it.each([
     rules: parseCodingAgentRules('rules.yaml', withVersion(text)),
   });
 
-  expect([adopted.verdict, adopted.budget && describeUses([adopted.budget].flat())]).toEqual(['ask', budget]);
+  expect(adopted.verdict).toBe('ask');
+  expect(adopted.budget && describeUses([adopted.budget].flat())).toEqual(budget);
 });
 
 it.each([

@@ -14,7 +14,8 @@ afterAll(() => world.stop());
 it('allows calls within the budget of their line, and then asks', async () => {
   world.writeRules('wait: 1s\nallow: [{ run: make deploy, budget: { max: 2, per: 1h } }]');
 
-  expect([await world.call('make deploy'), await world.call('make deploy')]).toEqual(['mandate ', 'mandate ']);
+  expect(await world.call('make deploy')).toBe('mandate ');
+  expect(await world.call('make deploy')).toBe('mandate ');
   expect(await world.call('make deploy')).toContain('Waiting for approval');
 });
 
@@ -31,7 +32,8 @@ it('counts all clients of a project in its budget, also in its subfolders, and n
     return answer.includes('Waiting for approval');
   };
 
-  expect([await isAsked('claude', 'shop'), await isAsked('codex', 'shop/src')]).toEqual([false, false]);
+  expect(await isAsked('claude', 'shop')).toBe(false);
+  expect(await isAsked('codex', 'shop/src')).toBe(false);
   expect(await isAsked('claude', 'shop')).toBe(true);
   expect(await isAsked('claude', 'blog')).toBe(false);
 });

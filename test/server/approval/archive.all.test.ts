@@ -36,8 +36,10 @@ it.each([
 ])('reports that a %s archive has more files than it lists', async (_kind, create) => {
   const [all, first] = await Promise.all([5_000, 5_001].map((count) => listFirstFilesInArchive(create(count))));
 
-  expect([all?.files.length, all?.hasMore]).toEqual([5_000, false]);
-  expect([first?.files.length, first?.hasMore]).toEqual([5_000, true]);
+  expect(all?.files.length).toBe(5_000);
+  expect(all?.hasMore).toBe(false);
+  expect(first?.files.length).toBe(5_000);
+  expect(first?.hasMore).toBe(true);
 });
 
 it('reports that a tar archive has more content than it reads', async () => {

@@ -241,7 +241,9 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
         const faults = await findPageFaults(page);
         await page.evaluate("document.documentElement.style.fontSize = '200%'");
 
-        expect([path, faults, await page.evaluate(OVERLAPS)]).toEqual([path, [], []]);
+        expect(path).toEqual(path);
+        expect(faults).toEqual([]);
+        expect(await page.evaluate(OVERLAPS)).toEqual([]);
       }
     });
   });

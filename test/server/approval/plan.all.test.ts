@@ -53,7 +53,8 @@ describe("a plan's form", () => {
     const id = await ask();
     const { approve } = await open(id);
 
-    expect([(await approve(ticked)).status, (await approve(ticked)).status]).toEqual([303, 303]);
+    expect((await approve(ticked)).status).toBe(303);
+    expect((await approve(ticked)).status).toBe(303);
     expect(await readOutcome(id)).toEqual({ status: 'approved', skip });
   });
 

@@ -75,7 +75,8 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
   }
 
   async function open(path: string): Promise<string> {
-    expect([path, (await page.goto(world.url + path))?.status()]).toEqual([path, 200]);
+    expect(path).toEqual(path);
+    expect((await page.goto(world.url + path))?.status()).toBe(200);
     return read();
   }
 

@@ -59,7 +59,8 @@ describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
     await page.locator('.diff ins:visible', { hasText: '20.01' }).waitFor();
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
     const { x = -1, y = -1, width = 0 } = (await page.getByRole('button', { name: /^Approve/ }).boundingBox()) ?? {};
-    expect([x > 0 && x + width < 390, y > 0 && y < 844]).toEqual([true, true]);
+    expect(x > 0 && x + width < 390).toBe(true);
+    expect(y > 0 && y < 844).toBe(true);
   });
 
   it('keeps the tree and the decision beside a wide diff, by keyboard and without scripts', async () => {

@@ -67,7 +67,8 @@ describe('any list of records', () => {
       fc.property(rows, (lines) => {
         const { edits, problem } = send({}, toSetting(lines));
 
-        expect([edits, problem]).toEqual([{}, undefined]);
+        expect(edits).toEqual({});
+        expect(problem).toBeUndefined();
       }),
     );
   });
@@ -124,7 +125,8 @@ describe('the rows of an order', () => {
   it('ignore what was typed into a removed row', () => {
     const { edits, problem } = send({ 'lines.1': 'remove', 'lines.1.quantity': 'none', 'lines.2.quantity': '5' });
 
-    expect([edits, problem]).toEqual([{ lines: [DOCK, { ...MOUSE, quantity: 5 }] }, undefined]);
+    expect(edits).toEqual({ lines: [DOCK, { ...MOUSE, quantity: 5 }] });
+    expect(problem).toBeUndefined();
   });
 
   it('can be removed from a list inside another', () => {

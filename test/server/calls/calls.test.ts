@@ -258,7 +258,8 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     expect(await execute(call)).toMatchObject({ status: 'stopped', message: expect.stringContaining('a drill') });
     expect(await execute(aCall('ping'))).toMatchObject({ status: 'stopped' });
     for (let step = 0; step < 3; step += 1) await world.client.orderAll({ by: 'ana', order: 'start', reason: 'over' });
-    expect([(await execute(call)).status, (await execute(call)).status]).toEqual(['run', 'done']);
+    expect((await execute(call)).status).toBe('run');
+    expect((await execute(call)).status).toBe('done');
   });
 
   it('holds an allowed call while its agent is paused', async () => {

@@ -122,7 +122,8 @@ it('takes the report of a revoked key only from the holder of the claim', async 
   const report = async (attempt: string): Promise<number> =>
     (await world.post(`/calls/${id}/outcome`, { attempt, outcome: 'happened', result: 'paid' }, { key })).status;
 
-  expect([await report(randomUUID()), await report(call.attempt)]).toEqual([401, 200]);
+  expect(await report(randomUUID())).toBe(401);
+  expect(await report(call.attempt)).toBe(200);
   expect(await world.call(call)).toMatchObject({ status: 'done', result: 'paid' });
 });
 

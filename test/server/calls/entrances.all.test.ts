@@ -157,7 +157,8 @@ describe('a hook', () => {
     world.writeRules('wait: 1s\nask: [{ run: make three }]');
     await world.call('make three');
     await world.decide('make three', 'approve', { allowed_for: 'claude/s1' });
-    expect([await world.call('make three'), await world.call('make three')]).toEqual(['mandate ', 'mandate ']);
+    expect(await world.call('make three')).toBe('mandate ');
+    expect(await world.call('make three')).toBe('mandate ');
 
     world.writeRules('wait: 1s\nask: [{ run: make three, approvers: [ben] }]');
     expect(await world.call('make three')).toContain('Waiting for approval');

@@ -124,7 +124,8 @@ it('takes the report that a call never started only from its holder, and not aft
   await again({ ...lost, unstarted: true });
   await world.report(lostId, { attempt: randomUUID(), outcome: 'failed', unstarted: true });
   await world.call({ ...done, unstarted: true });
-  expect([await statusOf(lostId), await statusOf(doneId)]).toEqual(['executing', 'completed']);
+  expect(await statusOf(lostId)).toBe('executing');
+  expect(await statusOf(doneId)).toBe('completed');
 
   await world.call({ ...lost, unstarted: true });
   expect(await statusOf(lostId)).toBe('completed_with_error');

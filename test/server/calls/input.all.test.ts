@@ -58,7 +58,8 @@ it('lets an agent key neither decide, sign in nor read the inbox', async () => {
 
   expect(await refusalOf(world.post(`/requests/${id}/approve`, { proof: world.key }))).toEqual([401, 'NotSignedIn']);
   expect(await refusalOf(fetch(`${world.url}/api/requests`, { headers }))).toEqual([401, 'NotSignedIn']);
-  expect([signIn.ok, signIn.headers.get('set-cookie')]).toEqual([false, null]);
+  expect(signIn.ok).toBe(false);
+  expect(signIn.headers.get('set-cookie')).toBeNull();
   expect(await world.client.decide(id, { by: 'support', verdict: 'approve' })).not.toMatchObject({
     outcome: 'accepted',
   });

@@ -161,7 +161,8 @@ describeOnSharedDatabases('errors and repeats of calls', (useDatabase) => {
   ])('marks the request of %s as its line says', async (tool, irreversible, undo, needsTrustedPhone) => {
     const item = await world.client.request((await world.call(aCall(tool))).id ?? '');
 
-    expect([item.irreversible, findActionReversibility(item)?.possible]).toEqual([irreversible, undo]);
+    expect(item.irreversible).toEqual(irreversible);
+    expect(findActionReversibility(item)?.possible).toEqual(undo);
     expect(mayBeIrreversible(item)).toBe(needsTrustedPhone);
   });
 

@@ -212,7 +212,9 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     const credit = async (customer: string, amount: number): Promise<string> =>
       (await calls.govern('support', toAttempt(aCredit(customer, amount)))).status;
 
-    expect([await credit('ada', 21), await credit('bob', 91)]).toEqual(['waiting', 'waiting']);
-    expect([await credit('ada', 20), await credit('bob', 90)]).toEqual(['run', 'run']);
+    expect(await credit('ada', 21)).toBe('waiting');
+    expect(await credit('bob', 91)).toBe('waiting');
+    expect(await credit('ada', 20)).toBe('run');
+    expect(await credit('bob', 90)).toBe('run');
   });
 });

@@ -187,7 +187,8 @@ describeOnSharedDatabases('approved calls', (useDatabase) => {
     it('start in order and one at a time, also if pollers come at the same time', async () => {
       const [cancelId, bookId] = await approveBoth();
       const [book, cancel] = await Promise.all([leaseById(bookId), leaseById(cancelId)]);
-      expect([book.status, cancel.status]).toEqual(['not_due', 'approved']);
+      expect(book.status).toBe('not_due');
+      expect(cancel.status).toBe('approved');
 
       const claim = await cancel.run();
       await cancel.release();

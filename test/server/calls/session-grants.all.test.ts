@@ -71,7 +71,8 @@ it('allows a tool with any arguments for the rest of the session, under the same
   expect(await call(session, 'pay', { amount: 5 }, parallel)).toMatchObject({ status: 'run' });
 
   const first = await call(session, 'pay', { amount: 1 }, { key });
-  expect([first.status, 'edits' in first]).toEqual(['run', false]);
+  expect(first.status).toBe('run');
+  expect('edits' in first).toBe(false);
   const answers = [
     await call(session, 'pay', { amount: 2 }),
     await call(session, 'pay', { amount: 2_000 }),

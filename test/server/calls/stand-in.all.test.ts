@@ -235,7 +235,8 @@ describe('a change of the lines', () => {
     await edit(rules.replace('lea', 'aud'), { auditors: [{ id: 'aud' }] });
     await edit(rules.replace('lea', 'lae'), { trustNamespace: false });
     await edit(rules.replace('lea', 'dis'));
-    expect([await listApprovers(id), await listVoters(id)]).toEqual([['ben', 'lea'], ['lea']]);
+    expect(await listApprovers(id)).toEqual(['ben', 'lea']);
+    expect(await listVoters(id)).toEqual(['lea']);
 
     await approve(id, 'ben');
     expect(JSON.stringify(await world.call({ ...call, waitSeconds: 10 }))).toContain('deactivated approvers (dis)');
@@ -335,7 +336,8 @@ describe('an approval rule', () => {
     await edit(toRules('tool: sign, approvers: [lea, max]'));
     await edit(toRules('tool: sign, approvers: [lea, max, zoe]'), { approvalRules: {} });
 
-    expect([await listApprovers(id), await listVoters(id)]).toEqual([['ben', 'lea', 'max'], ['ben']]);
+    expect(await listApprovers(id)).toEqual(['ben', 'lea', 'max']);
+    expect(await listVoters(id)).toEqual(['ben']);
   });
 
   it('keeps its set if only the worker knows it', async () => {
@@ -401,7 +403,8 @@ describe('a person', () => {
     const [named, unnamed] = [await ask(rules), await ask(rules, { tool: 'mail' })];
     await createCalls({ ...createDeps(), listInvited: () => ['jo'] }).recheck();
 
-    expect([await listApprovers(named.id), await listApprovers(unnamed.id)]).toEqual([['lea'], ['ana', 'jo']]);
+    expect(await listApprovers(named.id)).toEqual(['lea']);
+    expect(await listApprovers(unnamed.id)).toEqual(['ana', 'jo']);
   });
 });
 

@@ -79,7 +79,8 @@ describeOnSqlite('the page', (fresh) => {
       const font = Buffer.from(await answer.arrayBuffer());
       expect(answer.headers.get('cache-control')).toContain('immutable');
       // The header of the format has its name and the length of the file.
-      expect([font.toString('latin1', 0, 4), font.readUInt32BE(8)]).toEqual(['wOF2', font.length]);
+      expect(font.toString('latin1', 0, 4)).toBe('wOF2');
+      expect(font.readUInt32BE(8)).toEqual(font.length);
     }
   });
 

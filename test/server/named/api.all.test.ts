@@ -241,7 +241,8 @@ describe('a starter who is a person', () => {
     const { question } = (await run.state(planId))!;
     const sees = async (id: string) =>
       maySeeReads(id, await desk.mandate.store.principals.get(id), question!, desk.options);
-    expect([await sees('tom'), await sees('ana')]).toEqual([false, true]);
+    expect(await sees('tom')).toBe(false);
+    expect(await sees('ana')).toBe(true);
   });
 
   it("doesn't decide their agent's calls or budget", async () => {

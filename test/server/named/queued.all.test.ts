@@ -57,7 +57,9 @@ it('tells only its starter that a run is queued, and keeps its ID from other inp
   ]);
 
   expect(own).toEqual(queued);
-  expect([own.status, other.status, changed.status]).toEqual([202, 404, 409]);
+  expect(own.status).toBe(202);
+  expect(other.status).toBe(404);
+  expect(changed.status).toBe(409);
 });
 
 it("doesn't refuse the repetition of a queued start while the pipeline is full", async () => {
@@ -106,9 +108,11 @@ it('leads from the forms that start and repeat a run to its page, which says tha
     const html = await (await pages.get(path.replace('/again', ''), cookie)).text();
     const form = /name="form" value="([^"]+)"/.exec(html)![1]!;
     const sent = await pages.send(path, { form, ...fields }, cookie);
-    expect([sent.status, sent.headers.get('location')]).toEqual([303, `/runs/${fields.run}`]);
+    expect(sent.status).toBe(303);
+    expect(sent.headers.get('location')).toEqual(`/runs/${fields.run}`);
     const queued = await pages.get(`/runs/${fields.run}`, cookie);
-    expect([queued.status, queued.headers.has('refresh')]).toEqual([202, true]);
+    expect(queued.status).toBe(202);
+    expect(queued.headers.has('refresh')).toBe(true);
     return { runId: fields.run, cookie };
   }
   const started = await Promise.all([

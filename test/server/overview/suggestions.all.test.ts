@@ -89,7 +89,8 @@ describe('a suggested rule', () => {
     writeFileSync(file, suggestion?.text ?? '');
 
     expect(suggestion?.text).toMatch(/^version: 2\nextends: built-in\n/);
-    expect([(await restart(2)).status, (await restart(3)).status]).toEqual(['ready', 'waiting']);
+    expect((await restart(2)).status).toBe('ready');
+    expect((await restart(3)).status).toBe('waiting');
     expect(await read()).toEqual([]);
   });
 });

@@ -120,10 +120,8 @@ describeOnEachDatabase('agents on the page', (fresh) => {
       return [...rows.map(({ agent }) => agent), hasMore];
     };
 
-    expect([await list(), await list('a')]).toEqual([
-      ['b', 'a', true],
-      ['c', false],
-    ]);
+    expect(await list()).toEqual(['b', 'a', true]);
+    expect(await list('a')).toEqual(['c', false]);
     expect((await store.roster.listById({ after: 'a', limit: 2 })).map(({ agent }) => agent)).toEqual(['a/1', 'b']);
   });
 
@@ -165,7 +163,8 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     const second = await read(next);
     const rows = [...listRows(first, 'event'), ...listRows(second, 'event')];
 
-    expect([rows.length, new Set(rows).size]).toEqual([52, 52]);
+    expect(rows.length).toBe(52);
+    expect(new Set(rows).size).toBe(52);
     expect(second).not.toContain('Show more');
   });
 

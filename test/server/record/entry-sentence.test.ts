@@ -28,7 +28,8 @@ it.each<[LedgerEntryType, JsonObject, string | undefined, string]>([
 
   const described = describeEntry(entry, NAMES);
 
-  expect([described.kind, String(await described.sentence).replaceAll(/<[^>]*>/g, '')]).toEqual([kind, text]);
+  expect(described.kind).toEqual(kind);
+  expect(String(await described.sentence).replaceAll(/<[^>]*>/g, '')).toEqual(text);
 });
 
 it.each([

@@ -133,11 +133,9 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
   it('searches the ledger for a text as typed, a person, and the calls behind a figure', async () => {
     expect(await rowsOf('q=order-a-2')).toEqual([expect.stringContaining('A-2')]);
     expect(await rowsOf(`q=${encodeURIComponent('%_ü')}`)).toContainEqual(expect.stringMatching(/was rejected/));
-    expect([await rowsOf('q=Order-A_2'), await rowsOf('q=%00%22%5C'), await rowsOf('person=ANA')]).toEqual([
-      [],
-      [],
-      [],
-    ]);
+    expect(await rowsOf('q=Order-A_2')).toEqual([]);
+    expect(await rowsOf('q=%00%22%5C')).toEqual([]);
+    expect(await rowsOf('person=ANA')).toEqual([]);
     expect(await rowsOf('person=ana&q=much')).toEqual([expect.stringMatching(/^ana rejected .*50%/)]);
     const link = /href="\/ledger\?(calls=allowed[^"]*)"/.exec(await read('/overview'))?.[1] ?? 'none';
     expect(await rowsOf(link.replaceAll('&amp;', '&'))).toHaveLength(2);

@@ -183,7 +183,9 @@ it('keeps only the outcomes and approvers of a pruned run', async () => {
   await pruning.pruneRuns(...due);
 
   const { plans, effects } = await world.client.report(run.id);
-  expect([plans, effects[0]?.title, effects[0]?.approvedBy]).toEqual([undefined, undefined, ['ana']]);
+  expect(plans).toBeUndefined();
+  expect(effects[0]?.title).toBeUndefined();
+  expect(effects[0]?.approvedBy).toEqual(['ana']);
   expect(await readPage(run)).toContain("Retention has removed this run's details");
   expect(await readPage(run)).not.toContain('Payroll');
 });

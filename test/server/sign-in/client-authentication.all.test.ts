@@ -87,7 +87,8 @@ it.each<[string, Quirks]>([
 ])('switches to the other method for good if the provider %s', async (_what, quirks) => {
   const { signIn, attempts } = await startProvider(quirks);
 
-  expect([await signIn(), await signIn()]).toEqual(['ana', 'ana']);
+  expect(await signIn()).toBe('ana');
+  expect(await signIn()).toBe('ana');
   expect(attempts).toEqual(['header', 'body', 'body']);
 });
 

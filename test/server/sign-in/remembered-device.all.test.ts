@@ -97,7 +97,8 @@ describeOnSqlite('a remembered device', (fresh) => {
     const before = await isIn(world, cookie);
     passDays(0.11);
 
-    expect([before, await isIn(world, cookie)]).toEqual([true, false]);
+    expect(before).toBe(true);
+    expect(await isIn(world, cookie)).toBe(false);
   });
 
   it('keeps the choice from the invitation through the page that shows the token', async () => {
@@ -120,7 +121,9 @@ describeOnSqlite('a remembered device', (fresh) => {
     const answer = await world.send('/sign-in', { token: await createOneTimeSignInToken('ana', store) }, cookie);
     passDays(3);
 
-    expect([answer.status, cookieOf(answer), await isIn(world, cookie)]).toEqual([303, '', true]);
+    expect(answer.status).toBe(303);
+    expect(cookieOf(answer)).toBe('');
+    expect(await isIn(world, cookie)).toBe(true);
   });
 
   it.each<[string, (device: Device) => Promise<unknown>]>([
@@ -158,9 +161,11 @@ describeOnSqlite('a remembered device', (fresh) => {
     expect(Date.parse(listed?.expiresAt ?? '') - Date.parse(listed?.createdAt ?? '')).toBe(7 * DAY_MS);
     expect(await (await world.get('/sign-in')).text()).toContain('Remember this device for 7 days');
     passDays(6.9);
-    expect([await askApi(), await isIn(world, cookie)]).toEqual([200, true]);
+    expect(await askApi()).toBe(200);
+    expect(await isIn(world, cookie)).toBe(true);
     passDays(0.11);
-    expect([await askApi(), await isIn(world, cookie)]).toEqual([401, false]);
+    expect(await askApi()).toBe(401);
+    expect(await isIn(world, cookie)).toBe(false);
     expect(await isIn(await restart(store, '30d'), cookie)).toBe(false);
   });
 
@@ -170,9 +175,11 @@ describeOnSqlite('a remembered device', (fresh) => {
     const later = cookieOf(await world.send('/sign-in', { token, remember: 'yes' }));
 
     expect(await (await world.get('/sign-in')).text()).not.toContain('Remember');
-    expect([await isIn(world, cookie), await isIn(world, later)]).toEqual([true, true]);
+    expect(await isIn(world, cookie)).toBe(true);
+    expect(await isIn(world, later)).toBe(true);
     passDays(0.05);
-    expect([await isIn(world, cookie), await isIn(world, later)]).toEqual([false, false]);
+    expect(await isIn(world, cookie)).toBe(false);
+    expect(await isIn(world, later)).toBe(false);
   });
 
   it.each(['31d', '10m', '7', 7, false, 'always'])('refuses the setting %j', (rememberDevice) => {
@@ -213,7 +220,8 @@ describeOnEachDatabase('the retention of sessions', (fresh) => {
     };
 
     passDays(10);
-    expect([await prune(), await isIn(world, cookie)]).toEqual([0, true]);
+    expect(await prune()).toBe(0);
+    expect(await isIn(world, cookie)).toBe(true);
     await store.principals.update('ana', { active: false }, byOlga());
     passDays(3);
     expect(await prune()).toBe(1);

@@ -63,7 +63,8 @@ describeOnSqlite('signing in with a provider', (fresh) => {
     await end(world, 's-ana');
     provider.accounts.set('s-ana', ANA);
 
-    expect([first.status, first.headers.get('location')]).toEqual([303, '/runs']);
+    expect(first.status).toBe(303);
+    expect(first.headers.get('location')).toBe('/runs');
     expect(before).toMatchObject({ kind: 'person', email: 'Ana@example.org', groups: ['owners'] });
     expect((await world.store.principals.get('ana@example.org'))?.groups).toEqual(['ops']);
     expect(await (await world.get('/me', cookieOf(first))).text()).toContain('<b>ana@example.org</b>');
@@ -200,7 +201,9 @@ describeOnSqlite('signing in with a provider', (fresh) => {
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 2 * 60_000 });
     const tooLate = await world.get(...parts(late));
 
-    expect([first.status, again.status, tooLate.status]).toEqual([303, 403, 403]);
+    expect(first.status).toBe(303);
+    expect(again.status).toBe(403);
+    expect(tooLate.status).toBe(403);
     expect(await again.text()).toContain('has expired or was already used');
   });
 

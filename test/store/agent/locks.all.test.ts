@@ -45,6 +45,7 @@ describeOnEachDatabase('the lock on a task', (fresh) => {
     const meanwhile = await later();
     await agents.update(ID, (changing) => changing.endUnsuccessfully('The run was cancelled.'));
 
-    expect([meanwhile, await later()]).toEqual([ID, 'another']);
+    expect(meanwhile).toEqual(ID);
+    expect(await later()).toBe('another');
   });
 });

@@ -26,7 +26,8 @@ describeOnEachDatabase('identities', (fresh) => {
     };
     expect(first).toEqual({ outcome: 'identified', principal: ana });
     expect(renamed).toEqual(first);
-    expect([another.outcome, elsewhere.outcome]).toEqual(['id_taken', 'id_taken']);
+    expect(another.outcome).toBe('id_taken');
+    expect(elsewhere.outcome).toBe('id_taken');
     expect(await principals.list()).toEqual([ana]);
     const entries = await ledger.listEntries({ run: 'principals' });
     expect(entries.map(({ body }) => body)).toMatchObject([{ change: 'added', by: ANA.issuer, subject: '17' }]);
@@ -63,12 +64,10 @@ describeOnEachDatabase('identities', (fresh) => {
     const link = (subject: string, person: string): Promise<string> =>
       identities.linkAccount({ issuer: ANA.issuer, subject }, person, BY);
 
-    expect([
-      await link('17', 'nobody'),
-      await link('17', 'ana'),
-      await link('17', 'ana'),
-      await link('17', 'ben'),
-      await link('18', 'ana'),
-    ]).toEqual(['unknown_person', 'linked', 'linked', 'subject_taken', 'person_taken']);
+    expect(await link('17', 'nobody')).toBe('unknown_person');
+    expect(await link('17', 'ana')).toBe('linked');
+    expect(await link('17', 'ana')).toBe('linked');
+    expect(await link('17', 'ben')).toBe('subject_taken');
+    expect(await link('18', 'ana')).toBe('person_taken');
   });
 });

@@ -39,7 +39,9 @@ it('polls for changes of other processes, first after 20 ms and later every 2 se
     return reads;
   };
 
-  expect([await readsWithin(0), await readsWithin(19), await readsWithin(1)]).toEqual([1, 0, 1]);
+  expect(await readsWithin(0)).toBe(1);
+  expect(await readsWithin(19)).toBe(0);
+  expect(await readsWithin(1)).toBe(1);
   await readsWithin(60_000);
   expect(await readsWithin(20_000)).toBe(10);
   stop.abort();

@@ -24,7 +24,8 @@ describeOnPostgresql('statements that a transaction does not wait for', (fresh) 
       return sql`select note from notes`.execute(tx);
     });
 
-    expect([rows, await listNotes()]).toEqual([[{ note: 'a' }], [{ note: 'a' }]]);
+    expect(rows).toEqual([{ note: 'a' }]);
+    expect(await listNotes()).toEqual([{ note: 'a' }]);
   });
 
   it('prevent the commit with their own error if the server refuses one', async () => {

@@ -28,10 +28,8 @@ describeOnPostgresql('prepared statements', (fresh) => {
   ])('are kept once for a connection, with the settings %j', async (env, kept) => {
     const database = await open(fresh, env);
 
-    expect([await run(database, echo('a')), await run(database, echo('b'))]).toEqual([
-      [{ text: 'a' }],
-      [{ text: 'b' }],
-    ]);
+    expect(await run(database, echo('a'))).toEqual([{ text: 'a' }]);
+    expect(await run(database, echo('b'))).toEqual([{ text: 'b' }]);
     expect(await run(database, PREPARED)).toEqual(kept);
   });
 

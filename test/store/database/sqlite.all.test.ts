@@ -46,7 +46,8 @@ it('other processes see commits, also after opening the file twice', async () =>
   await sql`insert into told values (1)`.execute(first.kysely);
   const after = valuesSeenElsewhere(file);
 
-  expect([before, after]).toEqual([[], [{ value: 1 }]]);
+  expect(before).toEqual([]);
+  expect(after).toEqual([{ value: 1 }]);
   expect((await stat(file)).mode & 0o777).toBe(0o600);
   await Promise.all([first.kysely.destroy(), second.kysely.destroy()]);
   await rm(folder, { recursive: true });

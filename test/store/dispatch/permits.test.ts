@@ -124,12 +124,10 @@ describeOnEachDatabase('limits', (fresh) => {
     const still = await kindsOf('still');
     await operate.resetLimits({ ...ORDER, tool: 'post' });
 
-    expect([one, two, still, await kindsOf('free')]).toEqual([
-      ['debounced', 'granted', 'granted'],
-      ['debounced', 'granted', 'debounced'],
-      ['debounced', 'granted', 'debounced'],
-      ['granted', 'granted', 'granted'],
-    ]);
+    expect(one).toEqual(['debounced', 'granted', 'granted']);
+    expect(two).toEqual(['debounced', 'granted', 'debounced']);
+    expect(still).toEqual(['debounced', 'granted', 'debounced']);
+    expect(await kindsOf('free')).toEqual(['granted', 'granted', 'granted']);
     expect(shown.filter(({ layer }) => layer === 'hold').map(({ tool, provider }) => [tool, provider])).toEqual([
       ['post', undefined],
       ['post', 'https://a.example'],

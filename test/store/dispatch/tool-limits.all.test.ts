@@ -53,7 +53,8 @@ describeOnEachDatabase('limits of tools', (fresh) => {
     const call = createCaller(store, limits);
     await call({ tool: 'refund' }, 'completed_with_error');
 
-    expect([await call({ tool: 'refund' }), await call({ tool: 'email' })]).toEqual(['circuit_open', 'claimed']);
+    expect(await call({ tool: 'refund' })).toBe('circuit_open');
+    expect(await call({ tool: 'email' })).toBe('claimed');
     const layers = await store.limits.listActiveLimits({
       limits,
       perAgent: undefined,
@@ -90,7 +91,8 @@ describeOnEachDatabase('limits of tools', (fresh) => {
       const isPaused = async (agent: string) =>
         (await store.agentSessions.getStatus('a/1', { agent, tool: 'bank/pay' })).pause !== undefined;
       await store.pauses.pause({ scope: 'tool', tool, agent: 'other' }, ORDER);
-      expect([await isPaused('other'), await isPaused('support')]).toEqual([true, false]);
+      expect(await isPaused('other')).toBe(true);
+      expect(await isPaused('support')).toBe(false);
       expect(await call({ tool: 'bank/pay' })).toBe('claimed');
       await store.pauses.pause({ scope: 'tool', tool }, ORDER);
 
@@ -119,10 +121,8 @@ describeOnEachDatabase('limits of tools', (fresh) => {
     const call = createCaller(store);
     await call({ tool: 'pay' }, 'completed', stored);
 
-    expect([await pay('(input.amount<=100.0)'), await pay('input.amount <= 50')]).toEqual([
-      'not_covered',
-      'not_covered',
-    ]);
+    expect(await pay('(input.amount<=100.0)')).toBe('not_covered');
+    expect(await pay('input.amount <= 50')).toBe('not_covered');
   });
 
   it('reaches the calls of hooks only by the name of their tool', async () => {
@@ -132,9 +132,11 @@ describeOnEachDatabase('limits of tools', (fresh) => {
       await store.pauses.pause(target, ORDER);
 
     expect(await call({ tool: 'refund' })).toBe('stopped');
-    expect([await call(BASH), await call(BASH)]).toEqual(['claimed', 'claimed']);
+    expect(await call(BASH)).toBe('claimed');
+    expect(await call(BASH)).toBe('claimed');
     const write = { ...BASH, tool: 'Write' };
-    expect([await call(write), await call(write)]).toEqual(['claimed', 'debounced']);
+    expect(await call(write)).toBe('claimed');
+    expect(await call(write)).toBe('debounced');
     await store.pauses.pause({ scope: 'tool', tool: 'tool:Bash' }, ORDER);
     expect(await call(BASH)).toBe('stopped');
   });

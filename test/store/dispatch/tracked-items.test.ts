@@ -14,7 +14,9 @@ describeOnEachDatabase('tracked items', (fresh) => {
     const again = await items.closeItem({ ...key, draftId: 'draft-1', time: '2026-02-01T00:00:00.000Z' });
     const other = await items.closeItem({ ...key, draftId: 'draft-2', time: CLOSED });
 
-    expect([first, again, other]).toEqual(['closed', 'closed', 'already_closed']);
+    expect(first).toBe('closed');
+    expect(again).toBe('closed');
+    expect(other).toBe('already_closed');
     expect(await items.getItem(key)).toEqual({
       ...key,
       title: 'Write the notes',

@@ -62,7 +62,8 @@ describeOnEachDatabase('the tasks of a pull request', (fresh) => {
     const results = await Promise.allSettled(ids.map((id) => open(id)));
 
     const [winner, ...others] = ids.filter((_, index) => results[index]?.status === 'fulfilled');
-    expect([await read(), others]).toEqual([{ openRun: winner, seen: [] }, []]);
+    expect(await read()).toEqual({ openRun: winner, seen: [] });
+    expect(others).toEqual([]);
     await expect(open('later')).rejects.toMatchObject({
       type: 'InvalidInput',
       message: expect.stringContaining(`mandate follow ${winner}`),

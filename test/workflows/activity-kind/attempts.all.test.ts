@@ -271,7 +271,8 @@ describe.concurrent('an activity kind', () => {
       const action = await dispatch('pay_later', {});
       await until('the delay', async () => (await action.read())?.deferred);
       const { status, deferred } = await world.client.draft(action.draft.id);
-      expect([status, deferred?.awaits]).toEqual(['approved', 'worker']);
+      expect(status).toBe('approved');
+      expect(deferred?.awaits).toBe('worker');
       return action;
     };
 
@@ -288,6 +289,7 @@ describe.concurrent('an activity kind', () => {
     await serve(laterQueue);
 
     await second.reach('completed');
-    expect([first.countStarts(), second.countStarts()]).toEqual([1, 1]);
+    expect(first.countStarts()).toBe(1);
+    expect(second.countStarts()).toBe(1);
   });
 });

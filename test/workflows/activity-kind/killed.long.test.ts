@@ -100,7 +100,8 @@ describe.concurrent('an activity kind', () => {
     const { draftId, status, error } = await handle.result();
     const { scheduleTime, scheduleToStartTimeoutMs } = await client.activity.getHandle(id).describe();
     const claimedMs = (await store.requests.get(draftId))!.state.draft!.begunAtMs!;
-    expect([status, error]).toEqual(['completed_with_error', expect.stringContaining('olga paused')]);
+    expect(status).toBe('completed_with_error');
+    expect(error).toEqual(expect.stringContaining('olga paused'));
     expect(scheduleTime!.getTime() + scheduleToStartTimeoutMs!).toBeLessThanOrEqual(claimedMs + 10_000);
   });
 });

@@ -189,10 +189,8 @@ it('ends a running overseer when it is revoked, and ignores its answer', async (
   await client.orderAgent({ agent: 'chief-2', order: 'revoke', by: 'gus', reason: 'it is wrong' });
 
   const { status, stages } = await client.result(runId);
-  expect([status, stages[0]?.error]).toEqual([
-    'failed',
-    expect.stringContaining('gave no plan: the overseer was revoked'),
-  ]);
+  expect(status).toBe('failed');
+  expect(stages[0]?.error).toEqual(expect.stringContaining('gave no plan: the overseer was revoked'));
 });
 
 it.each([
@@ -279,7 +277,8 @@ it('holds the whole run until people have decided about a finding', async () => 
   await until('the program beside it to be halted', isHalted);
   await castVote(client, await request('gate'), { by: 'ana', verdict: 'approve' });
   await until('the end of the gate', async () => (await client.inbox({ run: runId })).length === 1);
-  expect([(await client.show(runId)).status, await afterIs()]).toEqual(['paused', 'pending']);
+  expect((await client.show(runId)).status).toBe('paused');
+  expect(await afterIs()).toBe('pending');
 
   await castVote(client, asked, { by: 'ana', verdict: 'approve' });
   await until('the next stage', async () => (await afterIs()) === 'completed');

@@ -29,7 +29,8 @@ it.each([
   await client.result(runId);
   const [answer] = await mandate.store.outputs.list({ run: runId });
   const line = answer?.content as { content: { outcome: string; edited?: unknown } };
-  expect([line.content.outcome, line.content.edited]).toEqual(['completed', edited]);
+  expect(line.content.outcome).toBe('completed');
+  expect(line.content.edited).toEqual(edited);
   const outcome = await mandate.client.workflow.getHandle(`action/${requestId}`).result();
   expect(outcome.edited).toEqual(edited);
 });

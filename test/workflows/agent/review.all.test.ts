@@ -70,7 +70,8 @@ describe('a review', () => {
     expect(runText(await client.show(task.runId))).not.toMatch(/running|VERIFY/);
     await approve(item);
     await task.result();
-    expect([task.pushed('cart.js'), (await client.show(task.runId)).isWaiting]).toEqual(['3', undefined]);
+    expect(task.pushed('cart.js')).toBe('3');
+    expect((await client.show(task.runId)).isWaiting).toBeUndefined();
   });
 
   it('is asked again, with the same message, if the agent only answers the reviewer', async () => {
@@ -91,7 +92,8 @@ describe('a review', () => {
     await client.operate(task.runId, { order: 'cancel', by: 'gus', reason: 'not needed' });
 
     expect((await task.result()).status).toBe('cancelled');
-    expect([(await client.request(requestId)).status, task.pushed('cart.js')]).toEqual(['cancelled', undefined]);
+    expect((await client.request(requestId)).status).toBe('cancelled');
+    expect(task.pushed('cart.js')).toBeUndefined();
   });
 
   it('is asked and pushed once after a reset of the agent', async () => {
@@ -130,7 +132,8 @@ describe('a turn without a change', () => {
       action: { payload: { answer } },
     });
     expect(await promptOf(item)).toMatch(/It sleeps\.\n.*\[approve, changes, reject\]$/);
-    expect([(await task.result()).status, task.pushed('cart.js')]).toEqual(['completed', undefined]);
+    expect((await task.result()).status).toBe('completed');
+    expect(task.pushed('cart.js')).toBeUndefined();
   });
 
   it('continues the session with each reply', async () => {
@@ -140,7 +143,8 @@ describe('a turn without a change', () => {
 
     expect((await task.decideNext()).kind).toBe('git_push');
     expect(task.turn(3)).toMatch(/--resume first.*Up or down\?.*always up/s);
-    expect([(await task.result()).status, task.pushed('cart.js')]).toEqual(['completed', '2']);
+    expect((await task.result()).status).toBe('completed');
+    expect(task.pushed('cart.js')).toBe('2');
   });
 
   it('does not pass on the commit of an earlier round', async () => {
@@ -170,7 +174,8 @@ it('shows the diff, the failed check and the command after the last round', asyn
   expect(tryLocally(task, item)).toBe('2\n');
   await approve(item);
   await task.decideNext();
-  expect([(await task.result()).status, task.pushed('cart.js')]).toEqual(['completed', '3']);
+  expect((await task.result()).status).toBe('completed');
+  expect(task.pushed('cart.js')).toBe('3');
 });
 
 it('says that new instructions restart a coding agent, and restarts it', async () => {
@@ -181,7 +186,8 @@ it('says that new instructions restart a coding agent, and restarts it', async (
   await task.decideNext();
 
   expect(answer).toMatchObject({ message: expect.stringContaining('will end its turn') });
-  expect([(await task.result()).status, task.turn(2)]).toEqual(['completed', expect.stringContaining('Round down.')]);
+  expect((await task.result()).status).toBe('completed');
+  expect(task.turn(2)).toEqual(expect.stringContaining('Round down.'));
 });
 
 it("removes a passed secret from the agent's reason for a call", async () => {

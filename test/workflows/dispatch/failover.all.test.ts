@@ -88,7 +88,8 @@ describe.each(['request', 'claim'])('an action without a key whose %s a failover
       await failOver(backup);
       await resetToStart(handle, runId);
 
-      expect([await readEnding(handle), receiver.count(request.draftId)]).toEqual(['needs_reconciliation', 1]);
+      expect(await readEnding(handle)).toBe('needs_reconciliation');
+      expect(receiver.count(request.draftId)).toBe(1);
     }
   });
 });
@@ -101,7 +102,8 @@ it("doesn't repeat a lost action whose workflow a client starts again", async ()
   await failOver(backup);
   const again = await dispatchApproved(mandate.client, request);
 
-  expect([await readEnding(again), receiver.count(request.draftId)]).toEqual(['needs_reconciliation', 1]);
+  expect(await readEnding(again)).toBe('needs_reconciliation');
+  expect(receiver.count(request.draftId)).toBe(1);
 });
 
 it('executes an action that had not started, after a failover and a reset', async () => {
@@ -114,7 +116,8 @@ it('executes an action that had not started, after a failover and a reset', asyn
   await resetToStart(handle, (await handle.describe()).runId);
   await approve(mandate.client, handle);
 
-  expect([await readEnding(handle), receiver.count(request.draftId)]).toEqual(['completed', 1]);
+  expect(await readEnding(handle)).toBe('completed');
+  expect(receiver.count(request.draftId)).toBe(1);
 });
 
 it('recovers an unfinished action without a key as an unknown outcome', async () => {

@@ -146,7 +146,8 @@ it('restores the end of a run that changes at the same time', async () => {
     limits: { limits: undefined, perAgent: undefined },
   });
 
-  expect([isRecorded, (await store.runs.get(runId))?.status]).toEqual([true, 'completed']);
+  expect(isRecorded).toBe(true);
+  expect((await store.runs.get(runId))?.status).toBe('completed');
 });
 
 it('a database that has everything is never taken for one that was set back', async () => {

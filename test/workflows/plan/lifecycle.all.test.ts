@@ -96,7 +96,8 @@ describe.concurrent('an exact plan', () => {
     const { steps, removed } = await readList(run);
 
     expect(revising.turn.prompt).toMatch(/2\. .*Payroll.*His files go to Mira.*Jira, not Payroll/s);
-    expect([steps.map(({ change }) => change), removed]).toEqual([[undefined, 'added'], revoked('Payroll')]);
+    expect(steps.map(({ change }) => change)).toEqual([undefined, 'added']);
+    expect(removed).toEqual(revoked('Payroll'));
     await signal(run);
     await signal(run, { requestId: await run.request(), edits: { skip: [1] } });
     await run.next();
@@ -205,7 +206,8 @@ describe.concurrent('an exact plan', () => {
 
     expect(await run.result()).toMatchObject({ status });
     expect(await readStops(run)).toMatchObject([{ step: 2, cause: 'ended' }]);
-    expect([await run.effects(), await world.client.inbox({ run: run.id })]).toEqual([revoked('Slack'), []]);
+    expect(await run.effects()).toEqual(revoked('Slack'));
+    expect(await world.client.inbox({ run: run.id })).toEqual([]);
   });
 
   it('stops after the open step on a redirect, and completes if the agent makes up for the rest', async () => {

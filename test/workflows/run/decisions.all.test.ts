@@ -176,7 +176,8 @@ describe('in a trusted namespace', () => {
       await until('four refusals', async () => (await listRefused(run)).length === 4);
       await until('the right gate to close', async () => (await run.listOpen()).length === 1);
 
-      expect([await run.listOpen(), await other.listOpen()]).toEqual([[left], [foreign]]);
+      expect(await run.listOpen()).toEqual([left]);
+      expect(await other.listOpen()).toEqual([foreign]);
       await Promise.all([run, other].map((each) => each.signal('cancel', ANA)));
     });
 

@@ -114,7 +114,8 @@ describe('the id of a run', () => {
       outcome: 'accepted',
       message: expect.stringContaining("mandate resume 'shop/order 19%'"),
     });
-    expect([shown.status, cancelled.headers.get('location')]).toEqual([200, path]);
+    expect(shown.status).toBe(200);
+    expect(cancelled.headers.get('location')).toEqual(path);
     expect(await run.result()).toMatchObject({ status: 'cancelled' });
     expect((await page.get(`${path}/report`, cookie)).status).toBe(200);
   });

@@ -138,7 +138,8 @@ it.each([
   await work(again, ...calls);
 
   const { status, warnings = [] } = await world.client.result(again.id);
-  expect([status, warnings.map(({ code }) => code)]).toEqual(['completed', codes]);
+  expect(status).toBe('completed');
+  expect(warnings.map(({ code }) => code)).toEqual(codes);
   expect(stderr).toContain('own copy of the pipeline');
 });
 

@@ -35,7 +35,8 @@ describe.concurrent('a workflow agent', () => {
     const [revoked] = await world.mandate.store.ledger.listEntries({ run: run.id, type: 'agent.revoked' });
     expect(status.name).toBe('TERMINATED');
     expect(Date.parse(revoked?.time ?? '')).toBeLessThan(Number(closeTime));
-    expect([await run.effects(), await run.entries('output.recorded')]).toEqual([[], []]);
+    expect(await run.effects()).toEqual([]);
+    expect(await run.entries('output.recorded')).toEqual([]);
   });
 
   it.each([

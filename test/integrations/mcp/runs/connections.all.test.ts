@@ -282,7 +282,8 @@ describe("an executor's sessions", () => {
       return 'cause' in joined ? joined.cause : 'open';
     };
 
-    expect([await joinAfter(59), await joinAfter(61)]).toEqual(['open', 'lost']);
+    expect(await joinAfter(59)).toBe('open');
+    expect(await joinAfter(61)).toBe('lost');
   });
 });
 

@@ -114,7 +114,8 @@ describe.concurrent('a plan with replan and reads', () => {
     await run.decide('approve');
 
     await expectCompletion(run, 2);
-    expect([listCalls(to), await countDecisions(run)]).toEqual([['status', 'status', 'pay', 'book'], 1]);
+    expect(listCalls(to)).toEqual(['status', 'status', 'pay', 'book']);
+    expect(await countDecisions(run)).toBe(1);
   });
 
   it('is rechecked if a plain Temporal client has started its run', async () => {
@@ -195,7 +196,8 @@ describe.concurrent('a step that is listed again without a read', () => {
 
     (await run.nextInTurn(4)).finish();
     await run.result();
-    expect([listCalls(third).at(-1), await countDecisions(run)]).toEqual(['erase', 2]);
+    expect(listCalls(third).at(-1)).toBe('erase');
+    expect(await countDecisions(run)).toBe(2);
   });
 
   it('rests on the reads that led to a question', async () => {
@@ -320,7 +322,8 @@ describe.concurrent.each([
     prompt.finish();
 
     await expectCompletion(run, 3);
-    expect([hasRun(), await countDecisions(run)]).toEqual([true, decisions]);
+    expect(hasRun()).toBe(true);
+    expect(await countDecisions(run)).toEqual(decisions);
   });
 });
 

@@ -111,7 +111,8 @@ describe.concurrent('a read', () => {
       { outcome: 'failed', reason: containing('within 2 s') },
       { outcome: 'read' },
     ]);
-    expect([world.listCalls('dies').length, world.listCalls('slow').length]).toEqual([1, 1]);
+    expect(world.listCalls('dies').length).toBe(1);
+    expect(world.listCalls('slow').length).toBe(1);
   });
 
   it("has none of the server's credentials", async () => {
@@ -186,7 +187,8 @@ describe.concurrent('a held read', () => {
     await world.waitForHold(run);
     await until('the deadline', async () => (await world.readTurn(run))?.isParked);
     await sleep(1_000);
-    expect([world.listCalls('paused'), await world.listReads(run)]).toEqual([[], []]);
+    expect(world.listCalls('paused')).toEqual([]);
+    expect(await world.listReads(run)).toEqual([]);
 
     await world.client.operate(run.id, { order: 'resume', by: 'olga' });
 

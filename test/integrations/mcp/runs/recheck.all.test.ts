@@ -121,7 +121,8 @@ describeOnSharedDatabases('a rechecked run', (use) => {
       const prompt = await world.approveChanged(job, after);
       const next = await prompt.step(tool('read', 'vault/balance', { to: job.to, fault: 'file', path: job.to }));
 
-      expect([prompt.turn.rechecksPlan, next.results]).toEqual([true, [{ outcome: 'read', text: after }]]);
+      expect(prompt.turn.rechecksPlan).toBe(true);
+      expect(next.results).toEqual([{ outcome: 'read', text: after }]);
       for (const marker of [before, after]) expect(await findColumns(world.mandate, marker)).toEqual([]);
     });
 
@@ -216,7 +217,8 @@ describeOnSharedDatabases('a rechecked run', (use) => {
       logs.map(({ mock }) => mock.calls),
       { depth: 8, maxArrayLength: null, maxStringLength: null },
     );
-    expect([logged.includes('repeatReads'), logged.includes(marker)]).toEqual([true, false]);
+    expect(logged.includes('repeatReads')).toBe(true);
+    expect(logged.includes(marker)).toBe(false);
 
     // A worker may die before it deletes a turn's reads.
     const read = { tool: 'bank/balance', outcome: 'read', text: marker, digest: '', timeMs: 0 } as const;

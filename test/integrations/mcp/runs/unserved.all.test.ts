@@ -78,7 +78,8 @@ describe.concurrent('a stage that has done nothing', () => {
     const run = await startJob([read({ fault: 'not found' }), read({ to: 'ceo' }), read({ iban: 'x' })]);
 
     const { status, warnings = [] } = await run.result();
-    expect([status, warnings]).toEqual(['completed', []]);
+    expect(status).toBe('completed');
+    expect(warnings).toEqual([]);
   });
 });
 

@@ -215,7 +215,8 @@ describe('at the limit of its executor', () => {
     proceed();
     const prompt = await shown;
 
-    expect([await findWait(reading), (await listAlerts()).length]).toEqual([undefined, 1]);
+    expect(await findWait(reading)).toBeUndefined();
+    expect((await listAlerts()).length).toBe(1);
     prompt.finish();
     await expectCompletion(holder);
   });

@@ -26,7 +26,8 @@ describe("a commit is signed with the checkout's key, and a locked one is found 
     const { commit, isSigned } = await (await clone()).change({ 'cart.js': '2\n' });
 
     const verdict = git(gitFolder, '-c', 'gpg.ssh.allowedSignersFile=~/signers', 'log', '-1', '--format=%G?', commit);
-    expect([verdict, isSigned]).toEqual(['G', true]);
+    expect(verdict).toBe('G');
+    expect(isSigned).toBe(true);
   });
 
   it.runIf(hasProgram('gpg') && hasProgram('gpg-agent'))('with GPG', async () => {

@@ -29,7 +29,9 @@ describe('createClone', () => {
     expect(describeFiles(folder)).toEqual(before);
     rmSync(folder, { recursive: true });
     expect(git(tree, 'rev-list', 'main').split('\n')).toEqual([tip, expect.any(String)]);
-    expect([git(tree, 'remote'), git(tree, 'fsck'), git(tree, 'status', '--short')]).toEqual(['', '', 'M cart.js']);
+    expect(git(tree, 'remote')).toBe('');
+    expect(git(tree, 'fsck')).toBe('');
+    expect(git(tree, 'status', '--short')).toBe('M cart.js');
     expect(() => git(tree, 'cat-file', '-e', unpushed)).toThrow(/cat-file/);
   });
 
@@ -44,7 +46,8 @@ describe('createClone', () => {
 
     const { change } = await clone();
 
-    expect([read(tree, 'cart.js'), git(tree, 'fsck')]).toEqual(['3\n', '']);
+    expect(read(tree, 'cart.js')).toBe('3\n');
+    expect(git(tree, 'fsck')).toBe('');
     expect(await change({ 'cart.js': '4\n' })).toMatchObject({ files: 1 });
     expect(describeFiles(folder)).toEqual(before);
   });
@@ -151,7 +154,8 @@ describe('commitTree', () => {
 
     const made = await commitTree(work, { env }).catch(() => undefined);
 
-    expect([existsSync(path.join(root, 'started')), made?.files]).toEqual([false, 1]);
+    expect(existsSync(path.join(root, 'started'))).toBe(false);
+    expect(made?.files).toBe(1);
   });
 
   it('handles 200 files, and shows a binary of 20 MB by size and digest', async () => {

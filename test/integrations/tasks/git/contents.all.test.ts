@@ -24,10 +24,8 @@ describe('both clones', () => {
 
     await checkOut({ ...(await (await clone()).change({ 'cart.js': '2\n' })), gitFolder, into }, options);
 
-    expect([git(tree, 'describe'), git(into, 'describe')]).toEqual([
-      expect.stringMatching(/^v1.0-1-g/),
-      expect.stringMatching(/^v1.0-2-g/),
-    ]);
+    expect(git(tree, 'describe')).toEqual(expect.stringMatching(/^v1.0-1-g/));
+    expect(git(into, 'describe')).toEqual(expect.stringMatching(/^v1.0-2-g/));
     for (const each of [tree, into])
       expect([git(each, 'tag'), git(each, 'rev-parse', 'origin/main'), git(each, 'fsck')]).toEqual([
         'light\nv1.0',
@@ -66,7 +64,8 @@ describe('both clones', () => {
 
     expect(made.files).toBe(1);
     for (const each of [tree, into]) {
-      expect([read(each, 'vendor/lib/lib.js'), read(each, 'vendor/lib/inner/inner.js')]).toEqual(['2\n', '1\n']);
+      expect(read(each, 'vendor/lib/lib.js')).toBe('2\n');
+      expect(read(each, 'vendor/lib/inner/inner.js')).toBe('1\n');
       expect(readdirSync(path.join(each, 'unused'))).toEqual([]);
     }
     expect(await listWarnings(folder, base, options)).toContainEqual(expect.stringMatching(/submodules.*\(unused\)/));
@@ -101,12 +100,11 @@ describe('Git LFS', () => {
     const made = await change({ 'cart.js': '2\n' }, { setUp });
     await checkOut({ ...made, gitFolder, into }, options);
 
-    expect([pointers, made.files]).toEqual([['video.bin'], 1]);
-    expect([read(tree, 'logo.bin'), read(into, 'logo.bin'), git(tree, 'status', '--short')]).toEqual([
-      'logo',
-      'logo',
-      'M cart.js',
-    ]);
+    expect(pointers).toEqual(['video.bin']);
+    expect(made.files).toBe(1);
+    expect(read(tree, 'logo.bin')).toBe('logo');
+    expect(read(into, 'logo.bin')).toBe('logo');
+    expect(git(tree, 'status', '--short')).toBe('M cart.js');
     expect(await listRewritten(made.commit, { tree: into, gitFolder, setUp }, options)).toEqual([]);
     await expect(change({ 'logo.bin': 'new' }, { setUp })).rejects.toThrow(/logo\.bin belongs in Git LFS/);
   });

@@ -30,7 +30,8 @@ describe('comments', () => {
 
     const { open, files, leftOut } = await read();
 
-    expect([open, leftOut]).toEqual([['151 open comments'], []]);
+    expect(open).toEqual(['151 open comments']);
+    expect(leftOut).toEqual([]);
     expect(files['comments.txt']).toContain(
       'line 1\n\n    @@ -1 +1 @@\n    -1\n    +round\n\nana wrote:\nPoint 298.\n\ngus wrote:\nWhy?',
     );
@@ -137,7 +138,9 @@ describe('comments', () => {
     const { open, seen } = await read();
     const later = await read({ seen });
 
-    expect([open, later.open, later.seen]).toEqual([['4 open comments'], [], []]);
+    expect(open).toEqual(['4 open comments']);
+    expect(later.open).toEqual([]);
+    expect(later.seen).toEqual([]);
     expect(later.files['comments.txt']).toMatch(/^# Earlier comments.*rename this first/s);
   });
 
@@ -289,7 +292,8 @@ describe('checks', () => {
 
     const { open, leftOut, files } = await read();
 
-    expect([open, leftOut]).toEqual([['1 failed check'], [expect.stringMatching(missing)]]);
+    expect(open).toEqual(['1 failed check']);
+    expect(leftOut).toEqual([expect.stringMatching(missing)]);
     expect(files['left-out.txt']).toContain(leftOut[0]);
   });
 });

@@ -64,7 +64,8 @@ it('shows a failed set-up with its last lines and its log, and deletes the copie
   expect(JSON.stringify(message).includes('--allow-host localhost:6379')).toBe(hasSandbox);
   expect((await task.events('message'))[0]?.['message']).toContain('seq 30');
   expect(await task.client.log(runId, 'work')).toContain('\n1\n2\n');
-  expect([task.has('.env'), existsSync(path.join(task.tree(), '../copies.json'))]).toEqual([false, false]);
+  expect(task.has('.env')).toBe(false);
+  expect(existsSync(path.join(task.tree(), '../copies.json'))).toBe(false);
 });
 
 it('writes no copy through a link in the clone', async () => {

@@ -48,7 +48,8 @@ describe('nothing is pushed', () => {
     const result = await approved(world, deliver({ diff }));
 
     expect(result?.push).toMatchObject({ outcome: 'completed_with_error', reason: expect.stringContaining('diff') });
-    expect([world.tipOf(world.branch), world.github.requests]).toEqual(['', []]);
+    expect(world.tipOf(world.branch)).toBe('');
+    expect(world.github.requests).toEqual([]);
   });
 });
 

@@ -56,7 +56,8 @@ describe('a delivery', () => {
     expect(result?.push).toMatchObject({ outcome: 'completed', receipt: { url, note: expect.stringMatching(cause) } });
     expect(result?.note).toContain(url);
     expect(JSON.stringify((await world.stateOf('push-1'))?.question)).toContain('open the pull request yourself');
-    expect([await world.stateOf('pull-request-1'), world.github.requests]).toEqual([undefined, []]);
+    expect(await world.stateOf('pull-request-1')).toBeUndefined();
+    expect(world.github.requests).toEqual([]);
   });
 
   it('delivers the second round after requested changes, on a base that has moved', async () => {
@@ -72,7 +73,8 @@ describe('a delivery', () => {
     await approved(world, deliver(), 'push-2');
 
     expect(JSON.stringify((await world.stateOf('push-2'))?.question)).toContain('base branch has moved');
-    expect([world.tipOf(world.branch), world.tipOf('main')]).toEqual([change.commit, main]);
+    expect(world.tipOf(world.branch)).toEqual(change.commit);
+    expect(world.tipOf('main')).toEqual(main);
     expect(world.github.pulls).toMatchObject([{ draft: false }]);
   });
 
@@ -110,7 +112,8 @@ describe('a delivery', () => {
     const result = await approved(world, (await world.work(FIX)).deliver());
 
     expect(result?.note).toMatch(/\/octo\/site\/pull\/1$/);
-    expect([postsOf(world), world.github.pulls.length]).toEqual([1, 1]);
+    expect(postsOf(world)).toBe(1);
+    expect(world.github.pulls.length).toBe(1);
   });
 
   it('keeps the push and gives the link if GitHub refuses the pull request', async () => {
@@ -140,7 +143,8 @@ describe('a follow-up', () => {
 
     expect(JSON.stringify(await world.stateOf('push-1'))).toContain('Add a commit to fix/cart of octo/site');
     expect(result?.note).toMatch(new RegExp(`^Added a commit to fix/cart.*/pull/${count}$`));
-    expect([world.tipOf(existing), world.github.pulls.length]).toEqual([change.commit, count]);
+    expect(world.tipOf(existing)).toEqual(change.commit);
+    expect(world.github.pulls.length).toEqual(count);
   });
 
   it("keeps a colleague's rewritten branch, and prints a command that adds only its own commit", async () => {
@@ -156,7 +160,8 @@ describe('a follow-up', () => {
 
     const result = await approved(world, delivery);
 
-    expect([world.tipOf(existing), world.github.requests]).toEqual([theirs, []]);
+    expect(world.tipOf(existing)).toEqual(theirs);
+    expect(world.github.requests).toEqual([]);
     const command = /was moved.*To add the commit yourself: (.*)/.exec(result?.push.reason ?? '')?.[1];
     const script = `mandate() { cat '${work.bundle.path}'; }; ${command}`;
     execFileSync('sh', ['-c', script], { ...options, cwd: folder, stdio: 'pipe' });
@@ -173,7 +178,8 @@ it("opens a fork's pull request in its upstream, with the task and the template"
   const result = await approved(world, deliver({ change: { ...change, template: '- [ ] Tested\n/lgtm' } }));
 
   expect(result?.note).toMatch(/\/octo\/site\/pull\/1$/);
-  expect([world.tipOf(`ana:${world.branch}`), world.tipOf(world.branch)]).toEqual([change.commit, '']);
+  expect(world.tipOf(`ana:${world.branch}`)).toEqual(change.commit);
+  expect(world.tipOf(world.branch)).toBe('');
   expect(world.github.pulls).toMatchObject([
     {
       head: `ana:${world.branch}`,

@@ -32,7 +32,8 @@ describe('the hook pre-commit', () => {
     await task.result();
 
     expect(task.turn(2)).toMatch(/"pre-commit" failed\n.*NO-BAD-WORDS/s);
-    expect([task.pushed('cart.js'), notesOf(review)]).toEqual(['own', expect.stringContaining('pre-commit passed')]);
+    expect(task.pushed('cart.js')).toBe('own');
+    expect(notesOf(review)).toEqual(expect.stringContaining('pre-commit passed'));
   });
 
   it.each(
@@ -148,7 +149,8 @@ describe('the hook pre-commit', () => {
       Promise.resolve({ result: world.git(world.tree, 'rev-parse', 'MERGE_HEAD'), kept: [] }),
     );
 
-    expect([seen, existsSync(path.join(world.tree, '.git/MERGE_HEAD'))]).toEqual([base, false]);
+    expect(seen).toEqual(base);
+    expect(existsSync(path.join(world.tree, '.git/MERGE_HEAD'))).toBe(false);
   });
 });
 
