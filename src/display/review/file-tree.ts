@@ -1,3 +1,4 @@
+import { groupByKey } from '../../values/group-by.ts';
 import type { DiffFile } from './diff.ts';
 
 export interface TreeFile {
@@ -25,13 +26,10 @@ export function buildFileTree(files: readonly DiffFile[]): FileTreeEntry[] {
 }
 
 function groupByFolder(files: readonly TreeFile[], depth: number): FileTreeEntry[] {
-  const groups = new Map<string | TreeFile, TreeFile[]>();
-  for (const each of files) {
-    const key = (depth < MAX_DEPTH && each.name.slice(0, each.name.indexOf('/', 1) + 1)) || each;
-    const group = groups.get(key) ?? [];
-    group.push(each);
-    groups.set(key, group);
-  }
+  const groups = groupByKey(
+    files,
+    (each) => (depth < MAX_DEPTH && each.name.slice(0, each.name.indexOf('/', 1) + 1)) || each,
+  );
   return [...groups].map(([key, group]) => {
     if (typeof key !== 'string') return key;
     const folder = findCommonFolder(group.map(({ name }) => name));

@@ -4,6 +4,7 @@ import { digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { looksLikeError } from '../../values/guessed-error.ts';
 import { countJsonBytes } from '../../values/json-bytes.ts';
 import { redactSecrets } from '../../values/secrets.ts';
+import { groupBy } from '../../values/group-by.ts';
 
 const MAX_RESULT_BYTES = 512 * 1_024;
 const MAX_INPUT_BYTES = 256 * 1_024;
@@ -47,15 +48,8 @@ export function fitIntoPlan(all: readonly KeptRead[]): KeptRead[] {
 }
 
 /** Returns the reads of each session in their order, and each read of a stateless server by itself. */
-export function groupBySession(reads: readonly KeptRead[]): KeptRead[][] {
-  const groups = new Map<string | KeptRead, KeptRead[]>();
-  for (const read of reads) {
-    const key = read.session === undefined ? read : `${read.session} ${read.tool.split('/')[0]}`;
-    const group = groups.get(key) ?? [];
-    groups.set(key, group);
-    group.push(read);
-  }
-  return [...groups.values()];
+export function groupBySession(reads: readonly KeptRead[]): (readonly KeptRead[])[] {
+  return groupBy(reads, (read) => (read.session === undefined ? read : `${read.session} ${read.tool.split('/')[0]}`));
 }
 
 /**

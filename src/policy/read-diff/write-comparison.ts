@@ -1,4 +1,5 @@
 import { truncateWithEllipsis } from '../../values/truncate.ts';
+import { groupBy } from '../../values/group-by.ts';
 import type { ReadComparison } from './compare-reads.ts';
 import { READ_AGAIN, type Difference, type LazyText } from './difference.ts';
 
@@ -62,23 +63,12 @@ function* listInOrder(groups: readonly Group[]): Iterable<Difference> {
 }
 
 function groupRarestFirst(differences: readonly Difference[]): Group[] {
-  const groups = groupDifferences(differences, ({ sort }) => sort).flatMap((group) => {
+  const groups = groupBy(differences, ({ sort }) => sort).flatMap((group) => {
     if (group.length <= MAX_STATUSES || group[0]?.newValue === undefined) return [group];
-    const byValue = groupDifferences(group, ({ newValue }) => newValue);
+    const byValue = groupBy(group, ({ newValue }) => newValue);
     return byValue.length <= MAX_STATUSES ? byValue : [group];
   });
   return groups.sort((a, b) => a.length - b.length);
-}
-
-function groupDifferences(differences: Group, toKey: (difference: Difference) => string | undefined): Group[] {
-  const groups = new Map<string | undefined, Difference[]>();
-  for (const difference of differences) {
-    const key = toKey(difference);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [difference]);
-    else group.push(difference);
-  }
-  return [...groups.values()];
 }
 
 function summarize(groups: readonly Group[], room: number): string[] {

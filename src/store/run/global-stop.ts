@@ -10,6 +10,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { readGap } from '../gaps.ts';
 import { appendFacts, isRecorded, isOverruled } from '../ledger.ts';
+import { groupByKey } from '../../values/group-by.ts';
 import { readRunningWork } from './activity.ts';
 import { addPause } from './pauses.ts';
 
@@ -91,7 +92,8 @@ export function createGlobalStops(database: Database) {
           .limit(MOST_RUNS)
           .execute();
         const { working, begun } = await readRunningWork(db);
-        const [workingIn, begunIn] = [groupByRun(working), groupByRun(begun)];
+        const workingIn = groupByKey(working, ({ run }) => run);
+        const begunIn = groupByKey(begun, ({ run }) => run);
         return {
           ...(globalStop !== undefined && { standstill: globalStop }),
           ...(gap !== undefined && { gap }),
@@ -104,12 +106,6 @@ export function createGlobalStops(database: Database) {
         };
       }),
   };
-}
-
-function groupByRun<Each extends { readonly run: string }>(all: readonly Each[]): Map<string, Each[]> {
-  const groups = new Map<string, Each[]>();
-  for (const each of all) groups.set(each.run, [...(groups.get(each.run) ?? []), each]);
-  return groups;
 }
 
 /** Each stopped step has a pause with its name. */
