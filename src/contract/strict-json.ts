@@ -27,7 +27,7 @@ export function parseJsonWithUniqueNames(text: string): unknown {
   }
 }
 
-const STRINGS_AND_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+export const STRINGS_AND_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 /**
  * Parses user input like {@link parseJsonWithUniqueNames}, but also rejects integers beyond 2^53, which a double would

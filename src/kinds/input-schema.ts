@@ -1,5 +1,6 @@
 import type { Json, JsonObject } from '../contract/json.ts';
 import { omitUnusedDefinitions } from '../lib/json-schema/unused-definitions.ts';
+import { mapValues } from '../lib/json-schema/walk.ts';
 import { toPortableRoot, toPortableSchema } from './portable-schema.ts';
 
 // The keywords that contain other schemas. The rest, such as `default`, contain data.
@@ -62,8 +63,4 @@ function adaptNested(value: Json, root: string): Json {
 function isOpenObject({ type, properties, additionalProperties }: JsonObject): boolean {
   if (additionalProperties !== undefined) return additionalProperties === true;
   return properties === undefined && [type].flat().includes('object');
-}
-
-function mapValues(object: JsonObject, change: (value: Json, name: string) => Json): JsonObject {
-  return Object.fromEntries(Object.entries(object).map(([name, value]) => [name, change(value, name)]));
 }

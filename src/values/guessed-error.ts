@@ -1,5 +1,6 @@
 import { mentionsFailure } from './failure-words.ts';
 import { isRecord } from './own-value.ts';
+import { listStrings } from './list-strings.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -70,11 +71,6 @@ function listReports(result: unknown): string[] {
     const isReport = hasId ? /^status$/i.test(name) && FAILED_ATTEMPT.test(value) : REPORT.test(name);
     return isReport ? value : [];
   });
-}
-
-function listStrings(value: unknown): string[] {
-  if (typeof value === 'string') return [value];
-  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(listStrings) : [];
 }
 
 function hasOwnId(result: Fields): boolean {

@@ -82,3 +82,8 @@ export function nameSome(names: readonly string[], most = 3): string {
   const named = names.slice(0, most).join(', ');
   return names.length > most ? `${named} and ${names.length - most} more` : named;
 }
+
+/** Puts each text in double quotes, and joins them with commas. */
+export function quoteEach(texts: readonly string[]): string {
+  return texts.map((text) => JSON.stringify(text)).join(', ');
+}

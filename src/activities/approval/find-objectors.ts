@@ -7,7 +7,6 @@ import {
   isUnreadable,
   isWellFormedApproval,
   listSignedReadings,
-  listPayloadTexts,
   type SentSignal,
 } from '../../policy/approval/objecting-signal.ts';
 import { ANY_APPROVER } from '../../policy/approval/objection.ts';
@@ -15,6 +14,7 @@ import { listLevels } from '../../policy/approval/rights.ts';
 import { listPossibleApprovals } from '../../policy/run/approvals.ts';
 import type { Store } from '../../store/open.ts';
 import { hasFields } from '../../values/omit-null-fields.ts';
+import { listStrings } from '../../values/list-strings.ts';
 import { findSignedRequest } from './signed-request.ts';
 import { verifyOneDecision, type VerifyDeps } from './verify-decision.ts';
 
@@ -80,7 +80,8 @@ async function verifyAuthor(
 
 /** Returns the texts in a payload that are ids of approvers or of registered people. */
 async function findNamedPeople(payload: unknown, receipt: Receipt, { store }: ObjectorDeps): Promise<string[]> {
-  const texts = [...new Set(listPayloadTexts(payload))].filter((text) => KnownId.safeParse(text).success);
+  // A malformed payload may name its sender in any field.
+  const texts = [...new Set(listStrings(payload))].filter((text) => KnownId.safeParse(text).success);
   if (texts.length === 0) return [];
   const approvers = await listApproverIds(receipt, store);
   const registered = await Promise.all(texts.slice(0, MAX_LOOKED_UP).map((text) => store.principals.get(text)));

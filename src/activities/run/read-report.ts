@@ -8,6 +8,7 @@ import { DAMAGED_RESULT, ERASED_RESULT, mapResultChecksums, omitLargeResult } fr
 import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
+import { countJsonBytes } from '../../values/json-bytes.ts';
 import { readActionTitles } from './action-titles.ts';
 import { readAppliedPlans } from './read-plans.ts';
 
@@ -24,12 +25,12 @@ export async function readRunReport(runId: string, store: ReportStore): Promise<
   const report = shortenReport(await addTitles(buildReport(entries), store));
   const checksums = await readResultChecksums(runId, entries, store);
   const stages: StageResult[] = [];
-  let freeBytes = MAX_REPORT_BYTES - countBytes(report);
+  let freeBytes = MAX_REPORT_BYTES - countJsonBytes(report);
   for (const stage of report.stages) {
     const stored = await readStoredResult(runId, stage.name, checksums.get(stage.name), store);
-    const isTooLarge = stored.result !== undefined && countBytes(stored) > freeBytes;
+    const isTooLarge = stored.result !== undefined && countJsonBytes(stored) > freeBytes;
     const shown = isTooLarge ? omitLargeResult(runId, stage.name) : stored;
-    freeBytes -= countBytes(shown);
+    freeBytes -= countJsonBytes(shown);
     stages.push({ ...stage, ...shown });
   }
   return { ...report, stages, ...omitUndefined({ plans: await readAppliedPlans(runId, store, freeBytes) }) };
@@ -76,8 +77,4 @@ async function readStoredResult(
   // The media type is stored next to the data.
   if (stored !== undefined) return { result: redactSecretsIn((stored as { readonly content: Json }).content) };
   return (await runs.get(run))?.prunedAt === undefined ? DAMAGED_RESULT : ERASED_RESULT;
-}
-
-function countBytes(value: object): number {
-  return Buffer.byteLength(JSON.stringify(value));
 }

@@ -32,13 +32,13 @@ export function mapSchemas(root: JsonObject, change: Change): JsonObject {
   const visit = (original: JsonObject, place: SchemaPlace): JsonObject => {
     const schema = change(original, place);
     const hasType = place.inheritsType || 'type' in schema;
-    return mapEntries(schema, (value, keyword) => {
+    return mapValues(schema, (value, keyword) => {
       const pointer = extendPointer(place.pointer, keyword);
       const inheritsType = hasType && (SAME_VALUE.has(keyword) || DEPENDENCIES.has(keyword));
       const inner = { ...place, pointer, inheritsType };
       if (SAME_VALUE.has(keyword) || INNER_VALUES.has(keyword)) return visitNested(value, inner);
       if (!isRecord(value) || !(NAMED.has(keyword) || DEPENDENCIES.has(keyword))) return value;
-      return mapEntries(value, (nested, name) =>
+      return mapValues(value, (nested, name) =>
         visitNested(nested, { inheritsType, pointer: extendPointer(pointer, name), names: [...place.names, name] }),
       );
     });
@@ -89,6 +89,6 @@ function unescapeStep(step: string): string {
   return decoded.replaceAll('~1', '/').replaceAll('~0', '~');
 }
 
-function mapEntries(object: JsonObject, change: (value: Json, name: string) => Json): JsonObject {
+export function mapValues(object: JsonObject, change: (value: Json, name: string) => Json): JsonObject {
   return Object.fromEntries(Object.entries(object).map(([name, value]) => [name, change(value, name)]));
 }

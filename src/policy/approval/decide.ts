@@ -6,6 +6,7 @@ import { canonicalize, digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { isQuestionAction } from '../../contract/approval/question.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { quoteEach } from '../../values/plain-text.ts';
 import { validateCommentLength } from './comments.ts';
 import { advanceRequest } from './deadline.ts';
 import { expandEdits, isEditableName, readNamedValue, tryExpandEdits } from './edit-paths.ts';
@@ -143,7 +144,7 @@ function findVoteGroup(
   const own = currentApprovers(state).find(({ id }) => id === by)?.groups ?? [];
   const asked = quorumGroups(state.terms);
   const open = asked === undefined ? own : own.filter((each) => asked.includes(each));
-  const listed = open.map((each) => JSON.stringify(each)).join(', ') || 'none';
+  const listed = quoteEach(open) || 'none';
   if (group !== undefined) {
     if (open.includes(group)) return { group };
     return refuseInvalidDecision(
@@ -169,8 +170,8 @@ function expandPermittedEdits(
   const { payload } = state.action;
   const fixed = Object.keys(edits).filter((field) => !isEditableName(payload, field, editable));
   if (fixed.length > 0) {
-    const allowed = editable.map((field) => JSON.stringify(field)).join(', ') || 'none';
-    const given = fixed.map((field) => JSON.stringify(field)).join(', ');
+    const allowed = quoteEach(editable) || 'none';
+    const given = quoteEach(fixed);
     return refuseInvalidDecision(`edits: ${given} cannot be edited; editable fields: ${allowed}`);
   }
   const result = expandEdits(payload, edits);

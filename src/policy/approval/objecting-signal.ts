@@ -38,12 +38,6 @@ export function isUnreadable(payload: unknown): boolean {
   return isReplaced || explainUndecodable(payload) !== undefined;
 }
 
-/** Returns the texts anywhere in a payload, because a malformed one may name its sender in any field. */
-export function listPayloadTexts(payload: unknown): string[] {
-  if (typeof payload === 'string') return [payload];
-  return typeof payload === 'object' && payload !== null ? Object.values(payload).flatMap(listPayloadTexts) : [];
-}
-
 /** Returns the decisions for which the proof in a refused signal may have been made. */
 export function listSignedReadings(signal: SentSignal): IncomingDecision[] {
   const [first] = listArguments(signal.payload);

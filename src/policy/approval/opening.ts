@@ -3,6 +3,7 @@ import { ApprovalTerms, type Approver, type ApproverList } from '../../contract/
 import { digestOf } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { quoteEach } from '../../values/plain-text.ts';
 import { canReachQuorum, eligibleApprovers, isBarredFromDeciding } from './quorum.ts';
 import { isInSet } from './sets.ts';
 import { mergeApprovers, type ApprovalState } from './state.ts';
@@ -48,12 +49,12 @@ function describeUnreachableQuorum(state: Pick<ApprovalState, 'terms' | 'approve
   const deciders = eligibleApprovers(state);
   for (const set of state.terms.sets ?? []) {
     const able = deciders.filter((person) => isInSet(person, set)).length;
-    const names = quoteNames(set.approvers.map((each) => ('id' in each ? each.id : `group:${each.group}`)));
+    const names = quoteEach(set.approvers.map((each) => ('id' in each ? each.id : `group:${each.group}`)));
     if (able >= set.quorum) continue;
     const barred = state.approvers.find(
       (person) => isInSet(person, set) && isBarredFromDeciding(state.terms, person.id),
     );
-    const cause = barred === undefined ? '' : `, because ${quoteNames([barred.id])} can't approve their own request`;
+    const cause = barred === undefined ? '' : `, because ${quoteEach([barred.id])} can't approve their own request`;
     return `a rule needs ${set.quorum} of ${names}, but ${able} of them may decide${cause}; add approvers, or lower its quorum`;
   }
   const given = `rule.quorum: given ${JSON.stringify(quorum)}`;
@@ -61,12 +62,12 @@ function describeUnreachableQuorum(state: Pick<ApprovalState, 'terms' | 'approve
   const strange = typeof quorum === 'number' ? [] : Object.keys(quorum).filter((group) => !asked.has(group));
   if (strange.length > 0) {
     return (
-      `${given}, but no approver is in the group ${quoteNames(strange)}; ` +
-      `groups of the approvers: ${quoteNames([...asked]) || 'none'}; correct the name, or add approvers from that group`
+      `${given}, but no approver is in the group ${quoteEach(strange)}; ` +
+      `groups of the approvers: ${quoteEach([...asked]) || 'none'}; correct the name, or add approvers from that group`
     );
   }
   if (deciders.length === 0) return `${given}, but none of the approvers may decide; add approvers`;
-  const people = quoteNames(deciders.map(({ id }) => id));
+  const people = quoteEach(deciders.map(({ id }) => id));
   return `${given}, but the only approvers who may decide are: ${people}; add approvers, or lower the quorum`;
 }
 
@@ -123,8 +124,4 @@ function createApprovalState(terms: ApprovalTerms, nowMs: number): ApprovalState
     takenBackBy: null,
     accepted: [],
   };
-}
-
-function quoteNames(names: readonly string[]): string {
-  return names.map((name) => JSON.stringify(name)).join(', ');
 }

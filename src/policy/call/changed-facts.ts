@@ -6,6 +6,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isRecord, ownValue } from '../../values/own-value.ts';
 import { truncate } from '../../contract/text.ts';
 import { escapeControls } from '../../values/plain-text.ts';
+import { readAtPath } from '../../contract/value-path.ts';
 
 // An approval is for what the approver saw. `cancel_flight()` takes its flight from the state of the chat, so only its
 // facts say which flight was approved.
@@ -17,14 +18,10 @@ const MAX_PATH_LENGTH = 80;
 export function compareFacts(before: JsonObject, after: JsonObject, paths: readonly string[] | 'all'): FactChange[] {
   if (paths === 'all') return compareValues('', before, after);
   const outermost = paths.filter((path) => !paths.some((other) => path.startsWith(`${other}.`)));
-  return outermost.flatMap((path) => compareValues(path, readFact(before, path), readFact(after, path)));
-}
-
-function readFact(facts: JsonObject, path: string): Json | undefined {
-  let value: Json | undefined = facts;
-  for (const name of path.split('.'))
-    value = typeof value === 'object' && value !== null ? ownValue(value as JsonObject, name) : undefined;
-  return value;
+  return outermost.flatMap((path) => {
+    const names = path.split('.');
+    return compareValues(path, readAtPath(before, names), readAtPath(after, names));
+  });
 }
 
 function compareValues(path: string, before: Json | undefined, after: Json | undefined): FactChange[] {

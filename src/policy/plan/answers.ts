@@ -4,6 +4,7 @@ import type { EventAnswer } from '../../contract/agent/workflow-protocol.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { quoteJson } from '../agent/earlier-actions.ts';
 import { joinSentences } from '../call/model-messages.ts';
+import { quoteEach } from '../../values/plain-text.ts';
 import { LIMITS } from './recording.ts';
 import type { RecordedStep } from './state.ts';
 
@@ -59,10 +60,6 @@ function adviseLeavingOut(calls: string, hasNextPlan: boolean): string {
   return `Leave ${calls} and all later ones ${hasNextPlan ? 'for your next plan' : 'out'}, and say so in your explanation.`;
 }
 
-function quoteTitles(titles: readonly string[]): string {
-  return titles.map((title) => JSON.stringify(title)).join(', ');
-}
-
 export function explainDoneStep(isEdited: boolean): string {
   const version = isEdited ? ', as changed by an approver' : '';
   return `Already done: this call ran in an earlier plan${version}, so it was not added and does not run again. Do not repeat it.`;
@@ -76,7 +73,7 @@ export function confirmClearing(removed: readonly string[], hasHole: boolean, is
     isWithdrawal ? 'Withdrawn: the plan will not run, and can no longer be kept.' : undefined,
     removed.length === 0
       ? 'Cleared: the plan had no steps.'
-      : `Cleared: these steps were removed, and did not run: ${quoteTitles(removed)}.`,
+      : `Cleared: these steps were removed, and did not run: ${quoteEach(removed)}.`,
     hasHole ? `${LIMITS.cleared} ${CLEAR_AGAIN}` : 'Add every action that the plan should have, in order.',
   );
   return { outcome: 'recorded', removed: [...removed], message };

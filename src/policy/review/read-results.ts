@@ -2,13 +2,11 @@ import type { KeptRead, ReadChange } from '../../contract/agent/kept-reads.ts';
 import type { ShownChange, ShownRead } from '../../contract/agent/shown-reads.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Json } from '../../contract/json.ts';
-import { parseJsonWithUniqueNames } from '../../contract/strict-json.ts';
+import { parseJsonWithUniqueNames, STRINGS_AND_NUMBERS } from '../../contract/strict-json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isNestedTooDeeply } from '../../values/recordable-json.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { redactReadResult } from '../read-diff/parse-result.ts';
-
-const STRINGS_AND_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 /** Redacts the reads, and merges identical ones. Each field is named, so that a digest can't slip through. */
 export function toShownReads(reads: readonly KeptRead[]): ShownRead[] {

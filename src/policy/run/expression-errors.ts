@@ -1,5 +1,6 @@
 import { EvaluationError, ParseError, TypeError, type ASTNode } from '@marcbachmann/cel-js';
 import { ownValue } from '../../values/own-value.ts';
+import { errorMessage } from '../../contract/text.ts';
 import { TIME_TYPE } from './time-functions.ts';
 
 export const IN_STRING = `"in" can't search a string; write text.contains('a')`;
@@ -36,7 +37,7 @@ export function describeExpressionError(error: unknown, text: string): string {
     const part = text.slice(error.range?.start, error.range?.end).trim();
     return part === '' || part === text ? summary : `${summary}, in: ${part}`;
   }
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }
 
 /** Explains a field, method or index that a value's type doesn't have. It never quotes values, which may be private. */
