@@ -49,7 +49,7 @@ export async function listSessionEntries(
   const entries = all.filter(({ type }) => type.startsWith('call.') && type !== 'call.answered').slice(0, maxCalls);
   const entriesById = new Map(all.map((entry) => [entry.entryId, entry]));
   const ids = entries.flatMap(({ body }) => (typeof body['request'] === 'string' ? [body['request']] : []));
-  const states = ids.length === 0 ? [] : await store.requests.listStates({ ids, limit: maxCalls });
+  const states = await store.requests.listStates({ ids, limit: maxCalls });
   const statesById = new Map<unknown, RequestState>(states.map((state) => [state.requestId, state]));
   const calls = entries.flatMap((entry) => {
     const answer = entriesById.get(toAnswerId(entry.entryId));

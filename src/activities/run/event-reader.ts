@@ -63,7 +63,7 @@ async function readUnknownCauses(
   { requests }: EventsDeps['store'],
 ): Promise<ReadonlyMap<string, ErrorCause | undefined>> {
   const ids = entries.filter(({ type }) => type === 'effect.unknown').flatMap((entry) => findActionId(entry) ?? []);
-  const states = ids.length === 0 ? [] : await requests.listStates({ ids, limit: ids.length });
+  const states = await requests.listStates({ ids, limit: ids.length });
   const unknown = states.filter(({ draft }) => draft?.status === 'needs_reconciliation');
   return new Map(unknown.map(({ requestId, draft }) => [requestId, draft?.errorCause]));
 }

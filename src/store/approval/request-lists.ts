@@ -19,8 +19,6 @@ export interface StatesQuery {
   /** The status of the approval or its action. Finds only requests that have not ended. */
   readonly openStatus?: string;
   readonly hasEnded?: true;
-  /** The last request of the previous page. */
-  readonly after?: Pick<InboxRow, 'createdAt' | 'requestId'> | undefined;
   readonly limit: number;
 }
 
@@ -189,7 +187,6 @@ export function createRequestListQueries(database: Database) {
       agent = '',
       openStatus: status = '',
       hasEnded,
-      after,
       limit,
     }: StatesQuery): Promise<RequestState[]> {
       if (ids?.length === 0) return [];
@@ -206,11 +203,6 @@ export function createRequestListQueries(database: Database) {
               .where(status === 'needs_reconciliation' ? HAS_UNKNOWN_OUTCOME : sql<boolean>`status = ${status}`),
           )
           .$if(hasEnded === true, (query) => query.where(ENDED))
-          .$if(after !== undefined, (query) =>
-            query.where((eb) =>
-              eb(eb.refTuple('createdAt', 'id'), '<', eb.tuple(after?.createdAt ?? '', after?.requestId ?? '')),
-            ),
-          )
           .orderBy('createdAt', 'desc')
           .orderBy('id', 'desc')
           .limit(limit)

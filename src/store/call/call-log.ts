@@ -10,7 +10,6 @@ import type { Tables } from '../database/tables.ts';
 
 export interface CallLogQuery {
   readonly from: string;
-  readonly to?: string | undefined;
   readonly agent?: string | undefined;
   /** The last row of the previous page. */
   readonly after?: Pick<LoggedCall, 'time' | 'id'> | undefined;
@@ -29,7 +28,7 @@ export function createCallLog(database: Database) {
   return {
     add: (record: CallRecord): Promise<void> => database.write((tx) => saveCallRecord(tx, record)),
 
-    async list({ from, to, agent, after, newestFirst = false, limit }: CallLogQuery): Promise<LoggedCall[]> {
+    async list({ from, agent, after, newestFirst = false, limit }: CallLogQuery): Promise<LoggedCall[]> {
       const order = newestFirst ? 'desc' : 'asc';
       const rows = await database.read((db) =>
         db
@@ -37,7 +36,6 @@ export function createCallLog(database: Database) {
           .select(['id', 'time', 'agent', 'content'])
           .where('time', '>=', from)
           .where('content', '!=', '')
-          .$if(to !== undefined, (query) => query.where('time', '<', to ?? ''))
           .$if(agent !== undefined, (query) => query.where('agent', '=', agent ?? ''))
           .$if(after !== undefined, (query) =>
             query.where((eb) =>

@@ -17,8 +17,6 @@ export interface LinkedAddress {
 
 const SECRET_NAME = 'answers';
 
-export type Addresses = ReturnType<typeof createAddresses>;
-
 export function createAddresses(database: Database) {
   const readAddressesOfActivePeople = async (channel: string, person?: string): Promise<LinkedAddress[]> => {
     const rows = await database.read((db) =>
