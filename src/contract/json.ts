@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import type { Json } from '../values/json.ts';
+import { tryParseJson, type Json } from '../values/json.ts';
 import { MAX_JSON_DEPTH } from '../values/recordable-json.ts';
 import { hasPlainPrototype, isWellFormedUnicode } from './canonical.ts';
 
-export type { Json };
+export { tryParseJson, type Json };
 export type JsonObject = { [name: string]: Json };
 
 /** Any JSON value, returned as the same object, because the signature covers exactly what was given. */
@@ -25,15 +25,6 @@ export const JsonRecord = z.custom<JsonObject>(
   (value) => isNonNullPlainObject(value) && isJson(value, -RECORD_LEVELS),
   AN_OBJECT,
 );
-
-/** Returns undefined for invalid JSON, because the parser's error could repeat a credential. */
-export function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
 
 /** Adds an issue for the first part of a value that is not JSON data. */
 function validateJson(value: unknown, context: z.RefinementCtx): void {

@@ -4,6 +4,7 @@ import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import type { AllowedCalls, CodingAgentSessions } from '../../store/agent/agent-sessions.ts';
 import { BACKLOG_FILE, type LocalCall } from '../../integrations/hook/local-calls.ts';
 import { hasOpenQuestions, settleQuestions } from '../../integrations/hook/terminal/open-questions.ts';
+import { tryParseJson } from '../../values/json.ts';
 
 const TAKEN_FILE = 'calls.taken.jsonl';
 const IMPORT_EVERY_MS = 1_000;
@@ -66,12 +67,8 @@ async function importFile(file: string, sessions: CodingAgentSessions): Promise<
 }
 
 function parseLine(line: string): readonly LocalCall[] {
-  try {
-    const call = JSON.parse(line) as LocalCall;
-    return typeof call.sessionId === 'string' ? [call] : [];
-  } catch {
-    return [];
-  }
+  const call = tryParseJson(line) as LocalCall | null | undefined;
+  return typeof call?.sessionId === 'string' ? [call] : [];
 }
 
 /** A denial is recorded once even if this is repeated. The counts come after the denials for that reason. */

@@ -6,6 +6,7 @@ import { askGit, git, splitEntries, tryGit, type GitCall } from '../../git/git.t
 import { findDataFolder, prepareDataFolder } from '../../config/data-folder.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { writeDurably } from '../../lib/durable-file.ts';
+import { tryParseJson } from '../../values/json.ts';
 
 /** The values of settings by their names after `mandate.`, in lower case. */
 export type SavedValues = Readonly<Record<string, readonly string[]>>;
@@ -93,9 +94,5 @@ export class Saved {
 }
 
 function readKnown(file: string): Known {
-  try {
-    return Known.parse(JSON.parse(readOptionalText(file)));
-  } catch {
-    return { confirmed: {} };
-  }
+  return Known.safeParse(tryParseJson(readOptionalText(file))).data ?? { confirmed: {} };
 }

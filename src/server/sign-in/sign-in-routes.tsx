@@ -7,6 +7,7 @@ import { PendingSignIn, createSignInProvider, createPendingSignIn, SignInFault }
 import type { PageEvent } from '../log.ts';
 import { readClientAddress } from './rate-limits.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
+import { tryParseJson } from '../../values/json.ts';
 import {
   getCookieName,
   getCookieOptions,
@@ -201,11 +202,7 @@ function formatErrorWithoutTokens(error: unknown): string {
 }
 
 function parsePendingSignIn(text: string | undefined): PendingSignIn | undefined {
-  try {
-    return PendingSignIn.safeParse(JSON.parse(text ?? '')).data;
-  } catch {
-    return undefined;
-  }
+  return PendingSignIn.safeParse(tryParseJson(text ?? '')).data;
 }
 
 const HERE = 'http://here.invalid';

@@ -3,6 +3,7 @@ import { basename, delimiter, join } from 'node:path';
 import { getClientFolder, type Env } from '../../../files/client-places.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
 import { findRepository, listParents } from '../../../judge/project.ts';
+import { tryParseJson } from '../../../values/json.ts';
 
 // A hook for the event PermissionRequest can answer Claude Code's question in place of the person.
 
@@ -77,11 +78,7 @@ function findPlugin(name: string, userFolder: string): string[] {
 }
 
 function readJson<Shape>(file: string): Partial<Shape> {
-  try {
-    return (JSON.parse(readOptionalText(file)) as Partial<Shape> | null) ?? {};
-  } catch {
-    return {};
-  }
+  return tryParseJson(readOptionalText(file)) ?? {};
 }
 
 /** Returns an empty text on Windows, which has no quick way to read it. */

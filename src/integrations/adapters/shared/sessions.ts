@@ -4,6 +4,7 @@ import { asText } from '../../../values/own-value.ts';
 import type { Env } from '../../../files/client-places.ts';
 import { readLines } from '../../../files/read-file.ts';
 import type { ClientToolCall } from '../../../judge/tool-names.ts';
+import { tryParseJson } from '../../../values/json.ts';
 
 /** A call in the record of a session. */
 export interface PastCall extends ClientToolCall {
@@ -72,12 +73,8 @@ function readSessionFile(file: string, sinceMs: number, readLine: ReadLine): Pas
 }
 
 export function parseEntry(text: unknown): SessionLine {
-  try {
-    return asEntry(JSON.parse(String(text)));
-  } catch {
-    // The last line of a running session may be incomplete.
-    return {};
-  }
+  // The last line of a running session may be incomplete.
+  return asEntry(tryParseJson(String(text)));
 }
 
 export function asEntry(value: unknown): SessionLine {

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { readOptionalText } from '../../../files/read-file.ts';
+import { tryParseJson } from '../../../values/json.ts';
 
 /** Lists the folders in which `mandate init` has run, in the folder of the hooks. */
 export const PROJECTS_FILE = 'projects.json';
@@ -18,11 +19,7 @@ export function listInitializedProjects(hookFolder: string): readonly string[] {
 }
 
 function readProjectsFile(hookFolder: string): readonly string[] {
-  try {
-    const projects: unknown = JSON.parse(readOptionalText(join(hookFolder, PROJECTS_FILE)) || '[]');
-    return Array.isArray(projects) ? projects.filter((each) => typeof each === 'string') : [];
-  } catch {
-    // `mandate init` is just writing the file.
-    return [];
-  }
+  // `mandate init` may just be writing the file.
+  const projects = tryParseJson(readOptionalText(join(hookFolder, PROJECTS_FILE)));
+  return Array.isArray(projects) ? projects.filter((each) => typeof each === 'string') : [];
 }

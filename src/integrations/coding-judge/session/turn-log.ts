@@ -2,6 +2,7 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, w
 import { dirname, join } from 'node:path';
 import { readOptionalText } from '../../../files/read-file.ts';
 import { findEvent, type HookEvent } from '../hook/message.ts';
+import { tryParseJson } from '../../../values/json.ts';
 import type { EndEntry, TurnEntry } from './turns.ts';
 
 /** The folder, within that of the hooks, with a log for each session. Parallel hooks only append to it. */
@@ -53,16 +54,9 @@ export function readOtherLogs(log: string, sinceMs: number): readonly (readonly 
 }
 
 function readEntries(log: string): readonly TurnEntry[] {
-  return readOptionalText(log)
-    .split('\n')
-    .flatMap((line) => {
-      try {
-        return line === '' ? [] : [JSON.parse(line) as TurnEntry];
-      } catch {
-        // A full disk has cut the line.
-        return [];
-      }
-    });
+  const lines = readOptionalText(log).split('\n');
+  // A full disk may have cut a line.
+  return lines.flatMap((line) => (tryParseJson(line) as TurnEntry | undefined) ?? []);
 }
 
 function getMarkPath(log: string): string {

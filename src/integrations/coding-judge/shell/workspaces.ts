@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { toGlobRegExpSource } from '../../../values/glob.ts';
+import { tryParseJson } from '../../../values/json.ts';
 import type { Files } from './files.ts';
 import { resolvePath } from './scope.ts';
 
@@ -65,7 +66,7 @@ function readPackage(folder: string, files: Files): Package | undefined {
   const text = files.read(`${folder}/package.json`);
   const yaml = files.read(`${folder}/pnpm-workspace.yaml`);
   if (text === undefined && yaml === undefined) return undefined;
-  const { name, scripts, workspaces } = parseObject(text);
+  const { name, scripts, workspaces } = toObject(tryParseJson(text ?? '{}'));
   const listed = Array.isArray(workspaces) ? workspaces : toObject(workspaces)['packages'];
   return {
     folder,
@@ -82,14 +83,6 @@ function readPackage(folder: string, files: Files): Package | undefined {
 function listPnpmPatterns(yaml: string): readonly string[] {
   const list = /^packages:(.*(?:\r?\n(?!\w).*)*)/m.exec(yaml)?.[1] ?? '';
   return list.replaceAll(/#.*/g, '').match(/[!\w.*@][\w.*@/-]*/g) ?? [];
-}
-
-function parseObject(text = '{}'): Readonly<Record<string, unknown>> {
-  try {
-    return toObject(JSON.parse(text));
-  } catch {
-    return {};
-  }
 }
 
 function toObject(value: unknown): Readonly<Record<string, unknown>> {

@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOptionalText } from '../../../files/read-file.ts';
+import { tryParseJson } from '../../../values/json.ts';
 
 /*
  * Hooks and wrapped MCP servers start through the launcher, a script in the data folder. Their settings therefore name
@@ -31,12 +32,8 @@ export interface LauncherRecord extends InstalledMandate {
 }
 
 export function readLauncherRecord(hookFolder: string): LauncherRecord | undefined {
-  try {
-    return JSON.parse(readOptionalText(join(hookFolder, LAUNCHER.record))) as LauncherRecord;
-  } catch {
-    // The file is missing, or empty after a power failure.
-    return undefined;
-  }
+  // The file may be missing, or empty after a power failure.
+  return tryParseJson(readOptionalText(join(hookFolder, LAUNCHER.record))) as LauncherRecord | undefined;
 }
 
 /** Returns a text that changes with a file, or undefined if it is missing. npm gives all files the same time. */

@@ -4,6 +4,7 @@ import type { HookAnswer, HookMessageInput } from '../../../contract/agent/team-
 import type { ApiError } from '../../../contract/api.ts';
 import { explainMismatch, PROTOCOL, PROTOCOL_HEADER } from '../../../contract/protocol.ts';
 import { TEAM_KEY_FILE } from '../../coding-judge/secrets.ts';
+import { tryParseJson } from '../../../values/json.ts';
 import { loadClient, openTunnel, ProxyFailure } from './tunnel.ts';
 
 /** The server that the hooks of this machine ask, and their key. */
@@ -84,12 +85,8 @@ export function checkTeam(team: TeamServer, timeoutMs = 10_000): Promise<HookAns
 }
 
 function parseBody(text: string): Partial<HookAnswer> & ErrorBody {
-  try {
-    return Object(JSON.parse(text)) as object;
-  } catch {
-    // A proxy or another program has answered.
-    return {};
-  }
+  // A proxy or another program may have answered.
+  return Object(tryParseJson(text)) as object;
 }
 
 async function post(

@@ -4,6 +4,7 @@ import { findRunInTranscript } from '../../adapters/claude/question.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
 import type { RecordedCall } from '../../../store/agent/agent-sessions.ts';
 import { saveLocalRecord } from '../local-calls.ts';
+import { tryParseJson } from '../../../values/json.ts';
 
 /** The folder, within that of the hooks, with a file for each question whose answer is not known yet. */
 export const QUESTIONS_FOLDER = 'questions';
@@ -72,11 +73,7 @@ function getQuestionPath(hookFolder: string, sessionId: string, callId: string):
 }
 
 function readQuestion(file: string): OpenQuestion | undefined {
-  try {
-    return JSON.parse(readOptionalText(file)) as OpenQuestion;
-  } catch {
-    return undefined;
-  }
+  return tryParseJson(readOptionalText(file)) as OpenQuestion | undefined;
 }
 
 function isOld(file: string): boolean {
