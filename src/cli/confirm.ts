@@ -1,4 +1,5 @@
 import { createInterface } from 'node:readline/promises';
+import type { Readable, Writable } from 'node:stream';
 import { usageError } from './errors.ts';
 
 /** Asks before files are changed. Enter means yes. Throws a usage error without a terminal. */
@@ -14,4 +15,21 @@ export async function askLine(question: string): Promise<string> {
   const answer = await reader.question(`${question} `);
   reader.close();
   return answer.trim();
+}
+
+/** Asks a question whose prompt names the default. Returns undefined if the user ends the input, as with Ctrl-C. */
+export async function askYesOrNo(
+  prompt: string,
+  byDefault: boolean,
+  input: Readable = process.stdin,
+  output: Writable = process.stderr,
+): Promise<boolean | undefined> {
+  const terminal = createInterface({ input, output, prompt });
+  terminal.prompt();
+  try {
+    for await (const line of terminal) return line.trim() === '' ? byDefault : /^y(?:es)?$/i.test(line.trim());
+    return undefined;
+  } finally {
+    terminal.close();
+  }
 }

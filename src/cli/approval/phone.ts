@@ -18,8 +18,8 @@ import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
 import { drawQrCode } from './qr-code.ts';
-import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
+import { askYesOrNo } from '../confirm.ts';
 
 interface Options {
   readonly irreversible?: boolean;
@@ -158,9 +158,6 @@ const QUESTION =
  * Asks whether a phone may also decide about irreversible actions. Returns undefined if the user leaves without an
  * answer.
  */
-export async function askAboutIrreversible(input: Readable, output: Writable): Promise<boolean | undefined> {
-  const terminal = createInterface({ input, output, prompt: QUESTION });
-  terminal.prompt();
-  for await (const line of terminal) return /^y(es)?$/i.test(line.trim());
-  return undefined;
+export function askAboutIrreversible(input: Readable, output: Writable): Promise<boolean | undefined> {
+  return askYesOrNo(QUESTION, false, input, output);
 }

@@ -1,8 +1,8 @@
-import { createInterface } from 'node:readline';
 import { checkClient } from '../../integrations/tasks/runtime/check-client.ts';
 import { findSandboxFault } from '../../agent-runtime/sandbox.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
+import { askYesOrNo } from '../confirm.ts';
 import type { Task } from './task-pipeline.ts';
 
 const RISK = 'Without the sandbox, the agent can read your credentials, and it could approve its own work.';
@@ -23,17 +23,6 @@ export async function confirmNoSandbox(sandboxFault: string): Promise<void> {
   const hint = 'To start without it, add --no-sandbox.';
   if (!process.stdin.isTTY) throw new CommandError('NoSandbox', message, { hint });
   printToStderr(message);
-  if (await confirm('Start without the sandbox? [y/N] ')) return;
+  if (await askYesOrNo('Start without the sandbox? [y/N] ', false)) return;
   throw new CommandError('NoSandbox', 'Nothing was started, because the sandbox is missing.', { hint });
-}
-
-async function confirm(prompt: string): Promise<boolean> {
-  const terminal = createInterface({ input: process.stdin, output: process.stderr, prompt });
-  terminal.prompt();
-  try {
-    for await (const line of terminal) return /^y(es)?$/i.test(line.trim());
-    return false;
-  } finally {
-    terminal.close();
-  }
 }

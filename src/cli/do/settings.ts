@@ -1,5 +1,4 @@
 import path from 'node:path';
-import { createInterface } from 'node:readline';
 import { proposeCommands } from '../../integrations/tasks/runtime/propose.ts';
 import { CodingAdapter } from '../../contract/run/pipeline.ts';
 import { expandHome } from '../../files/home.ts';
@@ -7,6 +6,7 @@ import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/p
 import { opensAllPorts } from '../../policy/sandbox-access.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
+import { askYesOrNo } from '../confirm.ts';
 import { isInteractive, type DoOptions } from './options.ts';
 import { Saved, type SavedValues } from './saved.ts';
 import type { Task } from './task-pipeline.ts';
@@ -174,12 +174,7 @@ function formatOption(name: Name, value: string): string {
 
 /** Throws if the user ends the input, as with Ctrl-C. */
 async function ask(prompt: string, byDefault: boolean): Promise<boolean> {
-  const terminal = createInterface({ input: process.stdin, output: process.stderr, prompt });
-  terminal.prompt();
-  try {
-    for await (const line of terminal) return line.trim() === '' ? byDefault : /^y(?:es)?$/i.test(line.trim());
-  } finally {
-    terminal.close();
-  }
-  throw usageError('Nothing was started, because the prompt was not answered.');
+  const answer = await askYesOrNo(prompt, byDefault);
+  if (answer === undefined) throw usageError('Nothing was started, because the prompt was not answered.');
+  return answer;
 }
