@@ -119,8 +119,8 @@ function toCommand(program: string): string[] {
   return /\.[cm]?js$/.test(file) ? [process.execPath, file] : [file];
 }
 
-export async function isInstalled(adapter: CodingAdapter, searchPath = process.env['PATH'] ?? ''): Promise<boolean> {
-  return (await findProgram(TASK_CLIENTS[adapter].program, '/', searchPath)).isExecutable;
+export async function isInstalled(adapter: CodingAdapter): Promise<boolean> {
+  return (await findProgram(TASK_CLIENTS[adapter].program, '/', process.env['PATH'] ?? '')).isExecutable;
 }
 
 /** Reads `--budget`: dollars such as `2.50`, or tokens such as `500k` and `2M`. */

@@ -21,8 +21,8 @@ export function isWindowsPath(path: string): boolean {
 }
 
 /** Returns the platform that a folder's path suggests, for a path or a stored call that names none. */
-export function inferPlatform(folder: string, otherwise: Platform = 'linux'): Platform {
-  return isWindowsPath(folder) ? 'windows' : otherwise;
+export function inferPlatform(folder: string): Platform {
+  return isWindowsPath(folder) ? 'windows' : 'linux';
 }
 
 /** Joins paths as the shells of Windows do. The result has the form `c:/folder` or `//server/share/folder`. */
