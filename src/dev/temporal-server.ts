@@ -133,10 +133,10 @@ async function acceptsConnections(address: string): Promise<boolean> {
   const { hostname, port } = new URL(`tcp://${address}`);
   const socket = connect(Number(port), hostname);
   try {
-    return await new Promise((resolve) => {
-      socket.once('connect', () => resolve(true));
-      socket.once('error', () => resolve(false));
-    });
+    await once(socket, 'connect');
+    return true;
+  } catch {
+    return false;
   } finally {
     socket.destroy();
   }

@@ -4,11 +4,10 @@ import type { McpEntry } from '../../integrations/adapters/shared/mcp.ts';
 import { listWrappedFiles } from '../../config/mcp/wrapped.ts';
 import { getClientFolder } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';
-import { readOptionalText } from '../../files/read-file.ts';
 import { CLIENT_FORMATS, isUngoverned } from './clients.ts';
 import { listReplacedServers } from './local-settings.ts';
 import { HOOKS_INSTEAD, print } from './report.ts';
-import { readEntries, type ServersPlace } from './settings-file.ts';
+import { readUsableEntries, type ServersPlace } from './settings-file.ts';
 
 /** An entry in a client's settings. */
 export interface ConfiguredServer {
@@ -27,7 +26,7 @@ export function listConfiguredServers(project: string, dataFolder: string): Conf
   );
   return [...inProject, ...listUserPlaces(project, process.env)].flatMap((place) => {
     const replaced = wrapped.filter(({ file }) => file === place.file).flatMap(listReplacedServers);
-    return listEntries(place)
+    return [...readUsableEntries(place)]
       .filter(([name]) => !replaced.includes(name))
       .map(([name, entry]) => ({ file: place.file, name, entry, isInProject: inProject.includes(place) }));
   });
@@ -47,15 +46,6 @@ export function printUngoverned(project: string, dataFolder: string): void {
     "To govern one, move it to the project's settings and wrap again, or start it with: mandate mcp --for 'COMMAND'",
   );
   print(HOOKS_INSTEAD);
-}
-
-function listEntries(place: ServersPlace): [string, McpEntry][] {
-  try {
-    return [...readEntries(place, readOptionalText(place.file))];
-  } catch {
-    // A client cannot read this file either.
-    return [];
-  }
 }
 
 function listUserPlaces(project: string, env: NodeJS.ProcessEnv): ServersPlace[] {

@@ -4,7 +4,7 @@ import { identifyServer } from '../../config/mcp/wrapped.ts';
 import { isReadingName } from '../../contract/reading-name.ts';
 import { listToolGlobs, toServerName } from '../../contract/tool-name.ts';
 import { planFacts } from '../../judge/facts/plan.ts';
-import type { Arguments, FactSource, NamedSource } from '../../judge/facts/source.ts';
+import type { FactSource, NamedSource } from '../../judge/facts/source.ts';
 import { adviseOnUnmarked } from '../../judge/facts/unmarked.ts';
 import type { Finding } from '../../rules/lint/lint.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
@@ -12,6 +12,7 @@ import { isReadingTool } from '../../integrations/mcp/judgement.ts';
 import { listPaths } from '../../policy/run/condition.ts';
 import { describeUnknownWord } from '../../rules/fields.ts';
 import { listProjectFolders } from '../mcp/target.ts';
+import { listStrings } from '../../values/list-strings.ts';
 import { listUnwrapped } from './unwrapped-facts.ts';
 
 interface PinnedServer {
@@ -83,14 +84,9 @@ function findUnknownInput(
   loaded: LoadedRules,
 ): string | undefined {
   const readers = pinned.filter((tool) => planFacts(loaded, name, tool.name)?.sources[source.name] !== undefined);
-  const expressions = listExpressions([source.each ?? [], source.with]);
+  const expressions = listStrings([source.each ?? [], source.with]);
   const names = expressions.flatMap((each) => listPaths(each, 'input').flatMap((path) => path.slice(0, 1)));
   return findUnknownArgument(names, readers);
-}
-
-function listExpressions(template: Arguments): string[] {
-  if (typeof template === 'string') return [template];
-  return typeof template === 'object' ? Object.values(template).flatMap(listExpressions) : [];
 }
 
 function findUnknownArgument(names: readonly string[], tools: PinnedServer['pinned']): string | undefined {

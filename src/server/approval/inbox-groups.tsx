@@ -92,7 +92,10 @@ export function InboxGroups({ rows, runs, items, jobs, mayDecide, viewer, isComp
 }
 
 /** Returns batches and single rows. A batch takes the place of its first row. */
-function listEntries(rows: readonly InboxRow[], isBatch: (similar: readonly InboxRow[]) => boolean): InboxRow[][] {
+function listEntries(
+  rows: readonly InboxRow[],
+  isBatch: (similar: readonly InboxRow[]) => boolean,
+): (readonly InboxRow[])[] {
   const batches = groupSimilar(rows).filter(isBatch);
   return rows.flatMap((row) => {
     const batch = batches.find((each) => each.includes(row)) ?? [row];

@@ -1,13 +1,12 @@
 import { join, relative } from 'node:path';
 import { followWrappedFiles } from '../../../config/mcp/moved.ts';
 import type { WrappedFile } from '../../../config/mcp/wrapped.ts';
-import { readOptionalText } from '../../../files/read-file.ts';
 import { explainGoneFile } from '../../../integrations/coding-judge/hook/faults.ts';
 import { findProjectFolder, readRepository } from '../../../judge/project.ts';
 import { loadHookRules } from '../../../integrations/project-rules/hook-rules.ts';
 import { CLIENT_FORMATS, isUngoverned } from '../../mcp/clients.ts';
 import { listReplacedServers } from '../../mcp/local-settings.ts';
-import { readEntries } from '../../mcp/settings-file.ts';
+import { readUsableEntries } from '../../mcp/settings-file.ts';
 import type { Outage } from '../../operations/outages.ts';
 
 /** Names the rules file and the wrapped servers that have gone from the project of a folder, as after `git stash`. */
@@ -28,7 +27,7 @@ export function listGone(folder: string, dataFolder: string): readonly Outage[] 
 function listGoneServers(wrapped: WrappedFile, project: string): readonly Outage[] {
   const file = join(project, relative(wrapped.project, wrapped.file));
   const field = CLIENT_FORMATS.find(({ client }) => client === wrapped.client)?.field ?? '';
-  const entries = tryEntries(file, field);
+  const entries = readUsableEntries({ file, field });
   const replaced = listReplacedServers(wrapped);
   return wrapped.servers.flatMap(({ name }): Outage[] => {
     const entry = entries.get(name);
@@ -46,13 +45,4 @@ function listGoneServers(wrapped: WrappedFile, project: string): readonly Outage
     const todo = 'restore it with git, or unwrap all servers in this project with: mandate mcp wrap --undo';
     return [{ check, detail: `the wrapped server ${name} is gone from ${file}`, todo }];
   });
-}
-
-function tryEntries(file: string, field: string): ReturnType<typeof readEntries> {
-  try {
-    return readEntries({ file, field }, readOptionalText(file));
-  } catch {
-    // A client finds no servers in such a file either.
-    return new Map();
-  }
 }
