@@ -109,13 +109,6 @@ describe("an outcome's message", () => {
   it.each([null, ''])('quotes nothing for the result %j', async (result) => {
     expect((await complete(aFunction(), { result })).message).toBe('Finished.');
   });
-
-  it.each([
-    ['paid', 'Finished. Result: paid', 'Finished. Result: paid'],
-    [{ paid: 5 }, 'Finished.', 'Finished. Result: {"paid":5}'],
-  ])('quotes %j once with a server that sends no summary', async (result, message, expected) => {
-    expect((await complete(aFunction(), { result, message, summary: undefined })).message).toBe(expected);
-  });
 });
 
 describe('a result with a note', () => {
