@@ -40,6 +40,8 @@ it.each([
   ['deny: [{ read: ~/.npmrc }]', 'cat .npmrc', 'deny'],
   ['deny: [Read(~/.npmrc)]', 'cat .npmrc', 'deny'],
   ["allow: [{ write: ~/a.txt }]\nask: [{ write: '*.txt' }]", 'echo > ~/a.txt', 'ask'],
+  ['# Rules\rdeny:\r  - ls\r', 'ls', 'deny'],
+  ['\uFEFF  ask: [make]\n  deny: [ls]', 'ls', 'deny'],
 ])('converts %j so that "%s" gets the verdict %s', (text, command, verdict) => {
   expect(run(command, convert(text))).toBe(verdict);
 });
@@ -62,7 +64,7 @@ it("keeps the file's approvers for a rule that came before one with its own", ()
   expect(listApproverSets(terms)).toEqual([{ approvers: [{ id: 'ana' }] }, { approvers: [{ id: 'ben' }] }]);
 });
 
-it.each(['', '# later', `version: 2\n${PUSHES}`])('leaves %j alone', (text) => {
+it.each(['', '# later', 'version: 2\rdeny:\r  - ls', `version: 2\n${PUSHES}`])('leaves %j alone', (text) => {
   expect(convertRules(text)).toBeUndefined();
 });
 

@@ -43,7 +43,9 @@ export const rulesVersion: Migration = {
 
 /** Returns rules of version 2 that are at least as strict. Returns undefined if the text is empty or has a version. */
 export function convertRules(original: string): { readonly version: string; readonly text: string } | undefined {
-  const file = parse(original, { merge: true, stringKeys: true, logLevel: 'error' }) as RulesFile | null;
+  // The parser fails on lines that end with only a carriage return, and on indentation after a byte order mark.
+  const yaml = original.replace(/^\uFEFF/, '').replaceAll(/\r\n?/g, '\n');
+  const file = parse(yaml, { merge: true, stringKeys: true, logLevel: 'error' }) as RulesFile | null;
   if (file === null || file.version !== undefined) return undefined;
 
   const allowing = (file.allow ?? []).map((entry) => (typeof entry === 'string' ? expand(entry) : entry));
