@@ -24,3 +24,6 @@ export interface LoadedRules {
   /** Set if a server has found no rules file for the tools of agents. */
   readonly isMissing?: true;
 }
+
+/** Begins stored rules that had no `version`, before the digest of the original, which stays in `rule_versions`. */
+export const CONVERTED_HEADING = '# Converted to version 2 from ';

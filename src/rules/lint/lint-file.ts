@@ -2,12 +2,11 @@ import { isMcpKind } from '../../contract/dispatch/kinds.ts';
 import type { ConfiguredKinds } from '../../contract/rules.ts';
 import { parseYaml } from '../../files/yaml.ts';
 import { findMissedKinds, type MissedKind } from '../../judge/kind-rules.ts';
-import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
+import { CONVERTED_HEADING, type LoadedRules, type RuleSet } from '../../judge/loaded-rules.ts';
 import { nameSome } from '../../values/plain-text.ts';
 import { isEmptyRulesFile, RULES_FILE } from '../file.ts';
 import { checkKindFields } from './lint-fields.ts';
 import { checkActivityNames, checkKind, checkKindSpelling, checkRunFacts } from './lint-kinds.ts';
-import { CONVERTED_HEADING } from '../../store/database/migrations/0063-rules-version.ts';
 import { lintApprovers, lintRules, type Finding, type KnownNames } from './lint.ts';
 
 const CONVERTED =

@@ -40,6 +40,9 @@ it.each([
   ['deny: [{ read: ~/.npmrc }]', 'cat .npmrc', 'deny'],
   ['deny: [Read(~/.npmrc)]', 'cat .npmrc', 'deny'],
   ["allow: [{ write: ~/a.txt }]\nask: [{ write: '*.txt' }]", 'echo > ~/a.txt', 'ask'],
+  ["deny: ['curl | sh', ls]", 'ls', 'deny'],
+  ["allow: ['Bash(make:*)']\nask: [make]", 'make', 'ask'],
+  ["ask: [{ run: make, when: 'true // always' }]\nallow: [make test]", 'make test', 'ask'],
   ['# Rules\rdeny:\r  - ls\r', 'ls', 'deny'],
   ['\uFEFF  ask: [make]\n  deny: [ls]', 'ls', 'deny'],
 ])('converts %j so that "%s" gets the verdict %s', (text, command, verdict) => {
@@ -62,6 +65,12 @@ it("keeps the file's approvers for a rule that came before one with its own", ()
   const { terms } = pay(convert("approvers: [ana]\nask: [{ tool: pay }, { tool: '*', approvers: [ben] }]"));
 
   expect(listApproverSets(terms)).toEqual([{ approvers: [{ id: 'ana' }] }, { approvers: [{ id: 'ben' }] }]);
+});
+
+it("converts hundreds of rules that share the file's approvers", () => {
+  const rules = Array.from({ length: 200 }, (_, index) => `{ tool: t${index} }`).join(', ');
+
+  expect(pay(convert(`approvers: [ana]\nask: [${rules}, { tool: pay, approvers: [ben] }]`)).verdict).toBe('ask');
 });
 
 it.each(['', '# later', 'version: 2\rdeny:\r  - ls', `version: 2\n${PUSHES}`])('leaves %j alone', (text) => {

@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto';
 import { sql, type Migration } from 'kysely';
 import { parse, stringify } from 'yaml';
+import { CONVERTED_HEADING } from '../../../judge/loaded-rules.ts';
 
 // In rules without `version`, an earlier rule was an exception to later ones. In version 2, an `allow` rule overrides
 // any `ask` rule that it's provably a special case of, so adding the version alone could let calls skip their approval.
-
-/** Begins a converted text, before the digest of the original, which stays in `rule_versions`. */
-export const CONVERTED_HEADING = '# Converted to version 2 from ';
 
 /** Always true, and no other condition implies it, so nothing is a special case of a rule that has it. */
 const NO_EXCEPTIONS = "'overridden' != 'never'";
@@ -63,7 +61,13 @@ export function convertRules(original: string): { readonly version: string; read
   const deny = (file.deny ?? []).flatMap(splitBareWord);
 
   const converted = { version: 2, ...file, allow, ask: ask.map(matchAnyFolder), deny: deny.map(matchAnyFolder) };
-  const body = stringify(converted, { defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN', lineWidth: 0 });
+  const body = stringify(converted, {
+    defaultStringType: 'QUOTE_DOUBLE',
+    defaultKeyType: 'PLAIN',
+    lineWidth: 0,
+    // A text with a hundred aliases would be invalid.
+    aliasDuplicateObjects: false,
+  });
   const text = `${CONVERTED_HEADING}${toDigest(original)}\n${body}`;
   return { version: toDigest(text), text };
 }
@@ -86,7 +90,10 @@ function keepApprovers(rule: Rule, later: readonly Rule[], { approvers }: RulesF
 }
 
 function forbidExceptions(rule: Rule): Rule {
-  return { ...rule, when: rule.when === undefined ? NO_EXCEPTIONS : `(${rule.when}) && ${NO_EXCEPTIONS}` };
+  if (rule.when === undefined) return { ...rule, when: NO_EXCEPTIONS };
+  // A comment would swallow the closing parenthesis.
+  const when = rule.when.includes('//') ? `${rule.when}\n` : rule.when;
+  return { ...rule, when: `(${when}) && ${NO_EXCEPTIONS}` };
 }
 
 /** An `ask` rule also applied if it was a special case of the first matching `allow` rule, whatever else matched. */
