@@ -40,6 +40,8 @@ it.each([
   ['deny: [{ read: ~/.npmrc }]', 'cat .npmrc', 'deny'],
   ['deny: [Read(~/.npmrc)]', 'cat .npmrc', 'deny'],
   ["allow: [{ write: ~/a.txt }]\nask: [{ write: '*.txt' }]", 'echo > ~/a.txt', 'ask'],
+  ['deny: [bash]', 'ls', 'allow'],
+  ['ask: [bash]', 'ls', 'allow'],
   ["deny: ['curl | sh', ls]", 'ls', 'deny'],
   ["allow: ['Bash(make:*)']\nask: [make]", 'make', 'ask'],
   ["ask: [{ run: make, when: 'true // always' }]\nallow: [make test]", 'make test', 'ask'],

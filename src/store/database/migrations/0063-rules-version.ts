@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { sql, type Migration } from 'kysely';
 import { parse, stringify } from 'yaml';
 import { CONVERTED_HEADING } from '../../../judge/loaded-rules.ts';
@@ -49,18 +50,21 @@ export function convertRules(original: string): { readonly version: string; read
   const allowing = (file.allow ?? []).map((entry) => (typeof entry === 'string' ? expand(entry) : entry));
   const lists = Object.keys(file);
   const isAskFirst = allowing.length > 0 && lists.indexOf('ask') < lists.indexOf('allow');
-  const asking = (file.ask ?? []).flatMap(splitBareWord);
-  const ask = asking.map((rule, index) => {
-    const named = keepApprovers(rule, [...asking.slice(index + 1), ...allowing.slice(isAskFirst ? 0 : 1)], file);
-    return isAskFirst || mayNarrowAllow(rule, allowing) ? forbidExceptions(named) : named;
+  const asking = file.ask ?? [];
+  const ask = asking.flatMap((entry, index) => {
+    const later = [...asking.slice(index + 1).flatMap(splitBareWord), ...allowing.slice(isAskFirst ? 0 : 1)];
+    return rewrite(entry, (rule) => {
+      const named = keepApprovers(rule, later, file);
+      return matchAnyFolder(isAskFirst || mayNarrowAllow(rule, allowing) ? forbidExceptions(named) : named);
+    });
   });
   const allow = allowing.flatMap((rule, index) => {
     const named = 'budget' in rule ? keepApprovers(rule, allowing.slice(index + 1), file) : rule;
     return ignoreHome(named) ?? [];
   });
-  const deny = (file.deny ?? []).flatMap(splitBareWord);
+  const deny = (file.deny ?? []).flatMap((entry) => rewrite(entry, matchAnyFolder));
 
-  const converted = { version: 2, ...file, allow, ask: ask.map(matchAnyFolder), deny: deny.map(matchAnyFolder) };
+  const converted = { version: 2, ...file, allow, ask, deny };
   const body = stringify(converted, {
     defaultStringType: 'QUOTE_DOUBLE',
     defaultKeyType: 'PLAIN',
@@ -74,6 +78,13 @@ export function convertRules(original: string): { readonly version: string; read
 
 function expand(entry: string): Rule {
   return BUILT_IN_NAME.test(entry) ? { rule: entry } : { run: entry };
+}
+
+/** Keeps an entry as it's written if nothing changes, because `tool: bash` matches more than a bare `bash`. */
+function rewrite(entry: string | Rule, change: (rule: Rule) => Rule): (string | Rule)[] {
+  const rules = splitBareWord(entry);
+  const changed = rules.map(change);
+  return isDeepStrictEqual(changed, rules) ? [entry] : changed;
 }
 
 /** Under `deny` and `ask`, a bare word names both a program and a tool. */
