@@ -1,7 +1,6 @@
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { getKeptPath } from '../../src/integrations/coding-judge/hook/kept-rules.ts';
 import { judgeCall } from '../../src/integrations/coding-judge/rule-set.ts';
 import { toRuleSet } from '../../src/integrations/hook/team/copy.ts';
 import { loadHookRules } from '../../src/integrations/project-rules/hook-rules.ts';
@@ -57,11 +56,11 @@ it.each<[string, (file: string) => void]>([
   ['malformed', (file) => writeFileSync(file, 'deny: [')],
   ['empty', (file) => writeFileSync(file, '')],
   ['gone', (file) => rmSync(file)],
-])("keeps the restrictions of a hook's copy without version while the file is %s", (_, change) => {
+  ['in UTF-16', (file) => writeFileSync(file, `\uFEFF${RULES}`, 'utf16le')],
+  ['invalid with its new version', (file) => writeFileSync(file, `version: 2\n${RULES}`)],
+])('keeps the restrictions of a file without version in hooks while it is %s', (_, change) => {
   const [project, data] = [createFolder({ [FILE]: RULES }), createFolder()];
-  const copy = getKeptPath(project, join(data, 'judge'));
-  mkdirSync(dirname(copy), { recursive: true });
-  writeFileSync(copy, `# kept\n${RULES}`);
+  loadHookRules(project, data);
 
   change(join(project, FILE));
 

@@ -24,10 +24,7 @@ const HEADING = '# kept\n';
  */
 export function loadHookRules(folder: string, dataFolder: string | undefined): HookRules {
   const file = findRulesFile(folder);
-  if (dataFolder === undefined) {
-    const loaded = loadRulesFile(file);
-    return file === undefined || loaded.faults === undefined ? loaded : findFallback(file, loaded);
-  }
+  if (dataFolder === undefined) return loadOrFallBack(file);
   const hookFolder = join(dataFolder, HOOK_FOLDER);
   const present = file === undefined ? loadRulesFile(file) : loadAndKeep(file, hookFolder);
   const goneFrom = findFolderOfGoneRules(folder, file, hookFolder);
@@ -51,14 +48,9 @@ export function forgetRules(goneFile: string, dataFolder: string): void {
 }
 
 function loadAndKeep(file: string, hookFolder: string): HookRules {
-  const loaded = loadRulesFile(file);
   const kept = loadKept(dirname(file), hookFolder);
-  if (loaded.text === undefined) {
-    const fallback = findFallback(file, loaded, kept);
-    if (fallback.isUnversioned && !fallback.isKept)
-      noteQuietRules(file, fallback.text ?? '', fallback.rules, hookFolder);
-    return fallback;
-  }
+  const loaded = loadOrFallBack(file, kept);
+  if (loaded.text === undefined || loaded.isKept) return loaded;
   if (isEmptyRulesFile(loaded) && kept !== undefined && !isEmptyRulesFile(kept)) {
     noteQuietRules(file, loaded.text, kept.rules, hookFolder);
     return { ...kept, rules: addRestrictions(kept.rules, loaded.rules), goneFile: file };
@@ -68,13 +60,15 @@ function loadAndKeep(file: string, hookFolder: string): HookRules {
   return loaded;
 }
 
-/** Returns the rules that apply while a file is invalid. */
-function findFallback(file: string, invalid: LoadedRules, kept?: LoadedRules): HookRules {
-  const { faults } = invalid;
+/** Returns the rules of a file, or those that apply while it's invalid. */
+function loadOrFallBack(file: string | undefined, kept?: LoadedRules): HookRules {
+  const loaded = loadRulesFile(file);
+  const { faults } = loaded;
+  if (faults === undefined) return loaded;
   const hasValidCopy = kept !== undefined && !kept.isUnversioned && !isEmptyRulesFile(kept);
   const own = hasValidCopy ? undefined : loadRulesFile(file, (_name, text) => loadRestrictions(text));
   if (own?.isUnversioned) return { ...own, faults };
-  return kept === undefined ? invalid : { ...kept, faults, isKept: true };
+  return kept === undefined ? loaded : { ...kept, faults, isKept: true };
 }
 
 /** Reduces a text without `version` to its restrictions and the built-in rules. */
