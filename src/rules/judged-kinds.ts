@@ -44,7 +44,9 @@ export function createKindLister(
   async function listInFile(file: string | undefined, stored?: RuleSource): Promise<readonly string[]> {
     const loaded = file !== undefined && existsSync(file) ? loadRulesFile(file) : undefined;
     // The kinds of a file that is missing or has been emptied stay under the rules, which then reject them.
-    return loaded === undefined || isEmptyRulesFile(loaded) ? listInStored(stored) : listIn(loaded);
+    if (loaded === undefined || isEmptyRulesFile(loaded)) return listInStored(stored);
+    // An invalid file doesn't show which of the kinds that `rules.kinds` leaves out it restricts.
+    return loaded.faults === undefined ? listIn(loaded) : [...listIn(loaded), ...(await listInStored(stored))];
   }
 
   return async () => {

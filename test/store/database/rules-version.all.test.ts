@@ -1,10 +1,13 @@
 import { createHash } from 'node:crypto';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { showCalls } from '../../../src/display/call/show-calls.ts';
 import { judgeCall } from '../../../src/integrations/coding-judge/rule-set.ts';
 import type { LoadedRules } from '../../../src/judge/loaded-rules.ts';
 import { listApproverSets } from '../../../src/judge/terms.ts';
 import { judgeTool } from '../../../src/judge/tool-rules.ts';
+import { ACTIONS_SOURCE } from '../../../src/policy/rule-source.ts';
+import { createActionRules, isJudged } from '../../../src/rules/action-rules.ts';
 import { createAgentRules } from '../../../src/rules/agent-rules.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
 import { lintRulesFile } from '../../../src/rules/lint/lint-file.ts';
@@ -13,6 +16,7 @@ import { MIGRATIONS } from '../../../src/store/database/migrations.ts';
 import { convertRules } from '../../../src/store/database/migrations/0063-rules-version.ts';
 import { openDatabase } from '../../../src/store/open.ts';
 import { restoreRestriction } from '../../../src/store/restore-restriction.ts';
+import { createFolder } from '../../integrations/coding-judge/project.ts';
 import { describeOnEachDatabase } from '../../support/databases.ts';
 
 const CONTEXT = { project: '/home/dev/shop', home: '/home/dev', branch: 'wip', isDirty: false };
@@ -80,14 +84,14 @@ it.each(['', '# later', 'version: 2\rdeny:\r  - ls', `version: 2\n${PUSHES}`])('
 });
 
 describeOnEachDatabase('stored rules without version', (fresh) => {
-  async function upgrade(kind: string, text: string) {
+  async function upgrade(kind: string, text: string, { owner = 'bot', file = '/gone/rules.yaml' } = {}) {
     const database = await fresh({ isEmpty: true });
     const older = await openDatabase(database.location);
     await migrate(older, Object.fromEntries(Object.entries(MIGRATIONS).filter(([name]) => name < '0063')));
     await older.close();
     await database.execute(`insert into rule_versions values ('${toDigest(text)}', '${JSON.stringify(text)}')`);
     await database.execute(`insert into rule_sources (owner, kind, file, version, since, revision)
-      values ('bot', '${kind}', '/gone/rules.yaml', '${toDigest(text)}', '2020-01-01T00:00:00.000Z', 1)`);
+      values ('${owner}', '${kind}', '${file}', '${toDigest(text)}', '2020-01-01T00:00:00.000Z', 1)`);
     const store = await database.open();
     await store.migrate();
     return store;
@@ -104,6 +108,20 @@ describeOnEachDatabase('stored rules without version', (fresh) => {
     expect(lintRulesFile(loaded, { tools: new Map(), people: [], groups: [] })).toEqual([
       { line: undefined, message: expect.stringContaining('converted') },
     ]);
+  });
+
+  it('still stop the actions of a denied kind that rules.kinds leaves out', async () => {
+    const text = 'deny: [{ tool: refund }]';
+    const file = join(createFolder({ 'rules.yaml': text }), 'rules.yaml');
+    const store = await upgrade(ACTIONS_SOURCE.kind, text, { owner: ACTIONS_SOURCE.owner, file });
+    const rules = createActionRules(store, { kinds: ['pay'], file }, undefined, {
+      ruled: ['pay'],
+      unlisted: ['refund'],
+    });
+
+    await rules.announce();
+
+    expect(await isJudged(rules, 'refund', false)).toBe(true);
   });
 
   it('are converted when a restore applies them again', async () => {
