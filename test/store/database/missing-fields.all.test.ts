@@ -94,6 +94,7 @@ describeOnEachDatabase('the migration of rows without codes', (fresh) => {
     await database.write(async (tx) => {
       await tx.updateTable('requests').set({ state: 'not JSON' }).where('id', '=', 'r0').execute();
       await tx.updateTable('requests').set({ state: '{ "requestId": "r1" }' }).where('id', '=', 'r1').execute();
+      await tx.updateTable('requests').set({ state: '{ "question": {} }' }).where('id', '=', 'r2').execute();
     });
     const before = await listRows();
 

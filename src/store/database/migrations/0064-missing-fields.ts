@@ -16,13 +16,12 @@ const PAGE = 200;
  */
 export const missingFields: Migration = {
   async up(db: Kysely<Tables>) {
-    let memberships: ReadonlySet<string> | undefined;
+    const memberships = await readMemberships(db);
     // No text filter can tell which requests lack a field, because a payload may have a key of the same name.
-    await rewriteRows<RequestState>(db, 'requests', 'state', sql`true`, async (stored) => {
+    await rewriteRows<RequestState>(db, 'requests', 'state', sql`true`, (stored) => {
       const state = addRequestCodes(stored);
       const { question } = state;
       if (question === undefined || Object.hasOwn(question, 'askedAs')) return state;
-      memberships ??= await readMemberships(db);
       return { ...state, question: { ...question, askedAs: listNamed(question.approval.terms, memberships) } };
     });
     await rewriteRows<Pick<RunRecord, 'stages'>>(db, 'runs', 'state', sql`state like '%"error":"%'`, (run) => ({
@@ -41,25 +40,32 @@ async function rewriteRows<Value>(
   tableName: string,
   columnName: string,
   filter: RawBuilder<unknown>,
-  change: (value: Value) => Value | Promise<Value>,
+  change: (value: Value) => Value,
 ): Promise<void> {
   const [table, column] = [sql.table(tableName), sql.ref(columnName)];
   for (let after = ''; ;) {
     const { rows } = await sql<{ id: string; json: string }>`select id, ${column} as json from ${table}
       where id > ${after} and ${filter} order by id limit ${PAGE}`.execute(db);
     for (const { id, json } of rows) {
-      const stored = tryParseJson(json);
-      // A damaged row must not stop the upgrade. `ledger verify` reports it.
-      if (stored === undefined) continue;
-      const value = await change(stored as Value);
-      if (isDeepStrictEqual(value, stored)) continue;
-      const changed = JSON.stringify(value);
+      const changed = changeJson(json, change);
+      if (changed === undefined) continue;
       // A worker that wasn't stopped may have claimed the action since.
       await sql`update ${table} set ${column} = ${changed} where id = ${id} and ${column} = ${json}`.execute(db);
     }
     const last = rows.at(-1);
     if (last === undefined) return;
     after = last.id;
+  }
+}
+
+function changeJson<Value>(json: string, change: (value: Value) => Value): string | undefined {
+  try {
+    const stored = JSON.parse(json) as Value;
+    const value = change(stored);
+    return isDeepStrictEqual(value, stored) ? undefined : JSON.stringify(value);
+  } catch {
+    // A damaged row must not stop the upgrade. `ledger verify` reports it.
+    return undefined;
   }
 }
 
@@ -76,7 +82,7 @@ async function readMemberships(db: Kysely<Tables>): Promise<Set<string>> {
       .limit(PAGE)
       .execute();
     for (const { body } of entries) {
-      const { principal, groups = [] } = JSON.parse(body) as { principal?: string; groups?: string[] };
+      const { principal, groups = [] } = (tryParseJson(body) ?? {}) as { principal?: string; groups?: string[] };
       for (const group of groups) memberships.add(JSON.stringify([principal, group]));
     }
     const last = entries.at(-1);
