@@ -1,11 +1,13 @@
 import { sql, type Kysely } from 'kysely';
 import { createDatabase, type Database } from '../database/database.ts';
-import { migrate, SchemaMismatch } from '../database/migrate.ts';
+import { listMigrations, migrate, SchemaMismatch } from '../database/migrate.ts';
 import { MIGRATION_TABLE } from '../database/migration-table.ts';
 import { MIGRATIONS } from '../database/migrations.ts';
 import { openSqlite } from '../database/sqlite.ts';
 import type { Tables } from '../database/tables.ts';
 import { readPages } from './pages.ts';
+
+export { listMigrations };
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -82,14 +84,6 @@ export function findLoadObstacle(target: Database): Promise<'used' | 'filled' | 
 export async function readLedgerId(db: Kysely<Tables>): Promise<string | undefined> {
   if ((await listMigrations(db)).length === 0) return undefined;
   return (await db.selectFrom('ledger').select('hash').orderBy('position').limit(1).executeTakeFirst())?.hash;
-}
-
-export async function listMigrations(db: Kysely<Tables>): Promise<string[]> {
-  if (!(await db.introspection.getTables()).some(({ name }) => name === MIGRATION_TABLE)) return [];
-  const { rows } = await sql<{ name: string }>`select name from ${sql.table(MIGRATION_TABLE)} order by name`.execute(
-    db,
-  );
-  return rows.map(({ name }) => name);
 }
 
 /** Lists the tables of a snapshot, without generated columns. */
