@@ -71,10 +71,8 @@ export function createIdentities(database: Database) {
         }
         const change =
           known === undefined ? 'added' : link === undefined ? 'linked' : isChanged ? 'changed' : undefined;
-        if (change !== undefined) {
-          const fact = createPrincipalFact(principal, change, { by: issuer, time });
-          await appendFacts(database, tx, [{ ...fact, body: { ...fact.body, subject } }]);
-        }
+        if (change !== undefined)
+          await appendFacts(database, tx, [createPrincipalFact(principal, change, { by: issuer, time }, { subject })]);
         return { outcome: 'identified', principal };
       }),
 
@@ -94,8 +92,7 @@ export function createIdentities(database: Database) {
         if (linked.some((each) => each.subject === subject)) return 'subject_taken';
         if (linked.length > 0 && issuer !== GITHUB_ISSUER) return 'person_taken';
         await tx.insertInto('identities').values({ issuer, subject, principal: person }).execute();
-        const fact = createPrincipalFact(principal, 'linked', changer);
-        await appendFacts(database, tx, [{ ...fact, body: { ...fact.body, issuer, subject } }]);
+        await appendFacts(database, tx, [createPrincipalFact(principal, 'linked', changer, { issuer, subject })]);
         await recordLink(database, tx, { issuer, subject }, person, changer, true);
         return 'linked';
       }),
@@ -107,8 +104,7 @@ export function createIdentities(database: Database) {
         const principal = await findPrincipal(tx, person);
         if (principal === undefined || (await findOwner(tx, { issuer, subject })) !== person) return false;
         await tx.deleteFrom('identities').where('issuer', '=', issuer).where('subject', '=', subject).execute();
-        const fact = createPrincipalFact(principal, 'unlinked', changer);
-        await appendFacts(database, tx, [{ ...fact, body: { ...fact.body, issuer, subject } }]);
+        await appendFacts(database, tx, [createPrincipalFact(principal, 'unlinked', changer, { issuer, subject })]);
         await recordLink(database, tx, { issuer, subject }, person, changer, false);
         return true;
       }),

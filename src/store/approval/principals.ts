@@ -254,9 +254,14 @@ function classifyPrincipalChange(before: Principal, after: Principal): string {
   return after.disabledAt === null ? 'enabled' : 'disabled';
 }
 
-export function createPrincipalFact(principal: Principal, change: string, { by, time }: Changer): LedgerFact {
+export function createPrincipalFact(
+  principal: Principal,
+  change: string,
+  { by, time }: Changer,
+  details: LedgerFact['body'] = {},
+): LedgerFact {
   const { id, kind, groups, email, disabledAt } = principal;
-  const body = { principal: id, change, kind, groups, email, active: disabledAt === null, by };
+  const body = { principal: id, change, kind, groups, email, active: disabledAt === null, by, ...details };
   return createPeopleFact('principal.changed', time, body);
 }
 

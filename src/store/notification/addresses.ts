@@ -52,9 +52,8 @@ export function createAddresses(database: Database) {
           .values(row)
           .onConflict((conflict) => conflict.columns(['channel', 'person']).doUpdateSet(row))
           .execute();
-        const fact = createPrincipalFact(principal, 'linked', changer);
-        const body = { ...fact.body, channel: address.channel, mayDecideIrreversible };
-        await appendFacts(database, tx, [{ ...fact, body }]);
+        const details = { channel: address.channel, mayDecideIrreversible };
+        await appendFacts(database, tx, [createPrincipalFact(principal, 'linked', changer, details)]);
         // The new address replaces that of a backup.
         await recordEnd(tx, address.channel, address.person, changer);
         return 'linked';
@@ -72,8 +71,7 @@ export function createAddresses(database: Database) {
           .execute();
         const principal = await findPrincipal(tx, person);
         if (removed.length === 0 || principal === undefined) return false;
-        const fact = createPrincipalFact(principal, 'unlinked', changer);
-        await appendFacts(database, tx, [{ ...fact, body: { ...fact.body, channel } }]);
+        await appendFacts(database, tx, [createPrincipalFact(principal, 'unlinked', changer, { channel })]);
         await recordEnd(tx, channel, person, changer);
         return true;
       }),

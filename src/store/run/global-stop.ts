@@ -1,4 +1,4 @@
-import type { Kysely, Transaction } from 'kysely';
+import type { Kysely } from 'kysely';
 import {
   GlobalStopStep as Steps,
   type GlobalStop,
@@ -6,6 +6,7 @@ import {
   type GlobalStopView,
 } from '../../contract/global-stop.ts';
 import { tryParseJson, type JsonObject } from '../../contract/json.ts';
+import type { LedgerFact } from '../../contract/ledger.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { readGap } from '../gaps.ts';
@@ -31,12 +32,13 @@ export function createGlobalStops(database: Database) {
     getGlobalStop: (): Promise<GlobalStop | undefined> => database.read(readGlobalStop),
 
     /** Stops decisions, effects and runs together. Repeated stops add their reason to the first. */
-    stopEverything: ({ orderId, by, reason, time }: RecordedOrder): Promise<void> =>
+    stopEverything: (order: RecordedOrder): Promise<void> =>
       database.write(async (tx) => {
+        const { orderId, by, reason, time } = order;
         await database.lockLedger(tx);
         if (await isRecorded(tx, toOrderEntryId(orderId))) return;
         for (const step of Steps.options) await addPause(tx, step, { by, reason, time });
-        await appendGlobalStopOrderToLedger(database, tx, 'everything.stopped', { orderId, by, reason, time });
+        await appendFacts(database, tx, [createOrderFact('everything.stopped', order)]);
         await database.recordRestriction(tx, { subject: { kind: 'stop' }, by, reason, time });
       }),
 
@@ -44,8 +46,9 @@ export function createGlobalStops(database: Database) {
      * Resumes the next step and returns it, or undefined if nothing is stopped, or if everything was stopped after the
      * order. A repeated order changes nothing and returns the same step.
      */
-    resumeNextStep: ({ orderId, by, reason, time }: RecordedOrder): Promise<GlobalStopStep | undefined> =>
+    resumeNextStep: (order: RecordedOrder): Promise<GlobalStopStep | undefined> =>
       database.write(async (tx) => {
+        const { orderId, by, reason, time } = order;
         await database.lockLedger(tx);
         const done = await tx
           .selectFrom('ledger')
@@ -58,13 +61,7 @@ export function createGlobalStops(database: Database) {
         if (next === undefined || (await isOverruled(tx, { run: EVERYTHING_RUN, type: 'everything.stopped', time })))
           return undefined;
         await tx.deleteFrom('pauses').where('what', '=', next).execute();
-        await appendGlobalStopOrderToLedger(
-          database,
-          tx,
-          'everything.started',
-          { orderId, by, reason, time },
-          { step: next },
-        );
+        await appendFacts(database, tx, [createOrderFact('everything.started', order, { step: next })]);
         if (next === 'runs')
           await database.recordRestriction(tx, { subject: { kind: 'stop' }, isLifted: true, by, reason, time });
         return next;
@@ -122,20 +119,11 @@ function toOrderEntryId(orderId: string): string {
   return `${EVERYTHING_RUN}/${orderId}`;
 }
 
-async function appendGlobalStopOrderToLedger(
-  database: Database,
-  tx: Transaction<Tables>,
+function createOrderFact(
   type: 'everything.stopped' | 'everything.started',
   { orderId, by, reason, time }: RecordedOrder,
   more: { readonly step?: GlobalStopStep } = {},
-): Promise<void> {
-  const fact = {
-    entryId: toOrderEntryId(orderId),
-    run: EVERYTHING_RUN,
-    agent: null,
-    type,
-    time,
-    body: { by, reason, ...more },
-  };
-  await appendFacts(database, tx, [fact]);
+): LedgerFact {
+  const body = { by, reason, ...more };
+  return { entryId: toOrderEntryId(orderId), run: EVERYTHING_RUN, agent: null, type, time, body };
 }
