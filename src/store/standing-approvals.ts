@@ -88,24 +88,18 @@ export function createStandingApprovals(database: Database) {
 
     /** Returns all standing approvals, or those that are valid at `liveAt`, ordered by expiry. */
     async list({ liveAt, limit, after }: ListQuery = {}): Promise<StandingApprovalRecord[]> {
-      const found = await database.read((db) =>
-        selectStandingApprovals(db)
-          .$if(liveAt !== undefined, (query) =>
-            query
-              .where('withdrawnAt', 'is', null)
-              .where('expiresAt', '>', liveAt ?? '')
-              .whereRef('uses', '<', 'maxUses'),
-          )
-          .$if(after !== undefined, (query) =>
-            query.where((eb) =>
-              eb(eb.refTuple('expiresAt', 'id'), '>', eb.tuple(after?.expiresAt ?? '', after?.id ?? '')),
-            ),
-          )
-          .orderBy('expiresAt')
-          .orderBy('id')
-          .$if(limit !== undefined, (query) => query.limit(limit ?? 0))
-          .execute(),
-      );
+      const found = await database.read((db) => {
+        let query = selectStandingApprovals(db).orderBy('expiresAt').orderBy('id');
+        if (liveAt !== undefined)
+          query = query
+            .where('withdrawnAt', 'is', null)
+            .where('expiresAt', '>', liveAt)
+            .whereRef('uses', '<', 'maxUses');
+        if (after !== undefined)
+          query = query.where((eb) => eb(eb.refTuple('expiresAt', 'id'), '>', eb.tuple(after.expiresAt, after.id)));
+        if (limit !== undefined) query = query.limit(limit);
+        return query.execute();
+      });
       return found.map(toStandingApproval);
     },
 

@@ -55,18 +55,14 @@ export type CodingAgentSessions = ReturnType<typeof createCodingAgentSessions>;
 export function createCodingAgentSessions(database: Database) {
   return {
     async list({ limit, after }: AgentSessionsQuery): Promise<AgentSession[]> {
-      const rows = await database.read((db) =>
-        selectSessions(db)
-          .$if(after !== undefined, (query) =>
-            query.where((eb) =>
-              eb(eb.refTuple('startedAt', 'id'), '<', eb.tuple(after?.startedAt ?? '', after?.sessionId ?? '')),
-            ),
-          )
-          .orderBy('startedAt', 'desc')
-          .orderBy('id', 'desc')
-          .limit(limit)
-          .execute(),
-      );
+      const rows = await database.read((db) => {
+        let query = selectSessions(db);
+        if (after !== undefined)
+          query = query.where((eb) =>
+            eb(eb.refTuple('startedAt', 'id'), '<', eb.tuple(after.startedAt, after.sessionId)),
+          );
+        return query.orderBy('startedAt', 'desc').orderBy('id', 'desc').limit(limit).execute();
+      });
       return rows.map(toCodingAgentSession);
     },
 

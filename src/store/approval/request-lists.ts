@@ -7,7 +7,7 @@ import type { OpenedRequest } from '../../policy/run/place-decision.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
-import { readPages } from '../operations/pages.ts';
+import { readPages, type OpenQuery } from '../operations/pages.ts';
 import { sqlRunMatches } from '../run/run-names.ts';
 import { listCandidateConditions, matchesOpenRequest } from './request-search.ts';
 
@@ -181,33 +181,18 @@ export function createRequestListQueries(database: Database) {
     },
 
     /** Returns the newest requests first. */
-    async listStates({
-      ids,
-      run = '',
-      agent = '',
-      openStatus: status = '',
-      hasEnded,
-      limit,
-    }: StatesQuery): Promise<RequestState[]> {
+    async listStates({ ids, run, agent, openStatus, hasEnded, limit }: StatesQuery): Promise<RequestState[]> {
       if (ids?.length === 0) return [];
-      const rows = await database.read((db) =>
-        db
-          .selectFrom('requests')
-          .select('state')
-          .$if(ids !== undefined, (query) => query.where('id', 'in', ids ?? []))
-          .$if(run !== '', (query) => query.where('run', '=', run))
-          .$if(agent !== '', (query) => query.where('agent', '=', agent))
-          .$if(status !== '', (query) =>
-            query
-              .where(OPEN)
-              .where(status === 'needs_reconciliation' ? HAS_UNKNOWN_OUTCOME : sql<boolean>`status = ${status}`),
-          )
-          .$if(hasEnded === true, (query) => query.where(ENDED))
-          .orderBy('createdAt', 'desc')
-          .orderBy('id', 'desc')
-          .limit(limit)
-          .execute(),
-      );
+      const rows = await database.read((db) => {
+        let query = db.selectFrom('requests').select('state');
+        if (ids !== undefined) query = query.where('id', 'in', ids);
+        if (run) query = query.where('run', '=', run);
+        if (agent) query = query.where('agent', '=', agent);
+        if (openStatus === 'needs_reconciliation') query = query.where(OPEN).where(HAS_UNKNOWN_OUTCOME);
+        else if (openStatus) query = query.where(OPEN).where('status', '=', openStatus);
+        if (hasEnded === true) query = query.where(ENDED);
+        return query.orderBy('createdAt', 'desc').orderBy('id', 'desc').limit(limit).execute();
+      });
       return rows.map(({ state }) => JSON.parse(state) as RequestState);
     },
 
@@ -274,21 +259,17 @@ export function createRequestListQueries(database: Database) {
 
     /** Returns open requests ordered by id. */
     listOpen: ({
-      afterId: after,
-      createdBefore: before,
+      afterId,
+      createdBefore,
       limit,
-    }: {
-      afterId: string;
-      createdBefore: string;
-      limit: number;
-    }): Promise<{ readonly id: string; readonly workflowId: string }[]> =>
+    }: OpenQuery): Promise<{ readonly id: string; readonly workflowId: string }[]> =>
       database.read((db) =>
         db
           .selectFrom('requests')
           .select(['id', 'workflowId'])
           .where(OPEN)
-          .where('id', '>', after)
-          .where('createdAt', '<', before)
+          .where('id', '>', afterId)
+          .where('createdAt', '<', createdBefore)
           .orderBy('id')
           .limit(limit)
           .execute(),

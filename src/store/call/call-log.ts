@@ -30,37 +30,22 @@ export function createCallLog(database: Database) {
 
     async list({ from, agent, after, newestFirst = false, limit }: CallLogQuery): Promise<LoggedCall[]> {
       const order = newestFirst ? 'desc' : 'asc';
-      const rows = await database.read((db) =>
-        db
-          .selectFrom('call_log')
-          .select(['id', 'time', 'agent', 'content'])
-          .where('time', '>=', from)
-          .where('content', '!=', '')
-          .$if(agent !== undefined, (query) => query.where('agent', '=', agent ?? ''))
-          .$if(after !== undefined, (query) =>
-            query.where((eb) =>
-              eb(eb.refTuple('time', 'id'), newestFirst ? '<' : '>', eb.tuple(after?.time ?? '', after?.id ?? '')),
-            ),
-          )
-          .orderBy('time', order)
-          .orderBy('id', order)
-          .limit(limit)
-          .execute(),
-      );
+      const rows = await database.read((db) => {
+        let query = selectKeptCalls(db).where('time', '>=', from);
+        if (agent !== undefined) query = query.where('agent', '=', agent);
+        if (after !== undefined)
+          query = query.where((eb) =>
+            eb(eb.refTuple('time', 'id'), newestFirst ? '<' : '>', eb.tuple(after.time, after.id)),
+          );
+        return query.orderBy('time', order).orderBy('id', order).limit(limit).execute();
+      });
       return rows.map(parseRow);
     },
 
     /** Leaves out calls whose content was erased. */
     async listByIds(ids: readonly string[]): Promise<LoggedCall[]> {
       if (ids.length === 0) return [];
-      const rows = await database.read((db) =>
-        db
-          .selectFrom('call_log')
-          .select(['id', 'time', 'agent', 'content'])
-          .where('id', 'in', ids)
-          .where('content', '!=', '')
-          .execute(),
-      );
+      const rows = await database.read((db) => selectKeptCalls(db).where('id', 'in', ids).execute());
       return rows.map(parseRow);
     },
 
@@ -69,12 +54,9 @@ export function createCallLog(database: Database) {
       database.read(async (db) => {
         const own = await db.selectFrom('call_log').select('series').where('id', '=', id).executeTakeFirst();
         if (!own?.series) return undefined;
-        const rows = await db
-          .selectFrom('call_log')
-          .select(['id', 'time', 'agent', 'content'])
+        const rows = await selectKeptCalls(db)
           .where('series', '=', own.series)
           .where('id', '!=', id)
-          .where('content', '!=', '')
           .orderBy('time', 'desc')
           .limit(limit)
           .execute();
@@ -122,10 +104,8 @@ export function createCallLog(database: Database) {
     /** Returns the latest facts of an action. After its claim, they are those on which the claim rests. */
     async getFacts(requestId: string): Promise<Pick<ActionFacts, 'context' | 'read' | 'time'> | undefined> {
       const row = await database.read((db) =>
-        db
-          .selectFrom('call_facts')
+        selectFactsOf(db, requestId)
           .select(['time', 'content'])
-          .where('requestId', '=', requestId)
           .where('seenBy', 'is', null)
           .orderBy('time', 'desc')
           .limit(1)
@@ -136,12 +116,7 @@ export function createCallLog(database: Database) {
 
     async findFacts(requestId: string, digest: string): Promise<JsonObject | undefined> {
       const row = await database.read((db) =>
-        db
-          .selectFrom('call_facts')
-          .select('content')
-          .where('requestId', '=', requestId)
-          .where('digest', '=', digest)
-          .executeTakeFirst(),
+        selectFactsOf(db, requestId).select('content').where('digest', '=', digest).executeTakeFirst(),
       );
       return row && (JSON.parse(row.content) as Pick<ActionFacts, 'context'>).context;
     },
@@ -149,12 +124,7 @@ export function createCallLog(database: Database) {
     /** Returns all facts that were looked up for a request, by their digest. A plan has some for each step. */
     async mapFacts(requestId: string): Promise<ReadonlyMap<string, JsonObject>> {
       const rows = await database.read((db) =>
-        db
-          .selectFrom('call_facts')
-          .select(['digest', 'content'])
-          .where('requestId', '=', requestId)
-          .where('seenBy', 'is', null)
-          .execute(),
+        selectFactsOf(db, requestId).select(['digest', 'content']).where('seenBy', 'is', null).execute(),
       );
       return new Map(rows.map(({ digest, content }) => [digest, (JSON.parse(content) as ActionFacts).context]));
     },
@@ -189,10 +159,8 @@ export function createCallLog(database: Database) {
     /** Returns the facts on which each person has last decided about a request. */
     async listSeenFacts(requestId: string): Promise<SeenFacts[]> {
       const rows = await database.read((db) =>
-        db
-          .selectFrom('call_facts')
+        selectFactsOf(db, requestId)
           .select(['seenBy', 'time', 'content'])
-          .where('requestId', '=', requestId)
           .where('seenBy', '!=', CHANGES)
           .orderBy('seenBy')
           .execute(),
@@ -207,12 +175,7 @@ export function createCallLog(database: Database) {
     /** Returns the changes of facts that have made an action ask. */
     async listFactChanges(requestId: string): Promise<FactChange[]> {
       const row = await database.read((db) =>
-        db
-          .selectFrom('call_facts')
-          .select('content')
-          .where('requestId', '=', requestId)
-          .where('seenBy', '=', CHANGES)
-          .executeTakeFirst(),
+        selectFactsOf(db, requestId).select('content').where('seenBy', '=', CHANGES).executeTakeFirst(),
       );
       return row === undefined ? [] : (JSON.parse(row.content) as { changes: FactChange[] }).changes;
     },
@@ -239,6 +202,15 @@ export async function readStoredFacts(
       hasChanges: own.some(({ seenBy }) => seenBy === CHANGES),
     };
   };
+}
+
+/** Selects the calls whose content retention hasn't erased. */
+function selectKeptCalls(db: Kysely<Tables>) {
+  return db.selectFrom('call_log').select(['id', 'time', 'agent', 'content']).where('content', '!=', '');
+}
+
+function selectFactsOf(db: Kysely<Tables>, requestId: string) {
+  return db.selectFrom('call_facts').where('requestId', '=', requestId);
 }
 
 function parseRow({ content, ...row }: Record<'id' | 'time' | 'agent' | 'content', string>): LoggedCall {

@@ -18,9 +18,9 @@ export interface HabitsQuery {
   readonly limit: number;
 }
 
-/** The approvals of one habit by the same people. PostgreSQL returns counts as text. */
+/** The approvals of one habit by the same people. */
 interface HabitRow extends Readonly<Record<'subject' | 'place' | 'approvers', string>> {
-  readonly count: number | string;
+  readonly count: number;
   /** Null unless these people gave the latest approval. */
   readonly state: string | null;
 }
@@ -61,7 +61,7 @@ export function listHabits(database: Database, { minCount, limit }: HabitsQuery)
     for (const row of rows) {
       const { count = 0, approvers = [], state } = habits.get(row.subject + row.place) ?? {};
       habits.set(row.subject + row.place, {
-        count: count + Number(row.count),
+        count: count + row.count,
         approvers: [...new Set([...approvers, ...(JSON.parse(row.approvers) as string[])])],
         state: state ?? row.state,
       });

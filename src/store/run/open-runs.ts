@@ -17,13 +17,12 @@ export class TooManyOpenRuns extends Error {
 export async function countOpenRuns(db: Kysely<Tables>, pipeline: string, exceptId: string): Promise<number> {
   const { count } = await db
     .selectFrom('runs')
-    .select((eb) => eb.fn.countAll().as('count'))
+    .select((eb) => eb.fn.countAll<number>().as('count'))
     .where('endedAt', 'is', null)
     .where('pipeline', '=', pipeline)
     .where('id', '!=', exceptId)
     .executeTakeFirstOrThrow();
-  // PostgreSQL returns counts as text.
-  return Number(count);
+  return count;
 }
 
 /** Call it with the ledger locked, because several workers may open runs at once. */

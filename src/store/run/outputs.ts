@@ -28,6 +28,14 @@ export interface StoredOutput extends NewOutput {
   readonly validated?: { readonly at: string; readonly by: string };
 }
 
+type RunStage = Pick<NewOutput, 'run' | 'stage'>;
+
+interface Validation extends RunStage {
+  readonly checksums: readonly string[];
+  readonly by: string;
+  readonly time: string;
+}
+
 /** Thrown when an output was changed after it was saved. */
 export class OutputChecksumMismatch extends Error {
   override readonly name = 'OutputChecksumMismatch';
@@ -85,13 +93,7 @@ export function createOutputs(database: Database) {
     },
 
     /** Returns the outputs of a stage that no longer match their checksum. */
-    async listCorrupt({
-      run,
-      stage,
-    }: {
-      run: string;
-      stage: string;
-    }): Promise<{ readonly id: string; readonly name: string }[]> {
+    async listCorrupt({ run, stage }: RunStage): Promise<{ readonly id: string; readonly name: string }[]> {
       const rows = await database.read((db) =>
         selectOutputs(db).where('run', '=', run).where('stage', '=', stage).orderBy('sequence').execute(),
       );
@@ -99,7 +101,7 @@ export function createOutputs(database: Database) {
     },
 
     /** Corrupts the outputs of a stage, for runs with fault injection. Returns the number of outputs. */
-    async injectOutputCorruption({ run, stage }: { run: string; stage: string }): Promise<number> {
+    async injectOutputCorruption({ run, stage }: RunStage): Promise<number> {
       const { numUpdatedRows } = await database.write((tx) =>
         tx
           .updateTable('outputs')
@@ -118,19 +120,7 @@ export function createOutputs(database: Database) {
     },
 
     /** Marks outputs with these checksums as validated, keeping earlier marks. Returns the number of outputs found. */
-    async markValidated({
-      run,
-      stage,
-      checksums,
-      by,
-      time,
-    }: {
-      run: string;
-      stage: string;
-      checksums: readonly string[];
-      by: string;
-      time: string;
-    }): Promise<number> {
+    async markValidated({ run, stage, checksums, by, time }: Validation): Promise<number> {
       if (checksums.length === 0) return 0;
       const marked = await database.write((tx) =>
         tx
@@ -153,7 +143,7 @@ export function createOutputs(database: Database) {
       if (stages.length === 0) return;
       await database.write(async (tx) => {
         const rows = await selectOutputs(tx).where('run', '=', from).where('stage', 'in', stages).execute();
-        // `toVerifiedOutput` verifies each checksum, so that a changed output is not copied.
+        // `requireIntactOutput` verifies each checksum, so that a changed output is not copied.
         const copies = rows.map((row) => ({
           ...row,
           run: to,

@@ -46,34 +46,28 @@ export function createRunStateQueries(database: Database) {
     /** Lists runs, the newest first. */
     listRuns: ({ limit, after, only, search }: RunsQuery): Promise<RunState[]> =>
       database.read(async (db) => {
-        const rows = await selectRuns(db)
-          .where(only === undefined ? ALL : filters[only])
-          .where(search === undefined ? ALL : matchesSearch(database, search))
-          .$if(after !== undefined, (query) =>
-            query.where((eb) =>
-              eb(eb.refTuple('runs.startedAt', 'runs.id'), '<', eb.tuple(after?.startedAt ?? '', after?.runId ?? '')),
-            ),
-          )
-          .orderBy('runs.startedAt', 'desc')
-          .orderBy('runs.id', 'desc')
-          .limit(limit)
-          .execute();
+        let query = selectRuns(db);
+        if (only !== undefined) query = query.where(filters[only]);
+        if (search !== undefined) query = query.where(matchesSearch(database, search));
+        if (after !== undefined)
+          query = query.where((eb) =>
+            eb(eb.refTuple('runs.startedAt', 'runs.id'), '<', eb.tuple(after.startedAt, after.runId)),
+          );
+        const rows = await query.orderBy('runs.startedAt', 'desc').orderBy('runs.id', 'desc').limit(limit).execute();
         return toRunStates(db, rows);
       }),
 
     /** Counts the runs that a search finds, by filter. */
     async countRunsByFilter({ search }: Pick<RunsQuery, 'search'>): Promise<RunCounts> {
       const { rows } = await database.read((db) =>
-        // PostgreSQL returns counts as text.
-        sql<Record<keyof RunCounts, number | string>>`
+        sql<RunCounts>`
           select count(*) as "all",
             count(*) filter (where ${filters.running}) as running,
             count(*) filter (where ${filters.waiting}) as waiting,
             count(*) filter (where ${filters.failed}) as failed
           from runs where ${search === undefined ? ALL : matchesSearch(database, search)}`.execute(db),
       );
-      const { all, running, waiting, failed } = rows[0] ?? { all: 0, running: 0, waiting: 0, failed: 0 };
-      return { all: Number(all), running: Number(running), waiting: Number(waiting), failed: Number(failed) };
+      return rows[0] ?? { all: 0, running: 0, waiting: 0, failed: 0 };
     },
 
     async listStates(ids: readonly string[]): Promise<RunState[]> {
