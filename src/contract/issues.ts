@@ -173,7 +173,7 @@ function maxPathLength(issues: readonly Issue[]): number {
   return Math.max(0, ...issues.map((issue) => issue.path.length));
 }
 
-function getValueAt(value: unknown, path: readonly PropertyKey[]): unknown {
+export function getValueAt(value: unknown, path: readonly PropertyKey[]): unknown {
   let at = value;
   for (const segment of path) {
     if (typeof at !== 'object' || at === null || !Object.hasOwn(at, segment)) return undefined;

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { findClosestName } from '../values/closest-name.ts';
-import type { Fault } from '../contract/issues.ts';
+import { getValueAt, type Fault } from '../contract/issues.ts';
 
 type Segments = Fault['segments'];
 type Shape = Readonly<Record<string, z.core.$ZodType>>;
@@ -34,10 +34,6 @@ export function suggestFieldLocation(schema: z.core.$ZodType, value: unknown, se
 export function suggestFieldName(schema: z.core.$ZodType, value: unknown, segments: Segments): string | undefined {
   const names = listShapesAt(schema, value, segments.slice(0, -1)).flatMap((shape) => Object.keys(shape));
   return findClosestName(String(segments.at(-1)), names);
-}
-
-function getValueAt(value: unknown, segments: Segments): unknown {
-  return segments.reduce((at, segment) => (at as Record<string | number, unknown> | undefined)?.[segment], value);
 }
 
 function previewScalar(value: unknown): string {

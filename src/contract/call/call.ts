@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { countJsonBytes } from '../../values/json-bytes.ts';
 import { isWellFormedUnicode } from '../canonical.ts';
 import { JsonObject, JsonValue } from '../json.ts';
 import { Line } from '../text.ts';
@@ -21,7 +22,7 @@ const MAX_HINTS_BYTES = 2_000;
 const Attempt = Line.min(16).max(100);
 
 export const GivenFacts = JsonObject.refine(
-  (context) => new TextEncoder().encode(JSON.stringify(context)).length <= MAX_CONTEXT_BYTES,
+  (context) => countJsonBytes(context) <= MAX_CONTEXT_BYTES,
   `must have at most ${MAX_CONTEXT_BYTES} bytes of JSON; pass only the facts that rules and approvers need`,
 );
 
@@ -70,7 +71,7 @@ export const ToolCall = z.strictObject({
   later: z.boolean().optional(),
   /** With `later`: what the client must know to make the call again. Mandate only stores it. */
   hints: JsonObject.refine(
-    (hints) => new TextEncoder().encode(JSON.stringify(hints)).length <= MAX_HINTS_BYTES,
+    (hints) => countJsonBytes(hints) <= MAX_HINTS_BYTES,
     `must have at most ${MAX_HINTS_BYTES} bytes of JSON`,
   ).optional(),
   /** The id of a due call. The call then gets only that action, or the one that has replaced it. */
@@ -150,7 +151,7 @@ export type CallAnswer = z.infer<typeof CallAnswer>;
 
 /** What a poller needs to make a call again. */
 export const LaterAttempt = ToolCall.pick({ session: true, tool: true, callId: true, input: true, hints: true }).refine(
-  ({ input }) => new TextEncoder().encode(JSON.stringify(input)).length <= MAX_CALL_BYTES,
+  ({ input }) => countJsonBytes(input) <= MAX_CALL_BYTES,
   `must have at most ${MAX_CALL_BYTES} bytes of JSON`,
 );
 export type LaterAttempt = z.infer<typeof LaterAttempt>;

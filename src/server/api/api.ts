@@ -1,9 +1,9 @@
 import { Hono, type Context, type MiddlewareHandler } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
-import { MandateError } from '../../client/error.ts';
+import { createInvalidInputError, MandateError } from '../../client/error.ts';
 import { explainMissingServer } from '../../client/unavailable.ts';
 import { OPERATIONS, type AnswerOf, type ApiError, type Operation, type OperationName } from '../../contract/api.ts';
-import { summarizeFaults, listFaults, toPlainFault } from '../../contract/issues.ts';
+import { listFaults, toPlainFault } from '../../contract/issues.ts';
 import { PROTOCOL, PROTOCOL_HEADER } from '../../contract/protocol.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { isRecord } from '../../values/own-value.ts';
@@ -165,10 +165,7 @@ async function readInput({ req }: Context, { method }: Operation): Promise<unkno
 function checkInput(given: unknown, { method, input, agents }: Operation): unknown {
   if (input === undefined) return undefined;
   const { data, error } = input.safeParse(given);
-  if (error !== undefined) {
-    const faults = listFaults(error, given);
-    throw new MandateError('InvalidInput', summarizeFaults(faults), { faults });
-  }
+  if (error !== undefined) throw createInvalidInputError(listFaults(error, given));
   // The input of people may be signed, so it is passed on without defaults.
   return method === 'get' || agents !== undefined ? data : given;
 }

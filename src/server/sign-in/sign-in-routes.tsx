@@ -35,6 +35,11 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
   const rememberLimit = getRememberLimit(page);
   const offers = { provider: provider?.name, rememberLimit };
 
+  const logSignIn = (context: Context<PageEnv>, person: string, by: string): void => {
+    const address = readClientAddress(context, page?.proxies);
+    log({ level: 'INFO', message: 'signed in', person, address, by });
+  };
+
   const reportSignInFault = async (
     context: Context<PageEnv>,
     fault: SignInProblem,
@@ -71,13 +76,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
         'token',
       );
     const { person, issued } = signedIn;
-    log({
-      level: 'INFO',
-      message: 'signed in',
-      person,
-      address: readClientAddress(context, page?.proxies),
-      by: 'token',
-    });
+    logSignIn(context, person, 'token');
     if (issued === undefined) return context.redirect(to, 303);
     const clock = new Clock(Date.now(), getCookie(context, 'zone'));
     return context.html(<WelcomePage {...{ clock, person, issued, rememberLimit, isChosen }} next={to} />);
@@ -124,13 +123,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
       }
       const { id: person } = identified.principal;
       await replaceLoginSession(context, person, store);
-      log({
-        level: 'INFO',
-        message: 'signed in',
-        person,
-        address: readClientAddress(context, page?.proxies),
-        by: provider.name,
-      });
+      logSignIn(context, person, provider.name);
       return context.redirect(next, 303);
     } catch (error) {
       return handleSignInError(context, error, next);
