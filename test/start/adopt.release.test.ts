@@ -6,7 +6,7 @@ import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { MIGRATIONS } from '../../src/store/database/migrations.ts';
 import { openDatabase } from '../../src/store/open.ts';
-import { listMigrations } from '../../src/store/operations/snapshot.ts';
+import { listMigrations } from '../../src/store/database/migrate.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { built } from '../cli/support/built.ts';
 import { startProcess } from '../cli/support/running.ts';

@@ -7,8 +7,6 @@ import { openSqlite } from '../database/sqlite.ts';
 import type { Tables } from '../database/tables.ts';
 import { readPages } from './pages.ts';
 
-export { listMigrations };
-
 type Row = Readonly<Record<string, unknown>>;
 
 interface Table {

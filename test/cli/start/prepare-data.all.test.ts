@@ -7,10 +7,9 @@ import { restoreBackup } from '../../../src/cli/operations/restore-backup.ts';
 import { prepareServerData, recordReadiness } from '../../../src/cli/start/prepare-data.ts';
 import { readServerFile, updateServerFile } from '../../../src/config/server-file.ts';
 import { createSavedAccessSettings } from '../../../src/store/approval/access-settings.ts';
-import { migrate } from '../../../src/store/database/migrate.ts';
+import { migrate, listMigrations } from '../../../src/store/database/migrate.ts';
 import { MIGRATIONS } from '../../../src/store/database/migrations.ts';
 import { openDatabase } from '../../../src/store/open.ts';
-import { listMigrations } from '../../../src/store/operations/snapshot.ts';
 import { createServerFolder } from './server-folder.ts';
 
 const ALL = Object.keys(MIGRATIONS).sort();
