@@ -147,8 +147,8 @@ async function toMandateError(response: Response, url: string): Promise<MandateE
       `The server at ${url} answered ${response.status}, but not as Mandate does. Check the address, and any proxy in front of "mandate serve".`,
     );
   const { type, message, field } = data.error;
-  // The rate limit answers before the API does.
-  if (response.status !== 429) requireSameVersion(response);
+  // A server without the version check refuses what it doesn't know as invalid.
+  if (type === 'InvalidInput') requireSameVersion(response);
   const first = field === undefined ? [] : [{ path: field, segments: [field], message }];
   const { faults = first } = data.error;
   return new MandateError(type as MandateError['type'], message, { faults });

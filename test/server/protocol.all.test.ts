@@ -5,7 +5,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { govern, type CallError } from '../../packages/tools/index.ts';
 import { createMandate } from '../../src/client.ts';
-import { PROTOCOL, PROTOCOL_HEADER } from '../../src/contract/protocol.ts';
+import { explainMismatch, PROTOCOL, PROTOCOL_HEADER } from '../../src/contract/protocol.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { tokenFor } from '../support/tokens.ts';
 import { startServer } from '../tools/support.ts';
@@ -20,7 +20,7 @@ const createCall = () => ({ session: randomUUID(), tool: 'ping', input: {}, atte
 
 function startNewer(): Promise<string> {
   const headers = { [PROTOCOL_HEADER]: PROTOCOL + 1 };
-  const body = JSON.stringify({ error: { type: 'VersionMismatch', message: 'No.' } });
+  const body = JSON.stringify({ error: { type: 'VersionMismatch', message: explainMismatch(PROTOCOL, PROTOCOL + 1) } });
   return startServer((_, response) => void response.writeHead(400, headers).end(body));
 }
 
@@ -165,6 +165,13 @@ describe('the client of the API', () => {
     expect(methods).toEqual(['GET']);
   });
 
+  it("asks for the server's upgrade if one without the check refuses its input", async () => {
+    const body = JSON.stringify({ error: { type: 'InvalidInput', message: 'Unknown operation.' } });
+    const url = await startServer((_, response) => void response.writeHead(404).end(body));
+
+    expect(await pause(url)).toMatchObject({ type: 'VersionMismatch' });
+  });
+
   it('asks for its own upgrade if the server is newer', async () => {
     expect(await pause(await startNewer())).toMatchObject({
       type: 'VersionMismatch',
@@ -174,5 +181,12 @@ describe('the client of the API', () => {
 
   it.each([200, 502])("doesn't take a proxy's page with status %i for another version", async (status) => {
     expect(await pause(await startErrorPage(status))).toMatchObject({ type: 'Unavailable' });
+  });
+
+  it("doesn't take a gateway's typed error for another version", async () => {
+    const body = JSON.stringify({ error: { type: 'access_denied', message: 'Use the VPN.' } });
+    const url = await startServer((_, response) => void response.writeHead(403).end(body));
+
+    expect(await pause(url)).toMatchObject({ message: 'Use the VPN.' });
   });
 });

@@ -105,6 +105,7 @@ it.each<[string, Reply]>([
   ["a captive portal's page", [200, '<form>Accept the terms</form>']],
   ["a portal's JSON", [200, '{"output": ""}']],
   ["a proxy's demand to sign in", [401, '{"error": {"message": "Sign in"}}']],
+  ["a gateway's typed error", [403, '{"error": {"type": "access_denied", "message": "Use the VPN"}}']],
 ])('neither lifts nor adds a restriction after %s', async (_, reply) => {
   const laptop = await Laptop.connect();
   const broken: Network = async () => reply;

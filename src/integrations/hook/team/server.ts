@@ -30,6 +30,9 @@ interface ErrorBody {
   readonly error?: Partial<ApiError['error']>;
 }
 
+// How Mandate refuses a hook. The errors of a gateway can have a type too.
+const REFUSAL_TYPES: readonly unknown[] = ['VersionMismatch', 'InvalidInput', 'NotSignedIn'];
+
 /** Returns the server that `mandate init` has connected the hooks to, if any. */
 export function findTeamServer(hookFolder: string): TeamServer | undefined {
   const file = join(hookFolder, TEAM_KEY_FILE);
@@ -60,7 +63,7 @@ export async function askTeam(
     if (status >= 500 || status === 429)
       return { failure: 'down', message: `${name} is unavailable (status ${status}).` };
     const isAnswer = status === 200 && typeof body.output === 'string' && typeof body.agent === 'string';
-    const isMandate = isAnswer || typeof body.error?.type === 'string';
+    const isMandate = isAnswer || REFUSAL_TYPES.includes(body.error?.type);
     const mismatch = isMandate ? explainMismatch(PROTOCOL, protocol) : undefined;
     if (mismatch !== undefined)
       return { failure: 'refused', message: `${name} can't be used. ${mismatch}`, isMismatched: true };
