@@ -48,7 +48,7 @@ def report_tool_error(
         status, message = "failed", describe_reversible_failure(shown)
     else:
         status, message = "unknown", describe_unknown(shown, action_id)
-    # No model reads the outcome of a cancelled run. Only a server that knows `later` accepts this field.
+    # No model reads the outcome of a cancelled run.
     aborted = {"aborted": True} if options.later and is_cancelled else {}
     report_outcome(attempt, action_id, outcome=status, error=text, **aborted)
     return CallError(status, message, action_id, is_tool_error=True)

@@ -10,12 +10,12 @@ import type { ApprovalRequestInput, ApprovalResult } from '../../contract/approv
 import { approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
 import { validateRequestSize } from '../../contract/request-size.ts';
 import type { approval } from '../approval.ts';
+import { hasPatch } from '../shared/patches.ts';
 
 // This file is for the workflows of other programs. Importing schemas would slow down the start of each of them.
 
 export type { ApprovalRequestInput, ApprovalResult } from '../../contract/approval/request.ts';
 export { approvalWorkflowId } from '../../contract/ids.ts';
-import { hasPatch } from '../shared/patches.ts';
 
 // Long enough for a restart of Mandate's workers.
 const WORKER_TIMEOUT_SECONDS = 600;
