@@ -291,6 +291,14 @@ it.each([
   expect(await laptop.countDenials()).toBe(2);
 });
 
+it("doesn't replace a damaged copy with one without rules if the server has another version", async () => {
+  const laptop = await Laptop.connect();
+  writeFileSync(laptop.copyFile, '');
+
+  expect(await laptop.call('ls', NEWER)).toContain('Upgrade Mandate on this machine');
+  expect(await laptop.call('ls', DOWN)).toContain('is damaged');
+});
+
 it('opens no request on a server that it has found to be too old', async () => {
   const laptop = await Laptop.connect();
   await laptop.call('ls', WITHOUT_CHECK);
