@@ -54,52 +54,39 @@ export interface MessageSettings {
   readonly page?: string | undefined;
 }
 
-export interface Channels extends MessageSettings {
+export interface Channels extends MessageSettings, Pick<ChannelSettings, 'defaults' | 'routes' | 'approvals'> {
   readonly byName: ReadonlyMap<string, Channel>;
-  readonly defaults: readonly string[];
-  readonly routes?: ConfiguredRoutes | undefined;
-  readonly approvals: ApprovalChannels;
   /** The host of each channel by name, without the log. */
   readonly hostsByChannel: { readonly [channel: string]: string };
 }
 
-interface ChannelType {
-  /** The hosts of its channels by name. Processes that send no messages know them too. */
-  readonly mapToHosts: (settings: ChannelSettings) => Readonly<Record<string, string | undefined>>;
-  readonly createChannels: (settings: ChannelSettings) => readonly Channel[];
+/** Returns the host of each channel by name. Processes that send no messages know them too. */
+function mapChannelsToHosts(settings: ChannelSettings): Readonly<Record<string, string | undefined>> {
+  const { ntfy, slack, webhooks, mail, standIns = [] } = settings;
+  return {
+    [LOG_CHANNEL]: undefined,
+    ...(ntfy && { [PHONE_CHANNEL]: new URL(ntfy.url).hostname }),
+    ...(slack && { [SLACK_CHANNEL]: new URL(slack.url).hostname }),
+    ...Object.fromEntries(webhooks.map(({ name, url }) => [name, new URL(url).hostname])),
+    ...(mail !== undefined && { [MAIL_CHANNEL]: mail }),
+    ...Object.fromEntries(standIns.map(({ name, host }) => [name, host])),
+  };
 }
 
 /**
- * To add a channel, add a file and an entry here. If two channels have the same name, the later one counts, because
- * webhooks can have any name.
+ * To add a channel, add it here and to {@link mapChannelsToHosts}. If two channels have the same name, the later one
+ * counts, because webhooks can have any name.
  */
-const CHANNEL_TYPES: readonly ChannelType[] = [
-  { mapToHosts: () => ({ [LOG_CHANNEL]: undefined }), createChannels: () => [logChannel] },
-  {
-    mapToHosts: ({ ntfy }) => (ntfy === undefined ? {} : { [PHONE_CHANNEL]: new URL(ntfy.url).hostname }),
-    createChannels: ({ ntfy }) => [createNtfyChannel(ntfy)],
-  },
-  {
-    mapToHosts: ({ slack }) => (slack === undefined ? {} : { [SLACK_CHANNEL]: new URL(slack.url).hostname }),
-    createChannels: ({ slack }) => (slack === undefined ? [] : [createSlackChannel(slack)]),
-  },
-  {
-    mapToHosts: ({ webhooks }) => Object.fromEntries(webhooks.map(({ name, url }) => [name, new URL(url).hostname])),
-    createChannels: ({ webhooks, secret }) => webhooks.map((webhook) => createWebhookChannel(webhook, secret)),
-  },
-  {
-    mapToHosts: ({ mail }) => (mail === undefined ? {} : { [MAIL_CHANNEL]: mail }),
-    createChannels: ({ mailServer, isMailRead }) =>
-      mailServer === undefined ? [] : [createMailChannel(mailServer, isMailRead)],
-  },
-  {
-    mapToHosts: ({ standIns = [] }) => Object.fromEntries(standIns.map(({ name, host }) => [name, host])),
-    createChannels: ({ standIns = [] }) => standIns,
-  },
-];
-
-function mapChannelsToHosts(settings: ChannelSettings): Readonly<Record<string, string | undefined>> {
-  return Object.assign({}, ...CHANNEL_TYPES.map(({ mapToHosts }) => mapToHosts(settings)));
+function openChannels(settings: ChannelSettings): Channel[] {
+  const { ntfy, slack, webhooks, secret, mailServer, isMailRead, standIns = [] } = settings;
+  return [
+    logChannel,
+    createNtfyChannel(ntfy),
+    ...(slack === undefined ? [] : [createSlackChannel(slack)]),
+    ...webhooks.map((webhook) => createWebhookChannel(webhook, secret)),
+    ...(mailServer === undefined ? [] : [createMailChannel(mailServer, isMailRead)]),
+    ...standIns,
+  ];
 }
 
 /** Returns the names of the configured channels, including the log. */
@@ -131,10 +118,9 @@ export function createChannels(settings: ChannelSettings, messages: MessageSetti
     Object.entries(hosts).filter(([, host]) => host !== undefined),
   ) as Channels['hostsByChannel'];
   requireEnoughChannels(approvals, knownHosts);
-  const opened = CHANNEL_TYPES.flatMap((type) => type.createChannels(settings));
   return {
     ...messages,
-    byName: new Map(opened.map((channel) => [channel.name, channel])),
+    byName: new Map(openChannels(settings).map((channel) => [channel.name, channel])),
     defaults,
     routes,
     approvals,

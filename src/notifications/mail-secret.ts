@@ -1,5 +1,5 @@
-import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
-import { canonicalize } from '../contract/canonical.ts';
+import { createHmac, timingSafeEqual } from 'node:crypto';
+import { canonicalize, sha256Hex } from '../contract/canonical.ts';
 import type { Json, JsonObject } from '../contract/json.ts';
 import { formatReplyToken } from '../contract/reply.ts';
 import { listSecrets } from '../lib/rotated-secret.ts';
@@ -57,5 +57,5 @@ export function createMailCodeDeriver(secret: string, from = ''): MailCodeDerive
 
 /** Returns the hash of a code. Only the hash is stored. */
 export function hashReplyToken(token: string): string {
-  return createHash('sha256').update(token).digest('hex');
+  return sha256Hex(token);
 }
