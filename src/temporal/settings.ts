@@ -2,6 +2,7 @@ import { accessSync, constants } from 'node:fs';
 import { loadClientConfig, loadClientConnectConfig, type ClientConnectConfig } from '@temporalio/envconfig';
 import { BadConfiguration } from '../config/configuration-errors.ts';
 import { readSecret } from '../config/secret-files.ts';
+import { errorMessage } from '../contract/text.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 
 /** The default of Temporal's SDK. */
@@ -20,7 +21,7 @@ export function readTemporalSettings(env: NodeJS.ProcessEnv): ClientConnectConfi
     throwBadConfigurationOnError(
       `TEMPORAL_CONFIG_FILE points to ${file}, which cannot be read`,
       'Check the path and its permissions.',
-      () => requireReadableFile(file),
+      () => accessSync(file, constants.R_OK),
     );
   const { profiles } = throwBadConfigurationOnError(
     "Temporal's configuration file is invalid",
@@ -39,15 +40,11 @@ export function readTemporalSettings(env: NodeJS.ProcessEnv): ClientConnectConfi
   );
 }
 
-function requireReadableFile(file: string): void {
-  accessSync(file, constants.R_OK);
-}
-
 function throwBadConfigurationOnError<T>(problem: string, remedy: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    const [why = ''] = (error instanceof Error ? error.message : String(error)).split('\n');
+    const [why = ''] = errorMessage(error).split('\n');
     throw new BadConfiguration(`${problem}: ${why}. ${remedy}`, { cause: error });
   }
 }
