@@ -9,45 +9,32 @@ import type { MailEvidence } from '../contract/reply.ts';
 import { watchMailbox } from './mailbox.ts';
 import { extractMailEvidence } from './read-message.ts';
 
-export interface MailReader {
-  run(): Promise<void>;
-  end(): void;
-}
-
 /**
- * Creates the role `mail`, which reads the mailbox. It has no database and no credentials except the mailbox's. All
+ * Reads the mailbox until `signal` aborts. The role `mail` has no database and no credentials except the mailbox's. All
  * it can do is submit signed evidence.
  */
-export function createMailReader(client: Client, incoming: IncomingMail): MailReader {
+export function readMail(client: Client, incoming: IncomingMail, signal: AbortSignal): Promise<void> {
   const secret = createMailCodeDeriver(incoming.secret);
   const { url, authservId, oauth } = incoming;
-  const ending = new AbortController();
-  return {
-    run: () =>
-      watchMailbox({
-        url,
-        accessToken: oauth && createAccessTokenProvider(oauth),
-        signal: ending.signal,
-        async onMessage({ id: of, source, isWhole, receivedAt }) {
-          const read = await extractMailEvidence(source, isWhole);
-          const id = secret.createEvidenceId(of);
-          const evidence: MailEvidence = { via: 'mail', id, authservId, receivedAt: receivedAt.toISOString(), ...read };
-          // The id of the evidence prevents a second workflow if the mail is read again.
-          await startWorkflowOnce(client, 'reply', {
-            workflowId: replyWorkflowId(id),
-            taskQueue: TASK_QUEUES.worker,
-            args: [{ evidence, signature: secret.signEvidence(evidence) }],
-            staticSummary: 'an answer by mail',
-          });
-        },
-        onTrouble: (trouble) =>
-          Runtime.instance().logger.warn(
-            'cannot process the mailbox; retrying. Check the settings with: mandate doctor',
-            {
-              error: trouble,
-            },
-          ),
+  return watchMailbox({
+    url,
+    accessToken: oauth && createAccessTokenProvider(oauth),
+    signal,
+    async onMessage({ id: of, source, isWhole, receivedAt }) {
+      const read = await extractMailEvidence(source, isWhole);
+      const id = secret.createEvidenceId(of);
+      const evidence: MailEvidence = { via: 'mail', id, authservId, receivedAt: receivedAt.toISOString(), ...read };
+      // The id of the evidence prevents a second workflow if the mail is read again.
+      await startWorkflowOnce(client, 'reply', {
+        workflowId: replyWorkflowId(id),
+        taskQueue: TASK_QUEUES.worker,
+        args: [{ evidence, signature: secret.signEvidence(evidence) }],
+        staticSummary: 'an answer by mail',
+      });
+    },
+    onTrouble: (error) =>
+      Runtime.instance().logger.warn('cannot process the mailbox; retrying. Check the settings with: mandate doctor', {
+        error,
       }),
-    end: () => ending.abort(),
-  };
+  });
 }

@@ -18,6 +18,7 @@ import { hasOwnWorkflow, type RunRecord } from '../policy/run/record.ts';
 import { NO_ANSWER, type StoredRequest } from '../store/approval/requests.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { LimitTerms } from '../store/dispatch/permits.ts';
+import { readPages } from '../store/operations/pages.ts';
 import { SET_BACK_BY } from '../store/recovery.ts';
 import type { Store } from '../store/open.ts';
 import { runInBackground, type BackgroundTask } from './role-worker.ts';
@@ -86,16 +87,14 @@ async function sweepAll(options: SweepOptions, stopping: AbortSignal): Promise<b
   await cancelWorkflowsLostFromStore([...running.values()], before, options);
   let isComplete = true;
   for (const table of [store.requests, store.runs]) {
-    for (let after: string | undefined = ''; after !== undefined && !stopping.aborted;) {
-      const page: readonly { id: string; workflowId: string }[] = await table.listOpen({
-        afterId: after,
-        createdBefore: before,
-        limit: PAGE,
-      });
+    const pages = readPages<{ id: string; workflowId: string }>((last) =>
+      table.listOpen({ afterId: last?.id ?? '', createdBefore: before, limit: PAGE }),
+    );
+    for await (const page of pages) {
+      if (stopping.aborted) return isComplete;
       for (const { workflowId } of page) {
         if (!running.has(workflowId) && (await sweepWorkflow(workflowId, options)) === 'changed') isComplete = false;
       }
-      after = page.at(-1)?.id;
     }
   }
   return isComplete;

@@ -18,20 +18,14 @@ export async function* listDueWorkspaces(
   period: RetentionPeriod,
   pruning: Pruning,
 ): AsyncGenerator<WorkspaceFolder, void> {
-  for (const root of listWorkspaceFolders(dataFolder)) yield* listDueIn(root, period, pruning);
-}
-
-async function* listDueIn(
-  root: string,
-  period: RetentionPeriod,
-  pruning: Pruning,
-): AsyncGenerator<WorkspaceFolder, void> {
-  for await (const names of listFolderPages(root)) {
-    const runs = await pruning.classifyRuns(names.flatMap(guessRunIds), period);
-    for (const name of names) {
-      const found = guessRunIds(name).flatMap((id) => runs.get(id) ?? []);
-      if (found.length > 0 && !found.includes('recent'))
-        yield { folder: path.join(root, name), isKept: found.includes('kept') };
+  for (const root of listWorkspaceFolders(dataFolder)) {
+    for await (const names of listFolderPages(root)) {
+      const runs = await pruning.classifyRuns(names.flatMap(guessRunIds), period);
+      for (const name of names) {
+        const found = guessRunIds(name).flatMap((id) => runs.get(id) ?? []);
+        if (found.length > 0 && !found.includes('recent'))
+          yield { folder: path.join(root, name), isKept: found.includes('kept') };
+      }
     }
   }
 }

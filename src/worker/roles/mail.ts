@@ -18,21 +18,20 @@ export async function createMailWorkers({
   const incoming = readIncomingMailSettings(config.mail);
   if (incoming === undefined) return [];
   // Imported here, because its libraries are large and would delay every command.
-  const { createMailReader } = await import('../../mailbox/mail-reader.ts');
-  const reader = createMailReader(
-    new Client({ connection, namespace, ...(await loadExtensions(config)).options }),
-    incoming,
-  );
+  const { readMail } = await import('../../mailbox/mail-reader.ts');
+  const extensions = await loadExtensions(config);
+  const client = new Client({ connection, namespace, ...extensions.options });
+  const ending = new AbortController();
   const run = async (): Promise<void> => {
     const presence = runInBackground(
       (stopping) => announceMailReader(connection, namespace, stopping),
       createWarningLogger('cannot announce the mail reader, so emails may not offer replies; restart this worker'),
     );
     try {
-      await reader.run();
+      await readMail(client, incoming, ending.signal);
     } finally {
       await presence.stop();
     }
   };
-  return [{ run, shutdown: () => reader.end() }];
+  return [{ run, shutdown: () => ending.abort() }];
 }
