@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { getClientFolder, type Env } from '../../../files/client-places.ts';
 import { getHomeFolder } from '../../../files/home.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
-import { findRepository } from '../../../judge/project.ts';
+import { findRepository, listParents } from '../../../judge/project.ts';
 import type { ClientTurn } from '../shared/task.ts';
 import { listKeys, mirrorFolder, withNames, readJsonSettings, recreateFile } from '../shared/user-files.ts';
 
@@ -83,9 +83,8 @@ export function readRestrictions({ env, checkout, tree }: ClientTurn): Record<'d
 /** Returns the instructions in the folders above a checkout, which are not above its clone. */
 export function readOuterInstructions({ checkout, tree }: ClientTurn): string {
   const texts: string[] = [];
-  let folder = findRepository(checkout)?.root ?? checkout;
-  while (folder !== path.dirname(folder)) {
-    folder = path.dirname(folder);
+  const root = findRepository(checkout)?.root ?? checkout;
+  for (const folder of listParents(root).slice(1)) {
     if (tree.startsWith(path.join(folder, '/'))) break;
     for (const file of ['CLAUDE.local.md', 'CLAUDE.md'].map((name) => path.join(folder, name))) {
       const text = readOptionalText(file);

@@ -89,8 +89,8 @@ export function createProjectHookCommand(client: AgentClient, kind: HookKind, ow
  * Returns the command of the hook in the user's settings of Claude Code, which people copy to other machines. Without
  * its script, it refuses calls only in a project with the mark of `init`.
  */
-export function createClaudeUserCommand(kind: HookKind, owner: HookOwner, platform = process.platform): string {
-  if (platform === 'win32') return `${createScriptCommand(owner.dataFolder, 'claude', kind, platform)} ${USER_HOOK}`;
+export function createClaudeUserCommand(kind: HookKind, owner: HookOwner): string {
+  if (process.platform === 'win32') return `${createScriptCommand(owner.dataFolder, 'claude', kind)} ${USER_HOOK}`;
   if (kind === 'event') return `${startFirstScript(`claude event ${USER_HOOK}`, owner)}; exit 0`;
   const findMark = `at=$(pwd); while [ -n "$at" ] && [ ! -e "$at/${PROJECT_MARK}" ]; do at=\${at%/*}; done`;
   const otherwise = `[ -z "$at" ] || [ -S "$MANDATE_RUN_SOCKET" ] || ${judgeForOwner('claude', owner)}`;

@@ -88,12 +88,8 @@ export async function findBase(wanted: Wanted, options: GitOptions): Promise<Fou
 }
 
 /** Returns the remote and branch from which an agent starts, as the checkout names them. */
-export function nameStart(found: FoundBase): string {
-  return `${nameStartRemote(found)}/${found.branch}`;
-}
-
-function nameStartRemote({ mergesInto, remoteName, pushName = remoteName }: FoundBase): string {
-  return mergesInto === undefined ? remoteName : pushName;
+export function nameStart({ branch, mergesInto, remoteName, pushName = remoteName }: FoundBase): string {
+  return `${mergesInto === undefined ? remoteName : pushName}/${branch}`;
 }
 
 async function openRemote(name: string, checkout: GitCall, options: GitOptions): Promise<Remote> {

@@ -14,13 +14,9 @@ export interface Workspace {
 }
 
 /** Stores the files of a clone that git does not ignore, and returns the id of their tree. Never reads the clone's `.git`. */
-export async function treeDigest(
-  { tree, gitFolder, setUp, checkedOut }: Workspace,
-  options: GitOptions,
-): Promise<string> {
-  const own = inGitFolder(gitFolder, options);
-  const variables = { ...own.variables, GIT_WORK_TREE: path.resolve(tree) };
-  return withIndex({ ...own, cwd: tree, variables }, async (call, index) => {
+export async function treeDigest(workspace: Workspace, options: GitOptions): Promise<string> {
+  const { gitFolder, setUp, checkedOut } = workspace;
+  return withIndex(inWorkTree(workspace, options), async (call, index) => {
     await cp(path.join(gitFolder, 'index'), index, { preserveTimestamps: true });
     if (checkedOut !== undefined)
       await setEntries((await listChanges('HEAD', checkedOut, call)).map(formatEntry), call);
@@ -28,6 +24,12 @@ export async function treeDigest(
     if (setUp !== undefined) await dropSetUp(setUp, checkedOut ?? 'HEAD', call);
     return git(['write-tree'], call);
   });
+}
+
+/** Returns a call that works on the files of a clone, with Mandate's git folder in place of the clone's own. */
+function inWorkTree({ tree, gitFolder }: Workspace, options: GitOptions): GitCall {
+  const own = inGitFolder(gitFolder, options);
+  return { ...own, cwd: tree, variables: { ...own.variables, GIT_WORK_TREE: path.resolve(tree) } };
 }
 
 /** Calls `use` with a new index, which leaves no lock behind if the process dies. */
@@ -47,9 +49,7 @@ export async function restoreFiles(
   options: GitOptions,
 ): Promise<void> {
   if (from === to) return;
-  const own = inGitFolder(gitFolder, options);
-  const variables = { ...own.variables, GIT_WORK_TREE: tree };
-  await withIndex({ ...own, cwd: tree, variables }, async (call) => {
+  await withIndex(inWorkTree({ tree, gitFolder }, options), async (call) => {
     await git(['read-tree', from], call);
     await git(['update-index', '-q', '--ignore-submodules', '--refresh'], call);
     await git(['read-tree', '--reset', '-u', to], call);
@@ -89,14 +89,12 @@ export async function listRewritten(
   );
   if (changed.length === 0) return [];
   const found = new Map((await listChanges(commit, now, own)).map((entry) => [entry.name, entry]));
-  const variables = { ...own.variables, GIT_WORK_TREE: path.resolve(checkout.tree) };
   const rewritten: string[] = [];
   for (const entry of changed) {
     const { mode, id } = found.get(entry.name) ?? {};
     // After the first such file, the verdict is certain.
     const mayBeIntact = rewritten.length === 0 && mode === entry.mode && entry.mode.startsWith('100');
-    if (!mayBeIntact || id !== (await normalize(entry, { ...own, cwd: checkout.tree, variables })))
-      rewritten.push(entry.name);
+    if (!mayBeIntact || id !== (await normalize(entry, inWorkTree(checkout, options)))) rewritten.push(entry.name);
   }
   return rewritten;
 }

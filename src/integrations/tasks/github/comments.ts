@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { groupBy } from '../../../values/group-by.ts';
 import { namePull, type Pull } from './pull.ts';
 import { catchRefusal, GitHubRefusal, type GitHubReader } from './reader.ts';
 import {
@@ -63,12 +64,7 @@ export async function readComments(github: GitHubReader, pull: Pull, query: Comm
 
 /** `resolved` has the node ids of the comments that start resolved threads. */
 function groupThreads(comments: readonly LineComment[], resolved: ReadonlySet<string>): UnfilteredDiscussion[] {
-  const threads = new Map<string, [LineComment, ...LineComment[]]>();
-  for (const comment of comments) {
-    const id = String(comment.in_reply_to_id ?? comment.id);
-    threads.set(id, [...(threads.get(id) ?? []), comment] as [LineComment, ...LineComment[]]);
-  }
-  return [...threads.values()]
+  return groupBy(comments, (comment) => String(comment.in_reply_to_id ?? comment.id))
     .filter((texts) => !texts.some(({ node_id }) => resolved.has(node_id)))
     .map((texts) => ({
       place: namePlace(texts[0]),

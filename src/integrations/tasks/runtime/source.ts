@@ -11,6 +11,7 @@ import { GitError, type GitOptions } from '../../../git/git.ts';
 import { requirePushable } from '../../../git/push.ts';
 import { undoStaging } from '../git/staged.ts';
 import type { Store } from '../../../store/open.ts';
+import type { Folders } from './clone.ts';
 import { prepareFollowUp, writeGivenFiles } from './follow-up.ts';
 
 interface Source {
@@ -23,14 +24,11 @@ interface Source {
 /** Makes a fresh clone for a stage. Throws a `GitError` if its work could not be committed or pushed. */
 export async function cloneSource(
   spec: AgentRunInput,
-  {
-    checkout: folder,
-    tree,
-    gitFolder,
-  }: { readonly checkout: string; readonly tree: string; readonly gitFolder: string },
+  folders: Folders,
   store: Store,
   options: GitOptions,
 ): Promise<Source> {
+  const { checkout: folder, tree, gitFolder } = folders;
   const { repository = {}, actions } = spec.stage;
   const { remote, pushRemote, branch, signoff = false } = repository;
   const isPushed = actions.some(({ kind }) => kind === 'git_push');
@@ -53,5 +51,5 @@ export async function cloneSource(
   const source = { base, conventions: await readConventions(folder, gitFolder, options), warning };
   await writeGivenFiles(spec, tree, gitFolder);
   if (base.mergesInto === undefined) return source;
-  return { ...source, followUp: await prepareFollowUp(base, { checkout: folder, tree, gitFolder }, store, options) };
+  return { ...source, followUp: await prepareFollowUp(base, folders, store, options) };
 }
