@@ -60,21 +60,18 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
       liveUpdateName="decided"
       action={mayTakeBack(state, person) && <TakeBackForm item={item} viewer={viewer} />}
     >
-      <>
-        You {finding === undefined ? verb : verdict === 'approve' ? continued : 'chose to stop:'}{' '}
-        {plan !== undefined && `${countTickedText(plan.steps.length, plan.skip.length)} in `}
-        <a href={requestPath(item.requestId)}>
-          {escapeMisleadingCharacters(title.replace(/(?<=\p{L})\.$/u, ''))}
-        </a>. {isOpen(item) && missingApprovalsText(missing)}
-        {item.status === 'approved' && state.draft !== undefined && <Result state={state} viewer={viewer} />}
-        {repetitions > 0 && (
-          <>
-            <br />
-            The agent may do the same {repetitions === 1 ? 'once more' : `${repetitions} more times`}.{' '}
-            <a href="/mandates">Withdraw this</a>
-          </>
-        )}
-      </>
+      You {finding === undefined ? verb : verdict === 'approve' ? continued : 'chose to stop:'}{' '}
+      {plan !== undefined && `${countTickedText(plan.steps.length, plan.skip.length)} in `}
+      <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(title.replace(/(?<=\p{L})\.$/u, ''))}</a>.{' '}
+      {isOpen(item) && missingApprovalsText(missing)}
+      {item.status === 'approved' && state.draft !== undefined && <Result state={state} viewer={viewer} />}
+      {repetitions > 0 && (
+        <>
+          <br />
+          The agent may do the same {repetitions === 1 ? 'once more' : `${repetitions} more times`}.{' '}
+          <a href="/mandates">Withdraw this</a>
+        </>
+      )}
     </Notice>
   );
 }

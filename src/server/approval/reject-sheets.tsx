@@ -5,6 +5,7 @@ import { MAY_TAKE_EFFECT_TWICE, offersChanges } from '../../policy/review/reques
 import { readRequestedPlan } from '../../policy/plan/requested-plan.ts';
 import { asText } from '../../values/own-value.ts';
 import type { Html } from '../frame/icon.tsx';
+import { SheetButton, SheetForm } from '../frame/sheet.tsx';
 import { HiddenDecisionFields, type FormProps } from './decide-form.tsx';
 import { doesMandateExecuteAction, isAnswer, requestPath } from './request-summary.ts';
 import { readFinding } from './finding.tsx';
@@ -17,11 +18,7 @@ export function RejectWithReasonButtons({ hasChangesSheet = false }: { hasChange
       <ReasonButton reason="Not needed" />
       {hasChangesSheet || <ReasonButton reason="Not this way" />}
       <ReasonButton reason="I will do this myself" />
-      {hasChangesSheet && (
-        <button class="button" type="button" popovertarget="changes">
-          Not this way: request changes instead…
-        </button>
-      )}
+      {hasChangesSheet && <SheetButton sheet="changes">Not this way: request changes instead…</SheetButton>}
     </p>
   );
 }
@@ -56,9 +53,7 @@ export function RejectSheet({ item, viewer, entered = {}, stepNotice }: SheetPro
       </label>
       <p class="small">{explainReaders(item)} </p>
       <p class="buttons">
-        <button class="button" type="button" popovertarget="reject">
-          Back
-        </button>
+        <SheetButton sheet="reject">Back</SheetButton>
         <button class="button button-danger" data-busy="Rejecting…">
           {isFinding ? 'Stop' : 'Reject'}
         </button>
@@ -111,9 +106,7 @@ export function ChangesSheet({ item, viewer, entered = {}, stepNotice }: SheetPr
         Your edits aren't sent. Describe them here, or go back and approve your version.
       </p>
       <p class="buttons">
-        <button class="button" type="button" popovertarget="changes">
-          Back
-        </button>
+        <SheetButton sheet="changes">Back</SheetButton>
         <button class="button button-primary" data-busy="Sending…">
           Send to the agent
         </button>
@@ -131,21 +124,13 @@ function explainChanges(item: InboxItem): string {
 
 function RejectingForm({ id, item, viewer, children }: PropsWithChildren<FormProps & { id: string }>): Html {
   return (
-    <form
-      class="sheet"
-      id={id}
-      popover="auto"
-      tabindex={-1}
-      method="post"
-      action={requestPath(item.requestId)}
-      aria-labelledby={`${id}-title`}
-    >
+    <SheetForm id={id} action={requestPath(item.requestId)}>
       <HiddenDecisionFields item={item} viewer={viewer} />
       <input type="hidden" name="verdict" value="reject" />
       <p class="locked-note danger" role="alert">
         You can't send this, because the request was decided or has changed. Go back to see what happened.
       </p>
       {children}
-    </form>
+    </SheetForm>
   );
 }

@@ -4,12 +4,14 @@ import { Icon, type Html } from './icon.tsx';
 interface FoldProps {
   readonly label?: string;
   readonly isOpen?: boolean;
+  /** A further class. */
+  readonly look?: string;
 }
 
 /** Hides what few readers need, such as IDs, raw arguments and error codes. */
-export function Fold({ label = 'Details', isOpen = false, children }: PropsWithChildren<FoldProps>): Html {
+export function Fold({ label = 'Details', isOpen = false, look = '', children }: PropsWithChildren<FoldProps>): Html {
   return (
-    <details class="more" open={isOpen}>
+    <details class={`more ${look}`.trim()} open={isOpen}>
       <summary>
         <Icon name="right" tone="arrow" /> {label}
       </summary>

@@ -1,3 +1,5 @@
+import type { Context } from 'hono';
+import type { PropsWithChildren } from 'hono/jsx';
 import { MandateError } from '../../client/error.ts';
 import { isTaken } from '../../contract/orders.ts';
 import { NO_REASON } from '../../policy/pause.ts';
@@ -22,8 +24,11 @@ export function MessagePage({ title, text }: { title: string; text: string }): H
   );
 }
 
-interface NoticeProps {
-  readonly children: string | Html;
+export function sendNotFound(context: Context, text: string): Response | Promise<Response> {
+  return context.html(<MessagePage title="Not found" text={text} />, 404);
+}
+
+interface NoticeProps extends PropsWithChildren {
   readonly isBad?: boolean;
   /** The name under which the page updates the notice. */
   readonly liveUpdateName?: string;

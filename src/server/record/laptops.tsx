@@ -4,6 +4,7 @@ import { escapeNonAscii } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultBadge, ResultIcon, type ResultKind } from '../frame/result.tsx';
+import { RowAge } from '../frame/row-age.tsx';
 import { agentPath, AgentTabs } from './agents.tsx';
 import type { RulesState, ShownLaptop } from './laptop-state.ts';
 
@@ -80,9 +81,7 @@ function LaptopRow({ laptop, viewer: { clock, isOperator } }: LaptopProps): Html
           <b>{label}</b> {isOperator ? explainRules(laptop) : PLAIN_STATES[laptop.state]}
         </p>
       </div>
-      <time class="deadline" datetime={seenAt} title={`Last seen ${clock.formatDateTime(seenAt)}`}>
-        {clock.formatAge(seenAt)}
-      </time>
+      <RowAge label="Last seen" at={seenAt} clock={clock} />
     </li>
   );
 }

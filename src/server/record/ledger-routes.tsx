@@ -1,7 +1,7 @@
 import type { Context } from 'hono';
 import { toExportedEntries } from '../../policy/ledger-content.ts';
 import type { Html } from '../frame/icon.tsx';
-import { MessagePage } from '../frame/message.tsx';
+import { sendNotFound } from '../frame/message.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { streamJsonLines } from '../streams.ts';
 import { streamCsvFile } from './csv.ts';
@@ -70,7 +70,7 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
     const around = await ledger.listEntries({ afterPosition: Math.max(position - 2, 0), limit: 3 });
     const findLoadedEntry = (wanted: number) => around.find((each) => each.position === wanted);
     const entry = findLoadedEntry(position);
-    if (entry === undefined) return context.html(<MessagePage title="Not found" text="Entry not found." />, 404);
+    if (entry === undefined) return sendNotFound(context, 'Entry not found.');
     const its = {
       viewer: context.get('viewer'),
       entry,

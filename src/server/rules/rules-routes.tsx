@@ -1,6 +1,6 @@
 import type { Context } from 'hono';
 import { toAudience } from '../frame/clock.ts';
-import { MessagePage } from '../frame/message.tsx';
+import { sendNotFound } from '../frame/message.tsx';
 import { parsePeriodQuery } from '../record/period.tsx';
 import type { Page, PageEnv, ServerOptions } from '../routes.ts';
 import { readRulesRecord } from './rule-record.ts';
@@ -30,7 +30,7 @@ export function addRulesRoutes(app: Page, options: ServerOptions): void {
     const shown = all.find(({ sort, id }) => sort === context.req.param('sort') && id === wanted);
     if (shown === undefined) {
       const text = 'Mandate has no rules for this agent or project. It may have been removed.';
-      return context.html(<MessagePage title="Not found" text={text} />, 404);
+      return sendNotFound(context, text);
     }
     const period = parsePeriodQuery({ period: length === 'all' ? '30d' : length }, viewer.clock, '7d');
     const record = await readRulesRecord(shown, period.from ?? '', options.store, toAudience(viewer.clock));

@@ -1,26 +1,16 @@
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { SheetButton, SheetForm } from '../frame/sheet.tsx';
 import { runPath } from './run-text.ts';
 
 /** The only order that a starter can give. */
 export function CancelOwnRun({ runId, viewer }: { runId: string; viewer: Viewer }): Html {
-  const action = `${runPath(runId)}/cancel`;
   return (
     <>
       <p class="buttons">
-        <button class="button" type="button" popovertarget="end">
-          Cancel run…
-        </button>
+        <SheetButton sheet="end">Cancel run…</SheetButton>
       </p>
-      <form
-        class="sheet"
-        id="end"
-        popover="auto"
-        tabindex={-1}
-        method="post"
-        action={action}
-        aria-labelledby="end-title"
-      >
+      <SheetForm id="end" action={`${runPath(runId)}/cancel`}>
         <input type="hidden" name="form" value={viewer.formToken} />
         <h2 id="end-title">Cancel this run?</h2>
         <label class="field">
@@ -31,12 +21,10 @@ export function CancelOwnRun({ runId, viewer }: { runId: string; viewer: Viewer 
           withdrawn.
         </p>
         <p class="buttons">
-          <button class="button" type="button" popovertarget="end">
-            Back
-          </button>
+          <SheetButton sheet="end">Back</SheetButton>
           <button class="button button-primary">Cancel run</button>
         </p>
-      </form>
+      </SheetForm>
     </>
   );
 }

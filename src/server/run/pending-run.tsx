@@ -1,5 +1,5 @@
 import type { Context } from 'hono';
-import { MessagePage } from '../frame/message.tsx';
+import { MessagePage, sendNotFound } from '../frame/message.tsx';
 import { findPendingStart } from '../pending-start.ts';
 import type { PageEnv, ServerOptions } from '../routes.ts';
 import { runPath } from './run-text.ts';
@@ -13,8 +13,7 @@ export async function showPendingRun(
   options: ServerOptions,
 ): Promise<Response> {
   const start = await findPendingStart(context.get('viewer').person, runId, options);
-  if (start.is === 'unknown')
-    return context.html(<MessagePage title="Not found" text="This run doesn't exist. Check the address." />, 404);
+  if (start.is === 'unknown') return sendNotFound(context, "This run doesn't exist. Check the address.");
   if (start.is === 'refused') return context.html(<MessagePage title="Not started" text={start.reason} />, 409);
   context.header('Refresh', `${start.is === 'opened' ? 0 : RELOAD_SECONDS}; url=${runPath(runId)}`);
   const text = "Your run starts as soon as a worker is free, and this page then shows it. Don't start it again.";

@@ -4,7 +4,7 @@ import type { SessionStage } from '../../store/agent/timeline.ts';
 import { asText } from '../../values/own-value.ts';
 import { createCursor, splitCursor, SESSIONS_ORDER, TIMELINE_ORDER } from '../cursor.ts';
 import { listFirstSteps, START_TASK } from '../frame/first-steps.ts';
-import { INCOMPLETE, MessagePage, readReason, runOrderWithNotice, type PageNotice } from '../frame/message.tsx';
+import { INCOMPLETE, readReason, runOrderWithNotice, sendNotFound, type PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import { readTimelineEvents } from '../record/timeline-event.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
@@ -61,7 +61,7 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
       store.trust.get(client),
     ]);
     const [session] = await store.timelines.addNames(stored === undefined ? [] : [stored]);
-    if (session === undefined) return context.html(<MessagePage title="Not found" text="Session not found." />, 404);
+    if (session === undefined) return sendNotFound(context, 'Session not found.');
     const after = splitCursor(context.req.query('after'), TIMELINE_ORDER);
     const [items, inRun] = await Promise.all([
       store.timelines.listOfSession({ sessionId, stage, limit: CALLS_PER_PAGE + 1, after }),

@@ -8,7 +8,8 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { AgentTabs, LastActive } from '../record/agents.tsx';
+import { RowAge } from '../frame/row-age.tsx';
+import { AgentTabs } from '../record/agents.tsx';
 import { listCallCounts, ResultCounts } from '../record/result-counts.tsx';
 import { findSessionPlace, titleSession } from './session-name.ts';
 
@@ -66,7 +67,7 @@ export function SessionRows({ sessions, clock, isBrief = false }: SessionRowsPro
             <div class="agent-results">
               <ResultCounts of={isBrief ? '' : 'Calls'} counts={listCallCounts(session)} />
             </div>
-            <LastActive at={lastCallAt} clock={clock} />
+            <RowAge label="Last active" at={lastCallAt} clock={clock} />
           </li>
         );
       })}
