@@ -7,13 +7,12 @@ import type { PauseView } from '../../contract/pause.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { nameAgent } from '../../policy/display-names.ts';
-import { describePausedScope } from '../../policy/pause.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { agentPath } from '../record/agents.tsx';
 import type { ServerOptions } from '../routes.ts';
-import { namePausedScope } from '../run/pause-list.tsx';
+import { namePause } from '../run/pause-list.tsx';
 import { requestPath, summarizeRequest } from './request-summary.ts';
 import { findApprovalRequest, type FoundRequest } from './requests.tsx';
 
@@ -84,14 +83,8 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
             )}
             {pauses.slice(0, MAX_SHOWN).map((pause) => (
               <Alarm>
-                <b>
-                  Paused:{' '}
-                  {escapeMisleadingCharacters(
-                    isOnlyApprover(viewer) ? namePausedScope(pause, new Map()) : describePausedScope(pause),
-                  )}
-                </b>
-                , by {escapeNonAscii(pause.by)} since {viewer.clock.formatDateTime(pause.since)}.{' '}
-                <a href="/stop">Show</a>
+                <b>Paused: {escapeMisleadingCharacters(namePause(pause, viewer))}</b>, by {escapeNonAscii(pause.by)}{' '}
+                since {viewer.clock.formatDateTime(pause.since)}. <a href="/stop">Show</a>
               </Alarm>
             ))}
             {pauses.length > MAX_SHOWN && (

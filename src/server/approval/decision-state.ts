@@ -41,8 +41,7 @@ export function cannotDecideReasonText(item: InboxItem, decidedAt: string | unde
   if (isClosedByDeadline(item, viewer))
     return `The deadline passed at ${clock.formatDateTime(item.deadline)}. Reload the page to see the result.`;
   if (barred.includes(person)) return 'You cannot decide your own request. Another approver has to decide.';
-  const voted = new Set(votes.map(({ by }) => by));
-  const left = approvers.filter((id) => !barred.includes(id) && !voted.has(id));
+  const left = approvers.filter((id) => mayStillDecide(id, item));
   return `${summarizeNames(left, 'or')} can decide this.`;
 }
 

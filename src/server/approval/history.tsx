@@ -5,7 +5,6 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
 import { getAppliedEdits } from '../../policy/approval/state.ts';
-import { nameAgent } from '../../policy/display-names.ts';
 import { nameSteps } from '../../policy/plan/skip.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
@@ -15,7 +14,7 @@ import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { explainOtherError } from '../record/outcome-reason.ts';
 import { listShownChanges } from './changes.tsx';
-import { findAgentNamedInRequest, findAuthor } from './request-summary.ts';
+import { nameAuthor } from './request-summary.ts';
 import type { EditSetting } from './value-editors.ts';
 
 interface HistoryProps {
@@ -44,7 +43,7 @@ export function DecisionHistory({ item, state, viewer: { clock }, setting, attem
       <dl class="pairs">
         <dt>{clock.formatDateTime(item.createdAt)}</dt>
         <dd>
-          {escapeMisleadingCharacters(nameAgent(findAuthor(state) ?? findAgentNamedInRequest(item) ?? item.requester))}{' '}
+          {escapeMisleadingCharacters(nameAuthor(item, state))}{' '}
           {item.allowedBy === undefined ? 'asked' : 'made this plan, and it was allowed by the rules'}
         </dd>
         {accepted.map(({ decision, atMs }, index) => {

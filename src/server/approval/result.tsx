@@ -4,6 +4,7 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
+import { findUrlInReceipt } from '../record/agent-actions.ts';
 import { getRequestOutcome, outcomeText } from '../record/outcome.ts';
 import { ResultSummary } from './result-summary.tsx';
 
@@ -17,13 +18,13 @@ interface ResultProps {
 export function Result({ state, viewer, hasIcon = true }: ResultProps): Html {
   const outcome = getRequestOutcome(state);
   const { group, text } = outcome;
-  const url = state.draft?.receipt?.['url'];
+  const url = findUrlInReceipt(state.draft?.receipt);
   return (
     <>
       {hasIcon && <ResultIcon kind={group} />} <b class={`verdict is-${group}`}>{text}</b>
       {state.draft?.status === 'executing' && '…'}
       {escapeMisleadingCharacters(outcomeText(outcome).slice(text.length))}
-      {typeof url === 'string' && /^https?:\/\//.test(url) && (
+      {url !== undefined && (
         <>
           {' '}
           <a href={url}>See it</a>

@@ -81,7 +81,7 @@ export function ValueTable({ rows, columns, show, label, isUnfolded = false }: T
   );
 }
 
-function toCellText(value: Json): string {
+export function toCellText(value: Json): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 

@@ -5,6 +5,7 @@ import { STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { LOOK_BACK_DAYS, type NewsPeriod } from '../../policy/visit.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
 import type { SomeRequests, VisitNews } from '../../store/approval/visits.ts';
+import { inboxPath } from '../approval/inbox-filters.tsx';
 import { requestPath } from '../approval/request-summary.ts';
 import { RequestTitle } from '../approval/request-title.tsx';
 import { Origin } from '../approval/row.tsx';
@@ -35,8 +36,8 @@ export function VisitNotice({ viewer, news, calls, period, isFirst, back }: Noti
   // An open page fills the empty element.
   if (expired.count + approvedByTimeout.count + notRun.count + run === 0) return <div data-live="visit"></div>;
   const when = isFirst ? `in the last ${LOOK_BACK_DAYS} days` : 'since your last visit';
-  const missed = decidedPath({ missed: period.missedSince });
-  const decided = decidedPath({ person });
+  const missed = inboxPath({ tab: 'decided', missed: period.missedSince });
+  const decided = inboxPath({ tab: 'decided', person });
   // On a phone, the lists would push the open requests off the screen.
   const shared = { clock, calls, isOpen: viewer.counts.requests === 0 };
   const hasUnknown = notRun.listed.some(({ row }) => row.outcome === 'unknown');
@@ -152,10 +153,6 @@ function describeOutcome({ row, state }: ListedRequest, nowMs: number): ShownOut
   const keptApproval = draft?.call?.isInterrupted && !draft.call.isWithdrawnByAgent;
   const hasLapsed = keptApproval ? draft.expiresAtMs <= nowMs : draft?.status === 'expired';
   return hasLapsed ? { group: 'expired', text: 'Expired unused' } : getRequestOutcome(state);
-}
-
-function decidedPath(filter: Readonly<Record<string, string>>): string {
-  return `/inbox?${new URLSearchParams({ tab: 'decided', ...filter }).toString()}`;
 }
 
 function formatCount(count: number): string {

@@ -78,7 +78,7 @@ function LaptopRow({ laptop, viewer: { clock, isOperator } }: LaptopProps): Html
       </p>
       <div class="agent-now">
         <p class={`is-${kind}`}>
-          <b>{label}</b> {isOperator ? explainRules(laptop) : PLAIN_STATES[laptop.state]}
+          <b>{label}</b> {explainRules(laptop, isOperator)}
         </p>
       </div>
       <RowAge label="Last seen" at={seenAt} clock={clock} />
@@ -98,7 +98,7 @@ export function LaptopSection({ laptop, viewer: { clock, isOperator } }: LaptopP
         <p>
           <ResultBadge kind={kind}>{label}</ResultBadge> Last seen {clock.formatAge(laptop.seenAt)}
         </p>
-        <p class="small">{isOperator ? explainRules(laptop) : PLAIN_STATES[laptop.state]}</p>
+        <p class="small">{explainRules(laptop, isOperator)}</p>
       </div>
     </section>
   );
@@ -109,7 +109,8 @@ function describeBar({ isRevoked, hasValidKey }: ShownLaptop): string | undefine
   return hasValidKey ? undefined : 'No valid key';
 }
 
-function explainRules({ state, rulesVersion, currentVersion }: ShownLaptop): string {
+function explainRules({ state, rulesVersion, currentVersion }: ShownLaptop, isOperator: boolean): string {
+  if (!isOperator) return PLAIN_STATES[state];
   // A laptop whose copy is damaged reports a version that no file has.
   const has = /^\w+$/.test(rulesVersion ?? '') ? `version ${shortenVersion(rulesVersion ?? '')}` : 'none';
   const gets = currentVersion === '' ? 'drops it' : `gets ${shortenVersion(currentVersion)}`;

@@ -27,12 +27,8 @@ export function PauseList({ pauses, names, viewer }: PauseListProps): Html {
         {pauses.map((pause) => (
           <li class="pause">
             <p>
-              <b>
-                {escapeMisleadingCharacters(
-                  isOnlyApprover(viewer) ? namePausedScope(pause, names) : describePausedScope(pause),
-                )}
-              </b>
-              , by {escapeNonAscii(pause.by)} since {viewer.clock.formatDateTime(pause.since)}
+              <b>{escapeMisleadingCharacters(namePause(pause, viewer, names))}</b>, by {escapeNonAscii(pause.by)} since{' '}
+              {viewer.clock.formatDateTime(pause.since)}
               {endWithReason(isOverdueHold(pause) ? describeOverdueHold('a request') : pause.reason)}
             </p>
             {viewer.isOperator && (
@@ -56,10 +52,9 @@ export function PauseList({ pauses, names, viewer }: PauseListProps): Html {
   );
 }
 
-export function namePausedScope(
-  { scope, run = '', tool, agent = '' }: PauseView,
-  names: PauseListProps['names'],
-): string {
+export function namePause(pause: PauseView, viewer: Viewer, names: PauseListProps['names'] = new Map()): string {
+  if (!isOnlyApprover(viewer)) return describePausedScope(pause);
+  const { scope, run = '', tool, agent = '' } = pause;
   switch (scope) {
     case 'everything':
       return 'Everything';
