@@ -1,5 +1,6 @@
 import type { AppliedPlan, AppliedStep } from '../../contract/run/applied-plan.ts';
 import type { EffectRecord, RunState, RunWarning, StageResult } from '../../contract/run/run.ts';
+import { groupByKey } from '../../values/group-by.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { isWithdrawn, namePlan, omitPlanSteps } from '../../policy/run/step-text.ts';
 
@@ -132,10 +133,6 @@ function mayHaveRun(item: MissedItem<Effect>): boolean {
 }
 
 function countByKind(items: readonly MissedItem<Effect>[]): string {
-  const counts = new Map<string, number>();
-  for (const item of items) {
-    const { kind = 'other' } = 'effect' in item ? item.effect : item.step;
-    counts.set(kind, (counts.get(kind) ?? 0) + 1);
-  }
-  return [...counts].map(([kind, count]) => `${nameToolInWords(kind)} (${count})`).join(', ');
+  const kinds = groupByKey(items, (item) => ('effect' in item ? item.effect : item.step).kind ?? 'other');
+  return [...kinds].map(([kind, own]) => `${nameToolInWords(kind)} (${own.length})`).join(', ');
 }

@@ -1,8 +1,6 @@
 import { mayTakeBack } from '../../activities/order/take-back.ts';
-import type { InboxItem } from '../../contract/approval/request.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
-import type { AppliedPlan } from '../../contract/run/applied-plan.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import { adviseOnUnused, explainUnused, isLongUnused } from '../../policy/call/unused-approval.ts';
@@ -11,25 +9,17 @@ import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Fold } from '../frame/fold.tsx';
-import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
 import { UnknownDetails } from '../run/unknown-details.tsx';
 import { PlanStopNotice } from '../run/plan-progress.tsx';
 import { CorrectionSection } from './correction.tsx';
 import { TakeBackForm } from './decide-form.tsx';
+import type { RequestProps } from './request-props.ts';
 import { requestPath } from './request-summary.ts';
 import { Result, StepReceipt } from './result.tsx';
 
-interface ClosedProps {
-  readonly item: InboxItem;
-  readonly state: RequestState;
-  readonly viewer: Viewer;
-  readonly progress: AppliedPlan | undefined;
-  readonly unused: UnusedApproval | undefined;
-  /** The action that has taken over from an interrupted one. */
-  readonly continuation: RequestState | undefined;
-}
+type ClosedProps = Pick<RequestProps, 'item' | 'state' | 'viewer' | 'progress' | 'unused' | 'continuation'>;
 
 /** Says what became of a request, and what happens next. */
 export function ClosedRequest({ item, state, viewer, progress, unused, continuation }: ClosedProps): Html {

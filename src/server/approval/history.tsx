@@ -1,5 +1,4 @@
 import { readExactPlan } from '../../contract/agent/exact-plan.ts';
-import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
@@ -10,20 +9,14 @@ import { describeVote } from '../../policy/review/requested-changes.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Fold } from '../frame/fold.tsx';
-import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { explainOtherError } from '../record/outcome-reason.ts';
 import { listShownChanges } from './changes.tsx';
+import type { RequestProps } from './request-props.ts';
 import { nameAuthor } from './request-summary.ts';
 import type { EditSetting } from './value-editors.ts';
 
-interface HistoryProps {
-  readonly item: InboxItem;
-  readonly state: RequestState;
-  readonly viewer: Viewer;
-  readonly setting: EditSetting;
-  readonly attempts: readonly CallAttempt[];
-}
+type HistoryProps = Pick<RequestProps, 'item' | 'state' | 'viewer' | 'setting' | 'attempts'>;
 
 const ATTEMPT_ENDS: Record<CallAttempt['outcome'], string> = {
   begun: 'started',

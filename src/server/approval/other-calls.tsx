@@ -14,9 +14,13 @@ export interface RequestSession extends AgentSession {
   readonly events: readonly TimelineEvent[];
 }
 
-export async function readOtherCalls(sessionId: string, store: Store, clock: Clock): Promise<RequestSession | null> {
+export async function readOtherCalls(
+  sessionId: string,
+  store: Store,
+  clock: Clock,
+): Promise<RequestSession | undefined> {
   const session = await store.agentSessions.get(sessionId);
-  if (session === undefined) return null;
+  if (session === undefined) return undefined;
   // One may be the request's own call, and another shows that there are more.
   const items = await store.timelines.listOfSession({ sessionId, stage: undefined, limit: MAX_OTHER_CALLS + 2 });
   return { ...session, events: await readTimelineEvents(items, store, clock) };

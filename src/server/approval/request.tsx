@@ -30,19 +30,7 @@ import { Warnings } from './warnings.tsx';
 /** Shows one request, with warnings first and the decision always in reach. */
 export function RequestPage(props: RequestProps): Html {
   const { viewer, item, state, earlier, run, session, place, paused, mayAskAgain, notice, entered } = props;
-  const {
-    patches = [],
-    plan,
-    unticked,
-    job,
-    setting,
-    earlierCalls,
-    attempts,
-    warnings,
-    unused,
-    continuation,
-    error,
-  } = props;
+  const { patches = [], plan, unticked, job, setting, earlierCalls, warnings, error } = props;
   // A plan says for each step whether it can be undone.
   const summary = summarizeRequest(plan === undefined ? item : { ...item, irreversible: false });
   const { clock } = viewer;
@@ -93,9 +81,7 @@ export function RequestPage(props: RequestProps): Html {
           {item.undelivered !== undefined && (
             <Fold label="Not every approver could be notified">{escapeMisleadingCharacters(item.undelivered)}</Fold>
           )}
-          {isOpen(item) || (
-            <ClosedRequest {...{ item, state, viewer, unused, continuation }} progress={props.progress} />
-          )}
+          {isOpen(item) || <ClosedRequest {...props} />}
         </header>
         <RequestBody {...props} title={summary.sentence} isMine={isMine} />
         <div class="request-more">
@@ -107,7 +93,7 @@ export function RequestPage(props: RequestProps): Html {
               <EarlierWorkSection agent={agent} earlier={earlier} clock={clock} />
             </FoldIf>
           )}
-          <DecisionHistory {...{ item, state, viewer, setting, attempts }} />
+          <DecisionHistory {...props} />
           <div>
             {session !== undefined && isSessionFolded && <OtherCalls {...{ session, requestId, clock }} isFolded />}
             <TechnicalDetails item={item} advice={state.draft?.call?.warning} />

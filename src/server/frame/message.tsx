@@ -58,7 +58,7 @@ export function endWithReason(reason: string): Html {
 
 /** The notice of a page, and its HTTP status. */
 export interface PageNotice {
-  readonly notice?: Html;
+  readonly notice?: Html | undefined;
   readonly status?: 200 | 400 | 409;
   /** Whether an order has changed something. */
   readonly isAccepted?: boolean;

@@ -1,4 +1,5 @@
 import type { Context } from 'hono';
+import { asText } from '../../values/own-value.ts';
 import { toAudience } from '../frame/clock.ts';
 import { sendNotFound } from '../frame/message.tsx';
 import { parsePeriodQuery } from '../record/period.tsx';
@@ -19,7 +20,7 @@ export function addRulesRoutes(app: Page, options: ServerOptions): void {
   // A form with GET would put arguments and facts into logs.
   app.post('/rules/:sort', async (context) => {
     const form = await context.req.parseBody();
-    const read = (name: string): string => (typeof form[name] === 'string' ? form[name] : '');
+    const read = (name: string): string => asText(form[name]) ?? '';
     return showRules(context, { tool: read('tool'), input: read('input'), facts: read('facts') });
   });
 

@@ -1,4 +1,3 @@
-import type { ShownArgument, ShownCall } from '../../contract/call/shown-call.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
@@ -8,7 +7,7 @@ import { requestPath } from '../approval/request-summary.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { INVALID_FIELD, InvalidFieldNote } from '../frame/field-error.tsx';
-import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
+import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { NoDefaultButton } from '../frame/no-default-button.tsx';
 import { ResultIcon } from '../frame/result.tsx';
@@ -17,11 +16,12 @@ import { findSessionPlace } from '../session/session-name.ts';
 import { runPath } from './run-text.ts';
 import {
   BlockingCalls,
+  RawError,
   TellOperator,
+  UnknownActionTitle,
   UnknownGroupForm,
   type BlockedCall,
-  RawError,
-  UnknownActionTitle,
+  type SettleContext,
 } from './unknown-calls.tsx';
 import { SentValues, SettingsAdvice, UnknownDetails } from './unknown-details.tsx';
 import { WorkerDiedField } from './worker-died-field.tsx';
@@ -35,17 +35,12 @@ export interface OutcomeFormInput {
   readonly error?: string;
 }
 
-interface UnknownProps {
-  readonly viewer: Viewer;
+interface UnknownProps extends SettleContext {
   readonly blocking: readonly BlockedCall[];
   readonly groups: readonly UnknownGroup[];
   /** The members of the groups. */
   readonly actions: readonly RequestState[];
-  readonly calls: ReadonlyMap<string, ShownCall>;
-  readonly values: ReadonlyMap<string, readonly ShownArgument[]>;
   readonly runs: ReadonlyMap<string, RunName>;
-  /** The actions whose answer was refused because their activity is open. */
-  readonly openIds: readonly string[];
   readonly notice?: Html | undefined;
   /** Refused input, shown again in its form. */
   readonly refused?: OutcomeFormInput | undefined;
@@ -53,7 +48,7 @@ interface UnknownProps {
 
 /** Lists unknown outcomes: first those that block an agent, then the others by tool and error. */
 export function UnknownOutcomesPage(props: UnknownProps): Html {
-  const { viewer, blocking, groups, actions, calls, values, runs, notice, refused, openIds } = props;
+  const { viewer, blocking, groups, actions, notice, refused } = props;
   return (
     <Frame
       title="Unknown outcomes"
@@ -83,12 +78,9 @@ export function UnknownOutcomesPage(props: UnknownProps): Html {
             return (
               <li>
                 {state !== undefined && members.length === 1 ? (
-                  <UnknownOutcomeForm
-                    {...{ state, calls, values, runs, viewer, typed, openIds }}
-                    advice={group.advice}
-                  />
+                  <UnknownOutcomeForm {...props} state={state} typed={typed} advice={group.advice} />
                 ) : (
-                  <UnknownGroupForm {...{ group, calls, values, viewer, typed, openIds }} actions={members} />
+                  <UnknownGroupForm {...props} group={group} typed={typed} actions={members} />
                 )}
               </li>
             );
@@ -99,25 +91,13 @@ export function UnknownOutcomesPage(props: UnknownProps): Html {
   );
 }
 
-function UnknownOutcomeForm({
-  state,
-  calls,
-  values,
-  runs,
-  viewer,
-  typed,
-  advice,
-  openIds,
-}: {
-  openIds: UnknownProps['openIds'];
-  advice: string | undefined;
-  state: RequestState;
-  calls: UnknownProps['calls'];
-  values: UnknownProps['values'];
-  runs: UnknownProps['runs'];
-  viewer: Viewer;
-  typed: OutcomeFormInput | undefined;
-}): Html {
+interface OutcomeProps extends UnknownProps {
+  readonly state: RequestState;
+  readonly typed: OutcomeFormInput | undefined;
+  readonly advice: string | undefined;
+}
+
+function UnknownOutcomeForm({ state, calls, values, runs, viewer, typed, advice, openIds }: OutcomeProps): Html {
   const { requestId, draft, question } = state;
   const title = <UnknownActionTitle state={state} calls={calls} />;
   const { run = '', agent = '' } = draft?.request ?? {};

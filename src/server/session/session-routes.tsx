@@ -36,7 +36,7 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
   app.post('/sessions/:client/:id', async (context) => {
     const { client, id } = context.req.param();
     const { order: given, reason } = await context.req.parseBody();
-    const [, order, scope] = /^(revoke|reinstate) (session|client)$/.exec(typeof given === 'string' ? given : '') ?? [];
+    const [, order, scope] = /^(revoke|reinstate) (session|client)$/.exec(asText(given) ?? '') ?? [];
     if (order === undefined) return showCodingAgentSession(context, INCOMPLETE);
     const agent = scope === 'client' ? client : `${client}/${id}`;
     const wanted = { agent, order: order as 'revoke' | 'reinstate', reason: readReason(reason) };
