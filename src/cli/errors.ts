@@ -1,6 +1,6 @@
 import { MandateError } from '../client/error.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
-import { toEscapedJson, escapeControls } from '../values/plain-text.ts';
+import { quoteInvalidValue, toEscapedJson, escapeControls } from '../values/plain-text.ts';
 import { createUnknownNamespaceError } from '../temporal/namespace.ts';
 import { explainRefusal } from '../temporal/refusal.ts';
 import { ENCRYPTED } from '../contract/encrypted.ts';
@@ -41,6 +41,11 @@ export const EXIT = { ok: 0, failed: 1, usage: 2, denied: 3 } as const;
 /** Returns an error for a wrong argument or option. */
 export function usageError(message: string, details: ErrorDetails = {}): CommandError {
   return new CommandError('Usage', message, { ...details, exitCode: EXIT.usage });
+}
+
+/** Returns an error for an option's value. `why` is a clause, such as `use a whole number`. */
+export function invalidOption(option: string, given: string, why: string): CommandError {
+  return usageError(`--${option} ${quoteInvalidValue(given)} is invalid: ${why}.`, { field: option, given });
 }
 
 /** Returns an error for invalid input, with a line for each problem. */

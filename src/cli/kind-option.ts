@@ -4,7 +4,7 @@ import { findClosestName } from '../values/closest-name.ts';
 import { isKnownKind, listKindNames, type Kind } from '../contract/dispatch/kinds.ts';
 import { isToolPattern, toToolSubject } from '../contract/dispatch/subject.ts';
 import { quoteInvalidValue } from '../values/plain-text.ts';
-import { usageError } from './errors.ts';
+import { invalidOption, usageError } from './errors.ts';
 
 /** Reads an option with a built-in or configured kind, or one of `otherAllowed`. */
 export function parseKindOption(
@@ -36,11 +36,5 @@ export function parseToolOption(text: string, config: Config): string {
     text.startsWith('tool:') || (!isKnownKind(text) && findClosestName(text, listKindNames()) === undefined);
   if (!isTool) return parseKindOption('tool', text, [], config);
   if (isToolPattern(subject)) return subject;
-  throw usageError(
-    `--tool ${quoteInvalidValue(text)} is invalid: use an action kind or a tool name, such as refund or github/*.`,
-    {
-      field: 'tool',
-      given: text,
-    },
-  );
+  throw invalidOption('tool', text, 'use an action kind or a tool name, such as refund or github/*');
 }

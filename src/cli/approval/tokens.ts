@@ -3,9 +3,9 @@ import type { Config } from '../../config/config.ts';
 import { createPersonalToken } from '../../activities/approval/decision-proof.ts';
 import { DURATION_EXAMPLES } from '../../values/duration.ts';
 import { isTokenId, MAX_TOKEN_LIFE_DAYS, parsePersonalToken } from '../../policy/approval/token.ts';
-import { quoteInvalidValue, escapeControls } from '../../values/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import type { TokenIssued } from '../../store/approval/tokens.ts';
-import { CommandError, usageError } from '../errors.ts';
+import { CommandError, invalidOption, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatTable, formatFields } from '../output.ts';
 import { formatMoment, parsePositiveDurationToMs, toTimeCell } from '../times.ts';
 import { requireLocalOperator } from '../access/operator.ts';
@@ -114,20 +114,14 @@ function createTokenRefusalError(principal: string, refusal: Exclude<TokenIssued
 
 export function parseTokenLabel(text: string): string {
   if (text.length > 100 || /\p{C}/u.test(text))
-    throw usageError(`--label ${quoteInvalidValue(text)} is invalid: use one line of at most 100 characters.`, {
-      field: 'label',
-      given: text,
-    });
+    throw invalidOption('label', text, 'use one line of at most 100 characters');
   return text;
 }
 
 export function parseTokenLifetimeMs(text: string): number {
   const lifeMs = parsePositiveDurationToMs(text);
   if (lifeMs !== undefined && lifeMs <= MAX_TOKEN_LIFE_DAYS * 86_400_000) return lifeMs;
-  throw usageError(
-    `--expires ${quoteInvalidValue(text)} is invalid: use ${DURATION_EXAMPLES}, at most ${MAX_TOKEN_LIFE_DAYS}d.`,
-    { field: 'expires', given: text },
-  );
+  throw invalidOption('expires', text, `use ${DURATION_EXAMPLES}, at most ${MAX_TOKEN_LIFE_DAYS}d`);
 }
 
 async function printTokens(principal: string | undefined, { json = false }: { json?: boolean }): Promise<void> {

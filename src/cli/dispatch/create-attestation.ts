@@ -15,7 +15,7 @@ import { AttestationStatement, NonDelegable, type Attestation } from '../../cont
 import { summarizeIssues } from '../../contract/issues.ts';
 import { ATTESTATION_LIFE_MS } from '../../policy/dispatch/non-delegable.ts';
 import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
-import { CommandError, invalidInput, usageError } from '../errors.ts';
+import { CommandError, invalidInput, invalidOption, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatFields } from '../output.ts';
 import { requireValidFounderName } from '../access/current-user.ts';
 import { withStore } from '../access/store.ts';
@@ -57,10 +57,7 @@ function createStatement({ digest, scope, evidence, as }: AttestOptions): Attest
   if (scope === undefined) throw createMissingOptionError('scope');
   if (evidence === undefined) throw createMissingOptionError('evidence');
   if (!Digest.safeParse(digest).success)
-    throw usageError(`--digest ${quoteInvalidValue(digest)} is invalid: use sha256: and 64 lower-case hex digits.`, {
-      field: 'digest',
-      given: digest,
-    });
+    throw invalidOption('digest', digest, 'use sha256: and 64 lower-case hex digits');
   const read = NonDelegable.safeParse(scope);
   if (!read.success)
     throw usageError(

@@ -1,6 +1,6 @@
-import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { NO_REASON, type Pause } from '../../policy/pause.ts';
-import { usageError } from '../errors.ts';
+import { invalidOption } from '../errors.ts';
 import { formatLocalTime } from '../times.ts';
 
 /** Returns operator, time and reason: `by ada since Jan 31, 2026, 12:00:00 PM: the registry is down`. */
@@ -17,9 +17,6 @@ export function pauseTextWithResumeCommand(stop: Pause & { readonly resume: stri
 export function parseReason(text: string | undefined): string {
   const reason = (text ?? NO_REASON).trim();
   if (reason === '' || reason.length > 500 || /\p{Cc}/u.test(reason))
-    throw usageError(`--reason ${quoteInvalidValue(text ?? '')} is invalid: use one line of 1 to 500 characters.`, {
-      field: 'reason',
-      given: text,
-    });
+    throw invalidOption('reason', text ?? '', 'use one line of 1 to 500 characters');
   return reason;
 }

@@ -4,10 +4,10 @@ import type { FoundBase } from '../../integrations/tasks/git/base.ts';
 import { findForge } from '../../git/forge.ts';
 import { isGitHubHost, openGitHub } from '../../kinds/github/access.ts';
 import { Repo, type GitHubSettings } from '../../kinds/github/settings.ts';
-import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
+import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
 import { GitHubReader, PullRequestError } from '../../integrations/tasks/github/reader.ts';
 import type { TrustedTexts } from '../../integrations/tasks/github/trusted-texts.ts';
-import { CommandError, usageError } from '../errors.ts';
+import { CommandError, invalidOption } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { requireValid, type DoOptions } from './options.ts';
 
@@ -39,8 +39,7 @@ const MAX_NAMED_BOTS = 5;
 export function parseReference(field: OptionName, given: string, settings: GitHubSettings): GitHubReference {
   const [, plain] = NUMBER.exec(given) ?? [];
   if (plain !== undefined) return { number: Number(plain) };
-  const refuse = (why: string): CommandError =>
-    usageError(`--${field} ${quoteInvalidValue(given)} is invalid: ${why}.`, { field, given });
+  const refuse = (why: string): CommandError => invalidOption(field, given, why);
   const url = /^https?:\/\//i.test(given) && URL.canParse(given) ? new URL(given) : undefined;
   const [, name, number] = PAGE_PATH.exec(url?.pathname ?? '') ?? [];
   const repo = Repo.safeParse(name).data;

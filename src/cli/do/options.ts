@@ -4,10 +4,9 @@ import type { z } from 'zod';
 import { TASK_CLIENTS } from '../../integrations/tasks/runtime/clients.ts';
 import { findProgram } from '../../lib/find-program.ts';
 import { expandHome } from '../../files/home.ts';
-import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../values/duration.ts';
 import { CodingAdapter } from '../../contract/run/pipeline.ts';
 import { quoteInvalidValue } from '../../values/plain-text.ts';
-import { CommandError, usageError } from '../errors.ts';
+import { CommandError, invalidOption, usageError } from '../errors.ts';
 import { toSlug, type Task, type TaskBudget } from './task-pipeline.ts';
 
 export interface DoOptions {
@@ -74,16 +73,7 @@ export function isInteractive({ detach, json, printPipeline }: DoOptions): boole
 export function requireValid(schema: z.ZodType, given: string, field: string): string {
   const [issue] = schema.safeParse(given).error?.issues ?? [];
   if (issue === undefined) return given;
-  throw usageError(`--${field} ${quoteInvalidValue(given)} is invalid: ${issue.message}.`, { field, given });
-}
-
-export function parseCheckSeconds(text: string): number {
-  const seconds = parseDurationToSeconds(text) ?? 0;
-  if (seconds > 0) return seconds;
-  throw usageError(`--check-timeout ${quoteInvalidValue(text)} is invalid: use ${DURATION_EXAMPLES}.`, {
-    field: 'check-timeout',
-    given: text,
-  });
+  throw invalidOption(field, given, issue.message);
 }
 
 /** Returns the agent of `--agent` and `--program`, or else the first installed client. */
@@ -127,8 +117,7 @@ export async function isInstalled(adapter: CodingAdapter): Promise<boolean> {
 export function parseBudget(text: string | undefined, adapter: CodingAdapter): TaskBudget {
   const { name, reportsUsd } = TASK_CLIENTS[adapter];
   const given = text ?? (reportsUsd ? String(DEFAULT_USD) : DEFAULT_TOKENS);
-  const refuse = (why: string): CommandError =>
-    usageError(`--budget ${quoteInvalidValue(given)} is invalid: ${why}.`, { field: 'budget', given });
+  const refuse = (why: string): CommandError => invalidOption('budget', given, why);
   const [, count, unit] = /^(\d{1,6}(?:\.\d{1,3})?)([km])$/i.exec(given) ?? [];
   const maxTokens = Math.round(Number(count) * (unit?.toLowerCase() === 'k' ? 1e3 : 1e6));
   if (maxTokens > 0) return { maxTokens };

@@ -17,6 +17,7 @@ import { resolveRequester } from '../access/requester.ts';
 import { createDecider } from '../approval/decider.ts';
 import { invalidInput } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
+import { parseDurationOption } from '../duration-option.ts';
 import { checkHosts, describeAccess, passShell, printLeftOut, resolveCopies, takeVariables } from './access.ts';
 import { requireApprovers } from './approvers.ts';
 import { ensureServer } from './background.ts';
@@ -30,7 +31,6 @@ import {
   isInteractive,
   describeTaskAgent,
   parseBudget,
-  parseCheckSeconds,
   requireText,
   requireValid,
   type DoOptions,
@@ -115,7 +115,7 @@ async function readTask(
   const checks = options.check.map((check) => requireText(check, 'check'));
   const setup = options.setup === undefined ? undefined : requireText(options.setup, 'setup');
   const wanted = options.base === undefined ? undefined : requireText(options.base, 'base');
-  const checkSeconds = parseCheckSeconds(options.checkTimeout);
+  const checkSeconds = parseDurationOption('check-timeout', options.checkTimeout);
   const branch = options.branch === undefined ? undefined : requireValid(Branch, options.branch, 'branch');
   const model = options.model === undefined ? undefined : requireValid(AgentSpec.shape.model, options.model, 'model');
   const approvers = [...new Set(options.approver)].map((id) => requireValid(KnownId, id, 'approver'));

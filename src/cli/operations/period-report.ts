@@ -1,11 +1,10 @@
 import { readConfig } from '../../config/config.ts';
 import { isCalendarDay } from '../../contract/date.ts';
 import type { DecisionCounts, PeriodReport } from '../../contract/period-report.ts';
-import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { CSV_START, toCsvLine } from '../../server/record/csv.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withStore } from '../access/store.ts';
-import { usageError } from '../errors.ts';
+import { invalidOption, usageError } from '../errors.ts';
 import { formatTable, printAnswer } from '../output.ts';
 import { formatAge, formatDuration, formatLocalTime, parsePositiveDurationToMs } from '../times.ts';
 import { toIdCell } from '../ids.ts';
@@ -62,10 +61,7 @@ function parseTime(field: string, text: string, nowMs: number): string {
   if (isCalendarDay(text)) return new Date(`${text}T00:00:00`).toISOString();
   const agoMs = parsePositiveDurationToMs(text);
   if (agoMs !== undefined) return new Date(Math.max(nowMs - agoMs, 0)).toISOString();
-  throw usageError(
-    `--${field} ${quoteInvalidValue(text)} is invalid: use a duration such as 30d, or a day such as 2026-01-31.`,
-    { field, given: text },
-  );
+  throw invalidOption(field, text, 'use a duration such as 30d, or a day such as 2026-01-31');
 }
 
 /** One table, so that a spreadsheet can filter it by its first column. */

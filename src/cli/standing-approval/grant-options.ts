@@ -4,8 +4,7 @@ import { DURATION_EXAMPLES } from '../../values/duration.ts';
 import { ANY_REVERSIBLE_KIND, StandingApproval } from '../../contract/standing-approval.ts';
 import { listFaults } from '../../contract/issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { quoteInvalidValue } from '../../values/plain-text.ts';
-import { usageError, type CommandError } from '../errors.ts';
+import { invalidOption, usageError, type CommandError } from '../errors.ts';
 import { parseKindOption } from '../kind-option.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
 
@@ -49,10 +48,7 @@ export function parseStandingApproval(options: StandingApprovalOptions, nowMs: n
 
 export function parsePositiveInteger(option: Option | 'quorum', text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw usageError(`--${option} ${quoteInvalidValue(text)} is invalid: use a whole number of at least 1.`, {
-    field: option,
-    given: text,
-  });
+  throw invalidOption(option, text, 'use a whole number of at least 1');
 }
 
 const Terms = StandingApproval.omit({ id: true });
@@ -90,16 +86,9 @@ function parseNameValuePairs(option: Option, text: string, separator?: RegExp): 
 export function parseExpiry(option: 'expires' | 'until', text: string, nowMs: number): string {
   const length = parsePositiveDurationToMs(text);
   const isTime = /^\d{4}-\d{2}-\d{2}T.*(Z|[+-]\d{2}:\d{2})$/.test(text) && !Number.isNaN(Date.parse(text));
-  if (isTime && !isCalendarDay(text.slice(0, 10)))
-    throw usageError(`--${option} ${quoteInvalidValue(text)} is invalid: that date doesn't exist.`, {
-      field: option,
-      given: text,
-    });
+  if (isTime && !isCalendarDay(text.slice(0, 10))) throw invalidOption(option, text, "that date doesn't exist");
   if (length === undefined && !isTime) {
-    throw usageError(
-      `--${option} ${quoteInvalidValue(text)} is invalid: use ${DURATION_EXAMPLES}, or a time such as 2026-03-01T09:00:00Z.`,
-      { field: option, given: text },
-    );
+    throw invalidOption(option, text, `use ${DURATION_EXAMPLES}, or a time such as 2026-03-01T09:00:00Z`);
   }
   return new Date(length === undefined ? text : nowMs + length).toISOString();
 }

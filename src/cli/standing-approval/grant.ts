@@ -3,7 +3,6 @@ import { newId } from '../../lib/new-id.ts';
 import type { GrantRequest } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
 import { readConfig } from '../../config/config.ts';
-import { DURATION_EXAMPLES } from '../../values/duration.ts';
 import { BuiltInKind } from '../../contract/dispatch/kinds.ts';
 import type { StandingApproval } from '../../contract/standing-approval.ts';
 import { MAX_STANDING_DAYS } from '../../policy/standing-approval/admission.ts';
@@ -13,7 +12,8 @@ import { EXIT, usageError } from '../errors.ts';
 import { resolveId } from '../ids.ts';
 import { printAnswer, formatFields } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
-import { formatMoment, parsePositiveDurationToMs } from '../times.ts';
+import { parseDurationOption } from '../duration-option.ts';
+import { formatMoment } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { parseStandingApproval, parsePositiveInteger, type StandingApprovalOptions } from './grant-options.ts';
 
@@ -153,7 +153,7 @@ export function parseApprovalOptions({
 }: ApproverOptions): GrantRequest['approval'] {
   const rule = {
     ...(quorum !== undefined && { rule: { quorum: parsePositiveInteger('quorum', quorum) } }),
-    ...(timeout !== undefined && { timeoutSeconds: parseDurationSeconds('timeout', timeout) }),
+    ...(timeout !== undefined && { timeoutSeconds: parseDurationOption('timeout', timeout) }),
     ...(escalate.length > 0 && { escalation: parseEscalation(escalate) }),
   };
   if (approver.length > 0) return { approvers: approver.map(parseApprover), ...rule };
@@ -176,21 +176,12 @@ function parseEscalation(levels: readonly string[]): NonNullable<GrantRequest['a
       const message = `--escalate ${quoteInvalidValue(text)} is invalid: use DELAY=PERSON or DELAY=group:NAME, such as 30min=group:directors.`;
       throw usageError(message, { field: 'escalate', given: text });
     }
-    const seconds = parseDurationSeconds('escalate', delay);
+    const seconds = parseDurationOption('escalate', delay);
     byDelay.set(seconds, [...(byDelay.get(seconds) ?? []), parseApprover(who)]);
   }
   const sorted = [...byDelay].sort(([a], [b]) => a - b);
   // Delays of levels count from the previous level.
   return sorted.map(([seconds, to], index) => ({ afterSeconds: seconds - (sorted[index - 1]?.[0] ?? 0), to }));
-}
-
-function parseDurationSeconds(field: 'timeout' | 'escalate', text: string): number {
-  const length = parsePositiveDurationToMs(text);
-  if (length !== undefined) return length / 1_000;
-  throw usageError(`--${field} ${quoteInvalidValue(text)} is invalid: use ${DURATION_EXAMPLES}.`, {
-    field,
-    given: text,
-  });
 }
 
 function parseApprover(text: string): GrantRequest['approval']['approvers'][number] {
