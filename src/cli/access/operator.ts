@@ -6,6 +6,7 @@ import { isTrustedNamespace, readConfig, type Config } from '../../config/config
 import { BadConfiguration } from '../../config/configuration-errors.ts';
 import { roleOfAccount, type RolePermission } from '../../policy/roles.ts';
 import type { AccessSettings } from '../../store/approval/access-settings.ts';
+import type { Changer } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
 import { getTokenState } from '../approval/owned-token.ts';
 import { CommandError, EXIT } from '../errors.ts';
@@ -53,15 +54,16 @@ export async function refuseCommand(command: string, refusal: OrderRefusal, { le
  * Like {@link requireOperator}, for changes of people and tokens. Until an operator has a valid token, anyone may make
  * them.
  */
-export async function requireLocalOperator(
+export async function requireChanger(
   as: string | undefined,
   commandToRecordIfRefused: string,
   store: Store,
   config = readConfig(process.env),
-): Promise<string> {
-  return (await hasOperatorWithValidAccess(store, config))
-    ? requireOperator(as, commandToRecordIfRefused, store, config)
+): Promise<Changer> {
+  const by = (await hasOperatorWithValidAccess(store, config))
+    ? await requireOperator(as, commandToRecordIfRefused, store, config)
     : currentUser(as);
+  return { by, time: new Date().toISOString() };
 }
 
 /**

@@ -9,7 +9,7 @@ import { roleOf } from '../../policy/roles.ts';
 import type { Changer } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
-import { readEffectiveAccessSettings, requireLocalOperator } from '../access/operator.ts';
+import { readEffectiveAccessSettings, requireChanger } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { referToTeam } from '../access/team-laptop.ts';
 import { CommandError, usageError } from '../errors.ts';
@@ -39,10 +39,9 @@ interface InviteOptions {
 
 const UNSHARED_ADVICE = `It only works on this machine. For a colleague, run "mandate dev --project --listen" and invite them again.`;
 
-export function addInviteCommand(program: Command): void {
-  program.commands
-    .find((command) => command.name() === 'people')
-    ?.command('invite')
+export function addInviteCommand(people: Command): void {
+  people
+    .command('invite')
     .description('create a link that invites a colleague as an approver')
     .argument('<id>', 'name of the person in rules and decisions')
     .addOption(createRepeatableOption('--group <name>', 'add the person to this group'))
@@ -70,8 +69,7 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
   const { page, isShared } = await requirePage(config);
   const { createInvitation } = await import('../../server/sign-in/session.ts');
   const { person, access, token, remainingAccess } = await withStore(async (store) => {
-    const by = await requireLocalOperator(options.as, 'people invite', store);
-    const changer = { by, time: new Date().toISOString() };
+    const changer = await requireChanger(options.as, 'people invite', store);
     const isNew = (await store.principals.get(id)) === undefined;
     const added = await ensurePerson(wanted, changer, store);
     const roles = await readEffectiveAccessSettings(store);

@@ -4,7 +4,7 @@ import { GITHUB_ISSUER, GithubLogin } from '../../contract/github-login.ts';
 import { quoteInvalidValue } from '../../values/plain-text.ts';
 import type { Linked } from '../../store/approval/identities.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
-import { requireLocalOperator } from '../access/operator.ts';
+import { requireChanger } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
@@ -48,8 +48,7 @@ async function linkAccount(id: string, given: string, options: Options): Promise
   const account = readAccount(given, options);
   const { subject } = account;
   const outcome = await withStore(async (store) => {
-    const by = await requireLocalOperator(options.as, 'people link', store);
-    const changer = { by, time: new Date().toISOString() };
+    const changer = await requireChanger(options.as, 'people link', store);
     if (!remove) return store.identities.linkAccount(account, id, changer);
     return (await store.identities.unlinkAccount(account, id, changer)) ? 'unlinked' : 'unchanged';
   });

@@ -1,21 +1,20 @@
 import type { Command } from 'commander';
 import type { z } from 'zod';
-import { readConfig, type Config } from '../../config/config.ts';
+import { readConfig } from '../../config/config.ts';
 import { EmailAddress, GroupName, KnownId, type Principal } from '../../contract/approval/principal.ts';
 import { quoteInvalidValue, escapeControls } from '../../values/plain-text.ts';
 import { roleOf, type Roles } from '../../policy/roles.ts';
-import type { Changer, PrincipalChange, PrincipalChanged } from '../../store/approval/principals.ts';
-import type { Store } from '../../store/open.ts';
+import type { PrincipalChange, PrincipalChanged } from '../../store/approval/principals.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
-import { readEffectiveAccessSettings, requireLocalOperator } from '../access/operator.ts';
+import { readEffectiveAccessSettings, requireChanger } from '../access/operator.ts';
 import { describeStore, readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
 import { addLinkAccountCommand } from './link-account.ts';
 import { formatLocalTime } from '../times.ts';
 
-export function addPeopleCommands(program: Command): void {
+export function addPeopleCommands(program: Command): Command {
   const people = program.command('people').description('manage people and agents');
   people
     .command('list', { isDefault: true })
@@ -51,6 +50,7 @@ export function addPeopleCommands(program: Command): void {
     .addHelpText('after', '\nExample:\n  mandate people enable ada')
     .action((id, options) => runPrincipalUpdate(id, { active: true }, options, 'enable'));
   addLinkAccountCommand(people);
+  return people;
 }
 
 async function printPrincipals({ group, json = false }: { group?: string; json?: boolean }): Promise<void> {
@@ -118,7 +118,7 @@ async function addPrincipal(id: string, options: AddOptions): Promise<void> {
   };
   if (new Set(principal.groups).size > 100) throw createTooManyGroupsError();
   const { added, access } = await withStore(async (store) => ({
-    added: await store.principals.add(principal, await requireAuthorizedChanger(options, 'people add', store)),
+    added: await store.principals.add(principal, await requireChanger(options.as, 'people add', store)),
     access: await readEffectiveAccessSettings(store),
   }));
   if (added.outcome === 'email_taken') throw createEmailTakenError(added.holder);
@@ -180,19 +180,11 @@ async function runPrincipalUpdate(
   command: keyof typeof UPDATED,
 ): Promise<void> {
   const config = command === 'disable' ? await readConfigToStop(describeStore) : readConfig(process.env);
-  const changed = requireUpdated(
-    id,
-    await withStore(
-      async (store) =>
-        store.principals.update(
-          id,
-          wanted,
-          await requireAuthorizedChanger(options, `people ${command}`, store, config),
-        ),
-      config,
-    ),
-  );
-  const { outcome, principal } = changed;
+  const changed = await withStore(async (store) => {
+    const changer = await requireChanger(options.as, `people ${command}`, store, config);
+    return store.principals.update(id, wanted, changer);
+  }, config);
+  const { outcome, principal } = requireUpdated(id, changed);
   printAnswer(options.json ?? false, { outcome, ...principal }, () =>
     outcome === 'changed'
       ? `${UPDATED[command]} ${principalText(principal)}`
@@ -246,18 +238,6 @@ function principalText({ id, kind, groups, email, disabledAt }: Principal): stri
     ...(disabledAt === null ? [] : ['disabled']),
   ];
   return parts.join('; ');
-}
-
-async function requireAuthorizedChanger(
-  { as }: Options,
-  commandToRecordIfRefused: string,
-  store: Store,
-  config?: Config,
-): Promise<Changer> {
-  return {
-    by: await requireLocalOperator(as, commandToRecordIfRefused, store, config),
-    time: new Date().toISOString(),
-  };
 }
 
 export function parseOptionValue(schema: z.ZodType<string>, name: string, given: string): string {

@@ -12,7 +12,7 @@ import { readConfig } from '../../config/config.ts';
 import { PHONE_CHANNEL } from '../../contract/notification.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
-import { requireLocalOperator } from '../access/operator.ts';
+import { requireChanger } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
@@ -30,10 +30,9 @@ interface Options {
 
 const ANSWERED_WITHIN_MS = 20_000;
 
-export function addPeoplePhoneCommand(program: Command): void {
-  program.commands
-    .find((command) => command.name() === 'people')
-    ?.command('phone')
+export function addPhoneCommand(people: Command): void {
+  people
+    .command('phone')
     .description("link a person's phone, so they can decide in the ntfy app")
     .argument('<id>', 'the person')
     .option(
@@ -60,10 +59,7 @@ async function linkPhone(id: string, options: Options): Promise<void> {
     );
   }
   const { phone, irreversible } = await withStore(async (store) => {
-    const changer = {
-      by: await requireLocalOperator(options.as, 'people phone', store),
-      time: new Date().toISOString(),
-    };
+    const changer = await requireChanger(options.as, 'people phone', store);
     const principal = await store.principals.get(id);
     if (principal === undefined) throw createUnknownPrincipalError(id);
     if (principal.kind !== 'person') throw createNotAPersonError(id, 'phones');
@@ -102,8 +98,8 @@ async function confirmIrreversible({ json = false }: Options): Promise<boolean> 
 
 async function unlinkPhone(id: string, options: Options): Promise<void> {
   const isRemoved = await withStore(async (store) => {
-    const by = await requireLocalOperator(options.as, 'people phone', store);
-    return store.addresses.unlinkAddress(PHONE_CHANNEL, id, { by, time: new Date().toISOString() });
+    const changer = await requireChanger(options.as, 'people phone', store);
+    return store.addresses.unlinkAddress(PHONE_CHANNEL, id, changer);
   });
   const outcome = isRemoved ? 'unlinked' : 'unchanged';
   printAnswer(options.json ?? false, { outcome, id }, () =>

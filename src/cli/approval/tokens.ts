@@ -8,7 +8,7 @@ import type { TokenIssued } from '../../store/approval/tokens.ts';
 import { CommandError, invalidOption, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatTable, formatFields } from '../output.ts';
 import { formatMoment, parsePositiveDurationToMs, toTimeCell } from '../times.ts';
-import { requireLocalOperator } from '../access/operator.ts';
+import { requireChanger } from '../access/operator.ts';
 import { describeStore, readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
 import { getTokenState } from './owned-token.ts';
@@ -77,7 +77,7 @@ async function issueToken(principal: string, options: CreateOptions): Promise<vo
   const time = new Date(now).toISOString();
   const { issued, remainingAccess } = await withStore(async (store): Promise<TokenCreation> => {
     if (recover) return recoverToken(newToken, time, store);
-    const by = await requireLocalOperator(options.as, 'tokens create', store);
+    const { by } = await requireChanger(options.as, 'tokens create', store);
     return { issued: await store.tokens.issueToActivePerson(newToken, { by, time }) };
   });
   if (issued !== 'issued') throw createTokenRefusalError(principal, issued);
@@ -169,8 +169,8 @@ async function revokeToken(idOrToken: string, { as, json = false }: { as?: strin
       field: 'id',
     });
   const revoked = await withStore(async (store) => {
-    const by = await requireLocalOperator(as, 'tokens revoke', store, config);
-    return store.tokens.revokeWithSessions(id, { by, time: new Date().toISOString() });
+    const changer = await requireChanger(as, 'tokens revoke', store, config);
+    return store.tokens.revokeWithSessions(id, changer);
   }, config);
   if (revoked.outcome === 'unknown')
     throw new CommandError('UnknownToken', `Token ${id} not found.`, {
