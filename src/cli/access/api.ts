@@ -1,5 +1,5 @@
 import type { Config } from '../../config/config.ts';
-import type { ApiAccess } from '../../client/api-client.ts';
+import type { ApiAccess, ApiCall } from '../../client/api-client.ts';
 import { CommandError, usageError } from '../errors.ts';
 
 /** Returns access to the API, or undefined if this command line uses Temporal and a database. */
@@ -12,9 +12,12 @@ export function getApiAccessRequiringToken({ url, token }: Config): ApiAccess | 
   });
 }
 
-export async function fetchTokenOwner(api: ApiAccess): Promise<string> {
+/** Returns a function that calls the API, or undefined if this command line doesn't use it. */
+export async function findApiCaller(config: Config): Promise<ApiCall | undefined> {
+  const api = getApiAccessRequiringToken(config);
+  if (api === undefined) return undefined;
   const { createApiCaller } = await import('../../client/api-client.ts');
-  return (await createApiCaller(api)('me', {})).id;
+  return createApiCaller(api);
 }
 
 /** Throws if MANDATE_URL is set, for commands that need the database. */

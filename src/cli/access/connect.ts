@@ -64,6 +64,26 @@ export async function withMandate<T>(
   }
 }
 
+/** Runs a command whose runs outlast it, and so never starts an embedded server. */
+export async function withPermanentServer(
+  config: Config,
+  work: (session: ConnectedClient) => Promise<void>,
+): Promise<void> {
+  const session = await connectToRunningServer(config);
+  if (session === undefined) {
+    throw new CommandError(
+      'NoServer',
+      'This command exits before its runs finish, so it needs a Temporal server that is already running.',
+      { hint: 'Set TEMPORAL_ADDRESS, or start a server with: mandate dev' },
+    );
+  }
+  try {
+    await work(session);
+  } finally {
+    await session.close();
+  }
+}
+
 async function startServerWithExistingData(config: Config, notFound: string | undefined): Promise<ConnectedClient> {
   requireTemporalData(config, notFound);
   return connect(config, () => undefined);

@@ -70,10 +70,15 @@ export async function createStoreForHooks(config: Config): Promise<void> {
   // An empty database in place of a lost one would end its stops, and be in the way of a restore.
   const isLost = hasTemporalDatabase(config) || existsSync(join(hookFolder, DATABASE_COPY_FILE));
   if (isLost || !existsSync(join(hookFolder, 'hook.cjs'))) return;
+  await withBareStore(config, (store) => store.migrate());
+}
+
+/** Only opens and closes the database. It may be new or not migrated, and neither hooks nor Temporal are told. */
+export async function withBareStore<T>(config: Config, work: (store: Store) => Promise<T>): Promise<T> {
   const { openStore } = await import('../../store/open.ts');
   const store = await openStore(getStoreLocation(config));
   try {
-    await store.migrate();
+    return await work(store);
   } finally {
     await store.close();
   }

@@ -11,7 +11,7 @@ import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts
 import { getDueTime } from '../../policy/approval/due-time.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../values/plain-text.ts';
-import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
+import { findApiCaller } from '../access/api.ts';
 import { fetchUnknownValues, withCallNames, withRunNames } from '../displayed-calls.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr } from '../output.ts';
@@ -92,8 +92,8 @@ export function addInboxCommand(program: Command): void {
 export async function resolveCurrentPerson(): Promise<string> {
   const config = readConfig(process.env);
   if (config.token === undefined) return currentUser(undefined);
-  const api = getApiAccessRequiringToken(config);
-  if (api !== undefined) return fetchTokenOwner(api);
+  const callApi = await findApiCaller(config);
+  if (callApi !== undefined) return (await callApi('me', {})).id;
   const { id, known } = await findConfiguredToken(config);
   if (known !== undefined) return known.owner;
   throw usageError(`The token ${id} in MANDATE_TOKEN is not in this database. Use --for PERSON instead of --mine.`, {

@@ -2,7 +2,7 @@ import { readConfig } from '../../config/config.ts';
 import { isCalendarDay } from '../../contract/date.ts';
 import type { DecisionCounts, PeriodReport } from '../../contract/period-report.ts';
 import { CSV_START, toCsvLine } from '../../server/record/csv.ts';
-import { getApiAccessRequiringToken } from '../access/api.ts';
+import { findApiCaller } from '../access/api.ts';
 import { withStore } from '../access/store.ts';
 import { invalidOption, usageError } from '../errors.ts';
 import { formatTable, printAnswer } from '../output.ts';
@@ -50,10 +50,9 @@ export function parsePeriod(period: Pick<PeriodOptions, 'since' | 'until'>): Rec
 }
 
 async function readReport(since: string, until: string): Promise<PeriodReport> {
-  const api = getApiAccessRequiringToken(readConfig(process.env));
-  if (api === undefined) return withStore((store) => store.readPeriodReport(since, until));
-  const { createApiCaller } = await import('../../client/api-client.ts');
-  return createApiCaller(api)('periodReport', {}, { since, until });
+  const callApi = await findApiCaller(readConfig(process.env));
+  if (callApi === undefined) return withStore((store) => store.readPeriodReport(since, until));
+  return callApi('periodReport', {}, { since, until });
 }
 
 /** A day begins at local midnight. */

@@ -11,7 +11,7 @@ import { pollForLock } from '../../dev/lock.ts';
 import type { Database } from '../../store/database/database.ts';
 import { migrate } from '../../store/database/migrate.ts';
 import { readGap } from '../../store/gaps.ts';
-import { openDatabase, openStore } from '../../store/open.ts';
+import { openDatabase } from '../../store/open.ts';
 import { holdOpenWork } from '../../store/operations/hold-open-work.ts';
 import { findLoadObstacle, loadSnapshot, readLedgerId, withSnapshot } from '../../store/operations/snapshot.ts';
 import { errorMessage } from '../../contract/text.ts';
@@ -29,6 +29,7 @@ import {
   verifyBackup,
   type Manifest,
 } from './manifest.ts';
+import { withBareStore } from '../access/store.ts';
 
 export interface Restored extends Pick<Manifest, 'createdAt' | 'temporal' | 'ledger'> {
   /** What was open in the backup. */
@@ -119,12 +120,7 @@ export async function holdRestoredDatabase(
 
 /** The hooks' copy of the stops is that of the backup, or of the lost database. */
 async function stopHooks(config: Config): Promise<void> {
-  const store = await openStore(getStoreLocation(config));
-  try {
-    await store.hookCopy.takeOver();
-  } finally {
-    await store.close();
-  }
+  await withBareStore(config, (store) => store.hookCopy.takeOver());
 }
 
 async function requireStopped(config: Config, obstacle: Awaited<ReturnType<typeof findLoadObstacle>>): Promise<void> {

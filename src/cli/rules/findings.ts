@@ -8,7 +8,7 @@ import { formatRuleFinding, lintRulesFile } from '../../rules/lint/lint-file.ts'
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { readSeenNames } from '../../rules/view.ts';
-import { getApiAccessRequiringToken } from '../access/api.ts';
+import { findApiCaller } from '../access/api.ts';
 import { findLoginName } from '../access/current-user.ts';
 import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
 import { findTeamServer } from '../../integrations/hook/team/server.ts';
@@ -74,7 +74,7 @@ export function findMisnamedFile(): string | undefined {
 }
 
 export async function readNames(config: Config): Promise<SeenNames | undefined> {
-  const api = getApiAccessRequiringToken(config);
-  if (api === undefined) return withOptionalStore(config, readSeenNames);
-  return (await import('../../client/api-client.ts')).createApiCaller(api)('seenNames', {});
+  const callApi = await findApiCaller(config);
+  if (callApi === undefined) return withOptionalStore(config, readSeenNames);
+  return callApi('seenNames', {});
 }

@@ -4,7 +4,7 @@ import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { usageError } from '../errors.ts';
 import { printAnswer, formatTable, formatFields } from '../output.ts';
-import { connectToRunningServer, withMandate, type ConnectedClient } from '../access/connect.ts';
+import { withMandate, withPermanentServer, type ConnectedClient } from '../access/connect.ts';
 import { formatMoment } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { currentUser, getTokenRejectingAsConflict } from '../access/current-user.ts';
@@ -14,7 +14,6 @@ import { getPipelineName } from '../../contract/run/named-pipeline.ts';
 import { findNamedStart } from './named-request.ts';
 import { createRunRequestFromFile } from './run-request.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
-import { createNoPermanentServerError } from './start.ts';
 
 interface SetOptions {
   readonly cron: string;
@@ -175,19 +174,15 @@ async function setSchedule(pipelineFile: string, options: SetOptions, { args }: 
           sharesFiles: isNoServerConfigured(process.env),
         })
       : { request: named, explain: (error: unknown) => error };
-  const session = await connectToRunningServer(readConfig(process.env));
-  if (session === undefined) throw createNoPermanentServerError();
-  try {
+  await withPermanentServer(readConfig(process.env), async ({ mandate, environment }) => {
     const { name = getPipelineName(request) } = options;
-    await requireScheduleOperator('set', name, options.as, session.environment);
+    await requireScheduleOperator('set', name, options.as, environment);
     const terms = { name, cron, timeZone, whenBusy };
-    const made = await session.mandate.schedules.set(request, terms).catch((error: unknown) => {
+    const made = await mandate.schedules.set(request, terms).catch((error: unknown) => {
       throw explain(error);
     });
     printAnswer(json, made, () => scheduleText(made));
-  } finally {
-    await session.close();
-  }
+  });
 }
 
 function createUnquotedError(cron: string, args: readonly string[]): Error {

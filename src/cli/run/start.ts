@@ -8,7 +8,7 @@ import type { Decider } from '../approval/decider.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr } from '../output.ts';
 import { warnAboutStop } from '../access/reader.ts';
-import { connectToRunningServer, connect, requireTemporalData } from '../access/connect.ts';
+import { connect, requireTemporalData, withPermanentServer } from '../access/connect.ts';
 import { FollowedRun } from './follow.ts';
 import { resultText, summaryText } from './report-text.ts';
 import { getPipelineName, type NamedStart } from '../../contract/run/named-pipeline.ts';
@@ -60,37 +60,24 @@ export async function attachToRun(config: Config, order: RunCommand): Promise<vo
 
 /** Starts the run on a permanent server without following it. */
 export async function startRunWithoutFollowing(config: Config, order: NewRun): Promise<void> {
-  const session = await connectToRunningServer(config);
-  if (session === undefined) throw createNoPermanentServerError();
-  try {
-    const started = await startRun(session.mandate, order);
-    if ((await awaitOpening(session.mandate, started.runId)) === 'queued')
+  await withPermanentServer(config, async ({ mandate }) => {
+    const started = await startRun(mandate, order);
+    if ((await awaitOpening(mandate, started.runId)) === 'queued')
       printToStderr(escapeControls(explainQueuedRun(started.runId)));
-    else if ('of' in order.request) await printPipelineChanges(session.mandate, started.runId);
+    else if ('of' in order.request) await printPipelineChanges(mandate, started.runId);
     if (order.headline !== undefined) printToStderr(order.headline);
     printAnswer(
       order.json,
       started,
       () => `${started.runId}\nFollow the run with: mandate follow ${quoteIdForShell(started.runId)}`,
     );
-  } finally {
-    await session.close();
-  }
+  });
 }
 
 async function printPipelineChanges(mandate: Mandate, runId: string): Promise<void> {
   // The run has started, so its ID has to be printed even if it can't be read.
   const run = await mandate.show(runId).catch(() => undefined);
   if (run?.pipelineChanges !== undefined) printToStderr(escapeControls(describePipelineChanges(run.pipelineChanges)));
-}
-
-/** Returns the error for commands that need a permanent server. */
-export function createNoPermanentServerError(): CommandError {
-  return new CommandError(
-    'NoServer',
-    'This command exits before its runs finish, so it needs a Temporal server that is already running.',
-    { hint: 'Set TEMPORAL_ADDRESS, or start a server with: mandate dev' },
-  );
 }
 
 async function startRun(

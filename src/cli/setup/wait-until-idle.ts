@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Mandate } from '../../client.ts';
-import { getStoreLocation, type Config } from '../../config/config.ts';
+import type { Config } from '../../config/config.ts';
 import { readSharing } from '../../dev/sharing.ts';
 import type { ServedRequest } from '../../server/routes.ts';
 import type { Store } from '../../store/open.ts';
 import { endOnDemand, isOnDemand } from '../../integrations/hook/on-demand.ts';
 import { BACKGROUND_IDLE_HOURS } from '../../integrations/hook/start-in-background.ts';
+import { withBareStore } from '../access/store.ts';
 
 type Lists = Pick<Mandate, 'agentSessions' | 'runs'>;
 
@@ -72,17 +73,12 @@ function createWorkReader(config: Config): (countsPast: boolean) => Promise<bool
       (await routes.findChangedRoute('calls_denied'))?.channels ?? config.notifications.routes.calls_denied;
     return entries?.some(({ type }) => type !== 'call.denied' || (channels ?? []).length > 0) ?? true;
   };
-  return async (countsPast) => {
-    const { openStore } = await import('../../store/open.ts');
-    const store = await openStore(getStoreLocation(config));
-    try {
+  return (countsPast) =>
+    withBareStore(config, async (store) => {
       const { requests, waiting } = await store.readStatus(Date.now());
       const isWaiting = [...Object.values(requests), ...Object.values(waiting)].some(({ count }) => count > 0);
       return (countsPast && (await hasNewEntries(store))) || isWaiting;
-    } finally {
-      await store.close();
-    }
-  };
+    });
 }
 
 async function hadCalls(mandate: Lists, sinceMs: number): Promise<boolean> {

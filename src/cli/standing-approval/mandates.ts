@@ -10,7 +10,7 @@ import { standingApprovalText } from '../../policy/standing-approval/coverage.ts
 import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
-import { getApiAccessRequiringToken } from '../access/api.ts';
+import { findApiCaller } from '../access/api.ts';
 import { requireOperator } from '../access/operator.ts';
 import { withReader } from '../access/reader.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
@@ -101,9 +101,9 @@ async function runWithdrawal(given: string, { reason: why, as, json = false }: W
   const reason = parseReason(why);
   const config = await readConfigToStop(describeStore);
   const id = await resolveId(given, ['standingApproval', 'request'], 'change', config);
-  const api = getApiAccessRequiringToken(config);
+  const callApi = await findApiCaller(config);
   const ended =
-    api === undefined
+    callApi === undefined
       ? await withStore(async (store) => {
           const granted = await store.standingApprovals.get(id);
           const by = await requireOperator(as, 'withdraw', store, config, (person) =>
@@ -112,11 +112,7 @@ async function runWithdrawal(given: string, { reason: why, as, json = false }: W
           const withdrawal = { id, by, reason, time: new Date().toISOString() };
           return withdrawStandingApproval(withdrawal, store, (mandateId) => tryCancelRequest(mandateId, config));
         }, config)
-      : await (await import('../../client/api-client.ts')).createApiCaller(api)(
-          'withdraw',
-          { mandateId: id },
-          { reason },
-        );
+      : await callApi('withdraw', { mandateId: id }, { reason });
   if (ended === undefined) throw unknownApprovalError(id);
   printWithdrawal(id, ended, json);
 }

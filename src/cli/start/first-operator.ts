@@ -1,11 +1,12 @@
-import { getStoreLocation, type Config } from '../../config/config.ts';
+import type { Config } from '../../config/config.ts';
 import { INVITATION_LABEL, type Principal } from '../../contract/approval/principal.ts';
 import { roleOf, roleOfAccount, type Roles } from '../../policy/roles.ts';
 import { createInvitation, isLinkLabel } from '../../server/sign-in/session.ts';
 import type { Changer } from '../../store/approval/principals.ts';
-import { openStore, type Store } from '../../store/open.ts';
+import type { Store } from '../../store/open.ts';
 import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
 import { printToStderr } from '../output.ts';
+import { withBareStore } from '../access/store.ts';
 
 const LINK_MS = 3_600_000;
 
@@ -16,18 +17,15 @@ type Candidate = Pick<Principal, 'id' | 'kind' | 'groups' | 'signedUpWith' | 'di
  * definitions, and people who can read the log must not find a new link there after each restart.
  */
 export async function inviteFirstOperator(config: Config, id: string | undefined): Promise<string | undefined> {
-  const store = await openStore(getStoreLocation(config));
-  try {
+  return withBareStore(config, async (store) => {
     const obstacle = await findObstacle(id, config, store);
     if (obstacle !== undefined) printToStderr(escapeControls(obstacle));
     if (obstacle !== undefined || id === undefined) return undefined;
     const changer = { by: id, time: new Date().toISOString() };
     await revokeOtherLinks(config, changer, store);
     await store.principals.add({ id, kind: 'person', groups: [], email: null }, changer);
-    return await createInvitation(id, new Date(Date.now() + LINK_MS).toISOString(), changer, store);
-  } finally {
-    await store.close();
-  }
+    return createInvitation(id, new Date(Date.now() + LINK_MS).toISOString(), changer, store);
+  });
 }
 
 /** After a misspelled `--operator`, the log still has that link. */

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { getStoreLocation, isTrustedNamespace, type Config } from '../../../config/config.ts';
+import { isTrustedNamespace, type Config } from '../../../config/config.ts';
 import type { AccessSettings } from '../../../store/approval/access-settings.ts';
-import { findMissingStorePath } from '../../access/store.ts';
+import { findMissingStorePath, withBareStore } from '../../access/store.ts';
 import { HOOK_FOLDER } from '../../../integrations/hook/hook-server.ts';
 import { SETTINGS_FILE } from '../../../integrations/hook/server-settings.ts';
 import { saveServerSettings } from './save-settings.ts';
@@ -23,16 +23,12 @@ async function refreshStops(config: Config): Promise<AccessSettings | undefined>
   // In a project's shell, DATABASE_URL often names the database of that project.
   const local = { ...config, databaseUrl: undefined };
   if (findMissingStorePath(local) !== undefined) return undefined;
-  const { openStore } = await import('../../../store/open.ts');
-  const store = await openStore(getStoreLocation(local));
-  try {
+  return withBareStore(local, async (store) => {
     // Stored stops must reach the hooks even if the database isn't migrated yet.
     await store.hookCopy.refresh().catch(async () => {
       await store.migrate();
       await store.hookCopy.refresh();
     });
-    return await store.accessSettings.get();
-  } finally {
-    await store.close();
-  }
+    return store.accessSettings.get();
+  });
 }
