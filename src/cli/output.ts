@@ -69,6 +69,14 @@ export function formatFields(rows: Parameters<typeof formatTwoColumns>[0], width
   return defined.map(({ name, value }) => fitText(toLabel(name), value, width, name === 'command')).join('\n');
 }
 
+/** Joins paragraphs, each of which is a list of lines. Leaves out empty ones. */
+export function joinParagraphs(...paragraphs: readonly (readonly string[])[]): string {
+  return paragraphs
+    .map((lines) => lines.join('\n'))
+    .filter((text) => text !== '')
+    .join('\n\n');
+}
+
 // Longer lists would hide the rest of the line.
 const MOST_NAMES = 20;
 

@@ -13,7 +13,7 @@ import { requireDirectDatabaseAccess } from './access/api.ts';
 import { requireOperator } from './access/operator.ts';
 import { withStore } from './access/store.ts';
 import { CommandError, EXIT, usageError } from './errors.ts';
-import { printAnswer } from './output.ts';
+import { joinParagraphs, printAnswer } from './output.ts';
 import { formatLocalTime } from './times.ts';
 import { fitText } from './wrap-text.ts';
 
@@ -106,16 +106,13 @@ async function reportLostResults(options: Options): Promise<void> {
       };
     });
     printAnswer(json, { accepted: accept, workflows: found, restrictions, gap, closedGap }, () =>
-      [
+      joinParagraphs(
         [missingResultsText(found, accept, gap ?? closedGap)],
         listRestrictionLines(restrictions),
         listGapLines(gap, closedGap, closeGap),
         listNextStep(found, accept),
         listFailureLines(found),
-      ]
-        .filter((lines) => lines.length > 0)
-        .map((lines) => lines.join('\n'))
-        .join('\n\n'),
+      ),
     );
     process.exitCode = accept || closeGap || (found.length === 0 && gap === undefined) ? EXIT.ok : EXIT.denied;
   } finally {

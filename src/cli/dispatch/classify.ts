@@ -50,19 +50,15 @@ async function printClassification(options: ClassifyOptions): Promise<void> {
   const [[option, value] = []] = given;
   if (value?.trim() === '')
     throw usageError(`${option} is empty. Add the command, file or path to classify.`, { field: option, given: value });
-  const found = await findRestrictedEffectsInInput(options);
+  const found = await classifyInput(options);
   printAnswer(json, found, () => classificationText(found));
   process.exitCode = found.findings.length + found.unreadable.length === 0 ? EXIT.ok : EXIT.denied;
 }
 
-async function findRestrictedEffectsInInput({
-  command,
-  action: actionFile,
-  file: changedFile,
-}: ClassifyOptions): Promise<Classification> {
+async function classifyInput({ command, action, file }: ClassifyOptions): Promise<Classification> {
   if (command !== undefined) return classifyCommand(command);
-  if (changedFile !== undefined) return { findings: classifyFileWrite(changedFile), unreadable: [] };
-  return findRestrictedEffectsOfAction(actionFile ?? '-');
+  if (file !== undefined) return { findings: classifyFileWrite(file), unreadable: [] };
+  return findRestrictedEffectsOfAction(action ?? '-');
 }
 
 async function findRestrictedEffectsOfAction(actionFile: string): Promise<Classification> {

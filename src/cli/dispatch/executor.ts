@@ -13,7 +13,7 @@ import { formatLocalTime } from '../times.ts';
 import { listRunningActions, runningActionsText, type RunningAction } from './running-actions.ts';
 import { readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
-import { printOrderAnswer, type OrderOptions } from '../order.ts';
+import { addOrderOptions, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { orderPause } from '../run/pause.ts';
 import { pauseTextWithResumeCommand } from './pause-text.ts';
 
@@ -26,11 +26,8 @@ export function addExecutorCommands(program: Command): void {
     .option('--json', 'print one JSON document: {outcome, by, reason, since}')
     .addHelpText('after', '\nExample:\n  mandate executor start')
     .action(resumeExecutors);
-  executor
-    .command('stop')
+  addOrderOptions(executor.command('stop'))
     .description('pause all executors and wait for running actions')
-    .option('--reason <text>', 'record this reason in the ledger (default: none)')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option(
       '--wait <seconds>',
       'wait at most this long for running actions (default: unlimited)',

@@ -11,6 +11,7 @@ import { planDefaultRules } from '../agent/setup/default-rules.ts';
 import { askLine } from '../confirm.ts';
 import { listReadyLines } from './ready-lines.ts';
 import { attempt, print, printFailure } from './report.ts';
+import { countText } from '../../values/count-text.ts';
 
 // A server chooses its names, and other signs have a meaning in a line.
 const PLAIN_NAME = /^[\w.-]+$/;
@@ -66,7 +67,7 @@ function allowTools(server: string, tools: readonly string[], project: string): 
     const written = readRegularFile(file).toString();
     const text = settings === '' ? written : `${written.trimEnd()}${settings}`.trimStart();
     writeFileSync(file, addAllowLine(text, toLine(server, tools)));
-    print(`${relative(project, file)} now allows ${tools.length} tools from ${server}`.replace(/ 1 tools/, ' 1 tool'));
+    print(`${relative(project, file)} now allows ${countText(tools.length, 'tool')} from ${server}`);
   });
 }
 

@@ -30,27 +30,12 @@ const HEAD = ['time', 'agent', 'tool', 'title', 'amount', 'line', 'answer', 'dec
 const ROWS_PER_TABLE = 100;
 
 /** Prints one row for each request of a period, without holding them all in memory. */
-export async function printRequestReport({
-  format,
-  json,
-  person,
-  agent,
-  tool,
-  includeAllowed,
-  includeArguments,
-  ...given
-}: RequestReportOptions): Promise<void> {
-  const period = parsePeriod(given);
+export async function printRequestReport(options: RequestReportOptions): Promise<void> {
+  const { format, json, since, until, ...filters } = options;
+  const { includeAllowed, includeArguments } = filters;
+  const period = parsePeriod({ since, until });
   // Without an end, the report also has the requests that are decided while it is printed.
-  const query = {
-    since: period.since,
-    until: given.until === undefined ? undefined : period.until,
-    person,
-    agent,
-    tool,
-    includeAllowed,
-    includeArguments,
-  };
+  const query = { since: period.since, until: until === undefined ? undefined : period.until, ...filters };
   const print = async (found: Rows): Promise<void> => {
     const tally: Tally = { rows: 0, withoutAmount: 0 };
     const rows = countRows(found, tally);

@@ -4,7 +4,7 @@ import { readConfig, type Config } from '../../config/config.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { listTeamRules } from '../agent/setup/team.ts';
 import { EXIT } from '../errors.ts';
-import { printAnswer, printToStderr } from '../output.ts';
+import { joinParagraphs, printAnswer, printToStderr } from '../output.ts';
 import { formatApprovalRules, listApprovalRules, formatConfiguredRules } from './approval-rules.ts';
 import { formatCallRules, formatChecks, listCallRules, summarizeOtherRules, type CallRules } from './call-rules.ts';
 import { readRulesSchema, SCHEMA_FILE } from './schema-file.ts';
@@ -70,7 +70,7 @@ async function printRules({ all = false, calls = false, json = false }: RulesOpt
   if (calls) {
     const rest = others.length === 0 ? [] : [...others, 'Show all rules for calls with: mandate rules --calls --all'];
     return printAnswer(json, callRules, () =>
-      joinParts([formatCallRules(shown, true)], ofTeam, [TEST_HINT, ...rest], checks),
+      joinParagraphs([formatCallRules(shown, true)], ofTeam, [TEST_HINT, ...rest], checks),
     );
   }
   const approvalRules = await listApprovalRules(config);
@@ -78,7 +78,7 @@ async function printRules({ all = false, calls = false, json = false }: RulesOpt
     const isNarrowed = !all && ofTeam.length === 0 && hasOnlyRuns(callRules, config);
     const files = formatCallRules(isNarrowed ? narrowToRuns(shown) : shown, false);
     if (!isBrief)
-      return joinParts(
+      return joinParagraphs(
         [files],
         ofTeam,
         isNarrowed ? RUN_HINTS : [TEST_HINT, CALLS_HINT],
@@ -86,7 +86,7 @@ async function printRules({ all = false, calls = false, json = false }: RulesOpt
         checks,
       );
     const allHint = `Show ${others.length === 0 ? '' : 'the other rules and '}all approval rules with: mandate rules --all`;
-    return joinParts(
+    return joinParagraphs(
       [files],
       ofTeam,
       [formatConfiguredRules(approvalRules)],
@@ -105,12 +105,4 @@ function listOwnProblems(callRules: readonly CallRules[], { ruled }: Config): st
       ({ appliesTo, file }) => appliesTo.includes('project') || (appliesTo.includes('actions') && file === ruled.file),
     )
     .flatMap(({ mistakes, tests }) => [...mistakes, ...tests.failures]);
-}
-
-/** Joins paragraphs, each of which is a list of lines. */
-function joinParts(...parts: readonly (readonly string[])[]): string {
-  return parts
-    .map((lines) => lines.join('\n'))
-    .filter((text) => text !== '')
-    .join('\n\n');
 }

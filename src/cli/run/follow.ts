@@ -27,20 +27,16 @@ interface FollowOptions {
 
 /** Follows a run until it ends or the user leaves, and reconnects if the server is gone. */
 export class FollowedRun {
-  private readonly config: Config;
-  private readonly decider: Decider | undefined;
-  private readonly json: boolean;
+  private readonly options: Omit<FollowOptions, 'session'>;
   private readonly screen = new Screen(() => this.lines);
   private readonly lines = new InputLines((line) => this.handleAnswer(line));
   private readonly leaving: InterruptHandler;
   private session: ConnectedClient;
   private runId = '';
 
-  constructor(options: FollowOptions) {
-    this.config = options.config;
-    this.session = options.session;
-    this.decider = options.decider;
-    this.json = options.json;
+  constructor({ session, ...options }: FollowOptions) {
+    this.options = options;
+    this.session = session;
     this.leaving = new InterruptHandler(
       () => this.getStopServerQuestion(),
       (line) => this.screen.printLine(line),
@@ -55,21 +51,22 @@ export class FollowedRun {
     this.runId = runId;
     followedRuns.add(runId);
     const { signal } = this.leaving;
-    const { mode } = this.config;
+    const { config, decider, json } = this.options;
+    const { mode } = config;
     const usualStart = this.session.environment.source === 'given' ? 'mandate worker' : 'mandate dev --detach';
     const watcher = new Watcher({
       runId,
-      decider: this.decider,
+      decider,
       isBrief,
       startCommand: mode.startsOnDemand ? usualStart : mode.startCommand,
-      config: this.config,
-      isJson: this.json,
-      linkTo: (requestId) => findRequestLink(requestId, this.config),
+      config,
+      isJson: json,
+      linkTo: (requestId) => findRequestLink(requestId, config),
       screen: this.screen,
       lines: this.lines,
       handleOtherAnswer: this.leaving.handleAnswerIfAsked,
       printEventIfJson: (event) => {
-        if (this.json) process.stdout.write(`${toEscapedJson(event)}\n`);
+        if (json) process.stdout.write(`${toEscapedJson(event)}\n`);
       },
     });
     while (!signal.aborted) {
@@ -109,7 +106,7 @@ export class FollowedRun {
     setTimeout(() => void gone.close(), CLOSE_AFTER_MS).unref();
     while (!this.leaving.signal.aborted) {
       try {
-        this.session = await connect(this.config, (line) => this.screen.printLine(line));
+        this.session = await connect(this.options.config, (line) => this.screen.printLine(line));
         this.screen.printLine(`Connected to the server at ${this.session.environment.address}.`);
         return;
       } catch (error) {

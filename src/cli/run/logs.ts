@@ -40,8 +40,7 @@ The log contains the last 64 KiB of the agent's standard error for each stage.`,
       for (const hint of hints) printToStderr(escapeControls(hint));
       const written = logs.filter(({ log }) => log !== '');
       const place = stage === undefined ? `run ${runId}` : `stage ${stage} of run ${runId}`;
-      if (json) printAnswer(json, logs, () => '');
-      else if (written.length > 0)
+      if (json || written.length > 0)
         printAnswer(json, logs, () => written.map((each) => stageLogText(each, written.length > 1)).join('\n\n'));
       else if (hints.length === 0)
         printToStderr(

@@ -4,9 +4,8 @@ import { findClosestName } from '../../values/closest-name.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import { matchesTool } from '../../contract/tool-name.ts';
-import { escapeControls } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
-import { abbreviateNameList, printToStderr } from '../output.ts';
+import { abbreviateNameList, printWarnings } from '../output.ts';
 import { readNames } from '../rules/findings.ts';
 
 const MAX_AGENTS = 1_000;
@@ -20,27 +19,27 @@ interface PauseChoice {
 
 /** Warns of agents that a pause does not hold because they are only watched, and of names that are probably misspelled. */
 export function warnAboutPause(choice: PauseChoice, config: Config): Promise<void> {
-  return printWarnings(config, (agents) => listPauseWarnings(choice, agents, config));
+  return warnAboutAgents(config, (agents) => listPauseWarnings(choice, agents, config));
 }
 
 /** Warns if the name of an agent that was just revoked is probably misspelled. */
 export function warnAboutRevocation(name: string, config: Config): Promise<void> {
-  return printWarnings(config, (agents) => {
+  return warnAboutAgents(config, (agents) => {
     // The revocation itself has added the name to the list.
     const known = agents.filter(({ agent, activity }) => agent !== name || activity.sorts.length > 0);
     return [describeAgentTypo(name, known, 'agents revoke')];
   });
 }
 
-async function printWarnings(
+async function warnAboutAgents(
   config: Config,
   list: (agents: readonly ListedAgent[]) => Warnings | Promise<Warnings>,
 ): Promise<void> {
   // The order holds even if the agents and tools cannot be read.
   const warnings = await withReader((reader) => reader.agents({ limit: MAX_AGENTS }), { prefersStore: true, config })
     .then(list)
-    .catch(() => []);
-  for (const text of warnings) if (typeof text === 'string') printToStderr(`Warning: ${escapeControls(text)}`);
+    .catch((): Warnings => []);
+  printWarnings(warnings.filter((text) => typeof text === 'string'));
 }
 
 async function listPauseWarnings(

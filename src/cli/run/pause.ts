@@ -113,14 +113,11 @@ function addTargetCommand(program: Command, change: Change, description: string)
       const document = { ...(run === undefined ? target : { runId: run }), ...answer, ...rest };
       // After a resume, running work is expected, so only the JSON lists it.
       printOrderAnswer(options.json, change === 'resume' ? { ...document, goesOn: [] } : document, document);
-      if (change === 'pause' && run === undefined && isTaken(answer) && !options.json)
-        await printLimitsOfPause(options, config);
+      if (change === 'pause' && run === undefined && isTaken(answer) && !options.json) {
+        printToStderr(REACH);
+        await printWarnings(options, config);
+      }
     });
-}
-
-async function printLimitsOfPause(options: TargetOptions, config: Config): Promise<void> {
-  printToStderr(REACH);
-  await printWarnings(options, config);
 }
 
 async function printWarnings(options: ChoiceOptions, config: Config): Promise<void> {

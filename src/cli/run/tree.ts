@@ -12,7 +12,7 @@ export function runTreeLines(run: LiveRun, nowMs: number, height: number): strin
     const indent = '  '.repeat(stage.path.split('.').length);
     const its = stage.status === 'running' ? waits.filter((wait) => wait.stage === stage.name) : [];
     const step = run.steps.findLast(({ plan }) => plan.stage === stage.name)?.runningAs;
-    const work = step === undefined ? activityText(stage) : `${step}: running`;
+    const work = step === undefined ? activityText(stage.activity) : `${step}: running`;
     const doing = stage.status === 'running' && its.length === 0 ? escapeControls(work) : '';
     return [
       { text: `${indent}${stageLine(stage, nowMs)}`, isQuiet: stage.status !== 'running' },

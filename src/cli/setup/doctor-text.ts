@@ -1,5 +1,5 @@
 import { escapeControls } from '../../values/plain-text.ts';
-import { colors } from '../output.ts';
+import { colors, joinParagraphs } from '../output.ts';
 import { wrapList, fitText } from '../wrap-text.ts';
 import type { Diagnosis } from './diagnosis.ts';
 
@@ -41,7 +41,7 @@ export function formatFindings(findings: readonly Diagnosis[], all: boolean): st
   const brief = all ? [] : passed.filter(({ check, unused }) => unused === true || ROUTINE.has(check));
   const routine = brief.filter((each) => !each.unused);
   const unused = brief.filter((each) => each.unused);
-  return [
+  return joinParagraphs(
     [
       ...listNames('Passed:     ', routine),
       ...listNames('Not set up: ', unused),
@@ -51,10 +51,7 @@ export function formatFindings(findings: readonly Diagnosis[], all: boolean): st
     passed.filter((each) => !brief.includes(each)).map(formatFinding),
     [...warnings, ...failures].map(formatFinding),
     [summarize(failures.length, warnings.length)],
-  ]
-    .filter((lines) => lines.length > 0)
-    .map((lines) => lines.join('\n'))
-    .join('\n\n');
+  );
 }
 
 function summarize(failures: number, warnings: number): string {

@@ -20,12 +20,7 @@ import { formatMoment, formatLocalTime, toTimeCell } from '../times.ts';
 import { describeStore, readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
 import { resolveId } from '../ids.ts';
-
-interface WithdrawOptions {
-  readonly reason?: string;
-  readonly as?: string;
-  readonly json?: boolean;
-}
+import type { OrderOptions } from '../order.ts';
 
 type StandingApprovalState = 'live' | 'used_up' | 'expired' | 'withdrawn';
 
@@ -93,7 +88,7 @@ async function printStandingApprovals({ all = false, json = false }: { all?: boo
   );
 }
 
-async function runWithdrawal(given: string, { reason: why, as, json = false }: WithdrawOptions): Promise<void> {
+async function runWithdrawal(given: string, { reason: why, as, json = false }: OrderOptions): Promise<void> {
   if (why === undefined)
     throw usageError('--reason is missing. Give a reason for the audit log, such as: --reason "the campaign is over"', {
       field: 'reason',
