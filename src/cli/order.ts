@@ -5,7 +5,7 @@ import { readConfig, type Config } from '../config/config.ts';
 import { isTaken } from '../contract/orders.ts';
 import { findEnvironment, hasTemporalDatabase } from '../dev/environment.ts';
 import { escapeControls } from '../values/plain-text.ts';
-import { currentUser, getTokenRejectingAsConflict } from './access/current-user.ts';
+import { createAsOption, currentUser, getTokenRejectingAsConflict } from './access/current-user.ts';
 import { readEffectiveAccessSettings, refuseCommand } from './access/operator.ts';
 import { withMandate } from './access/connect.ts';
 import { createStoreForHooks, hasAccessToWorkersStore, withStore } from './access/store.ts';
@@ -23,7 +23,7 @@ export interface OrderOptions {
 export function addOrderOptions(command: Command): Command {
   return command
     .option('--reason <text>', 'record this reason in the ledger (default: none)')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)');
+    .addOption(createAsOption());
 }
 
 interface OrderContext {

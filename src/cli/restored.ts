@@ -12,6 +12,7 @@ import { escapeControls } from '../values/plain-text.ts';
 import { requireDirectDatabaseAccess } from './access/api.ts';
 import { requireOperator } from './access/operator.ts';
 import { withStore } from './access/store.ts';
+import { createAsOption } from './access/current-user.ts';
 import { CommandError, EXIT, usageError } from './errors.ts';
 import { joinParagraphs, printAnswer } from './output.ts';
 import { formatLocalTime } from './times.ts';
@@ -39,7 +40,7 @@ export function addRestoredCommand(program: Command): void {
         'record that another tool restored the database to this time; run this before you start Mandate (default: compare with Temporal)',
       ).conflicts(['accept', 'closeGap']),
     )
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option(
       '--json',
       'print one JSON document: {accepted, workflows, restrictions, gap, closedGap}; with --set-back-to: {held}',

@@ -1,8 +1,13 @@
 import os from 'node:os';
+import { Option } from 'commander';
 import { readConfig } from '../../config/config.ts';
 import { Founder } from '../../contract/dispatch/non-delegable.ts';
 import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { usageError } from '../errors.ts';
+
+export function createAsOption(): Option {
+  return new Option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)');
+}
 
 /** Returns the user in `--as`, or the login name. */
 export function currentUser(as: string | undefined): string {

@@ -12,6 +12,7 @@ import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { readEffectiveAccessSettings, requireChanger } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { referToTeam } from '../access/team-laptop.ts';
+import { createAsOption } from '../access/current-user.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { isProjectServer } from '../project/settings.ts';
@@ -47,7 +48,7 @@ export function addInviteCommand(people: Command): void {
     .addOption(createRepeatableOption('--group <name>', 'add the person to this group'))
     .option('--email <address>', 'use this address to send requests and accept replies by email (default: none)')
     .option('--expires <time>', 'expire the link if it is not used within this time', '3d')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--json', 'print one JSON document: {id, role, link, expiresAt, remainingAccess}')
     .addHelpText(
       'after',

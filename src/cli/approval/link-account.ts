@@ -6,6 +6,7 @@ import type { Linked } from '../../store/approval/identities.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { requireChanger } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
+import { createAsOption } from '../access/current-user.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 
@@ -32,7 +33,7 @@ export function addLinkAccountCommand(people: Command): void {
     )
     .addOption(new Option('--github', 'link a GitHub login').conflicts('issuer'))
     .option('--remove', 'remove the link')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--json', 'print one JSON document: {outcome, id, issuer, subject}')
     .addHelpText(
       'after',

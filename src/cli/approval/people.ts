@@ -11,6 +11,7 @@ import { createRepeatableOption } from '../repeatable-option.ts';
 import { readEffectiveAccessSettings, requireChanger } from '../access/operator.ts';
 import { describeStore, readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
+import { createAsOption } from '../access/current-user.ts';
 import { addLinkAccountCommand } from './link-account.ts';
 import { formatLocalTime } from '../times.ts';
 
@@ -86,7 +87,7 @@ async function printPrincipals({ group, json = false }: { group?: string; json?:
 function addPrincipalOptions(command: Command, document: string): Command {
   return command
     .argument('<id>', 'ID of the person or agent')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--json', `print one JSON document: ${document}`);
 }
 

@@ -14,6 +14,7 @@ import { errorMessage } from '../../contract/text.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { requireChanger } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
+import { createAsOption } from '../access/current-user.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
@@ -40,7 +41,7 @@ export function addPhoneCommand(people: Command): void {
       'also allow decisions on irreversible actions from the phone (default on your own ntfy server)',
     )
     .option('--remove', 'unlink the phone, and disable the buttons in its messages')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--json', 'print one JSON document: {outcome, id, server, topic, link, irreversible}')
     .addHelpText(
       'after',

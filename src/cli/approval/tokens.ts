@@ -11,6 +11,7 @@ import { formatMoment, parsePositiveDurationToMs, toTimeCell } from '../times.ts
 import { requireChanger } from '../access/operator.ts';
 import { describeStore, readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
+import { createAsOption } from '../access/current-user.ts';
 import { getTokenState } from './owned-token.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
 import { recoverToken, type TokenCreation } from './recover-token.ts';
@@ -38,7 +39,7 @@ export function addTokensCommands(program: Command): void {
         'let a locked-out operator back in, using only database access; alerts the operators',
       ).conflicts('as'),
     )
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option(
       '--json',
       'print one JSON document: {token, id, principal, label, expiresAt}; --recover adds remainingAccess',
@@ -52,7 +53,7 @@ export function addTokensCommands(program: Command): void {
     .command('revoke')
     .description('revoke a token immediately')
     .argument('<id>', 'ID of the token, from: mandate tokens')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--json', 'print one JSON document: {outcome, id, ...}')
     .addHelpText('after', '\nExample:\n  mandate tokens revoke 0f3c5a7e9b1d2468')
     .action(revokeToken);

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { readConfigToStop } from '../access/stop-config.ts';
+import { createAsOption } from '../access/current-user.ts';
 import { resolveId } from '../ids.ts';
 import { giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 
@@ -15,7 +16,7 @@ export function addCorrectCommand(program: Command): void {
     .argument('<action>', 'ID of the action')
     .requiredOption('--receipt <digest>', 'the receipt that is wrong, from: mandate show ACTION')
     .requiredOption('--reason <text>', 'record in the ledger how you know')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',

@@ -13,6 +13,7 @@ import { formatLocalTime } from '../times.ts';
 import { listRunningActions, runningActionsText, type RunningAction } from './running-actions.ts';
 import { readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
+import { createAsOption } from '../access/current-user.ts';
 import { addOrderOptions, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { orderPause } from '../run/pause.ts';
 import { pauseTextWithResumeCommand } from './pause-text.ts';
@@ -22,7 +23,7 @@ export function addExecutorCommands(program: Command): void {
   executor
     .command('start')
     .description('resume all executors')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--json', 'print one JSON document: {outcome, by, reason, since}')
     .addHelpText('after', '\nExample:\n  mandate executor start')
     .action(resumeExecutors);

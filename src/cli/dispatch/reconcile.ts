@@ -9,7 +9,7 @@ import { fetchCallNames, type CallNames } from '../displayed-calls.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
-import { getTokenRejectingAsConflict, currentUser } from '../access/current-user.ts';
+import { createAsOption, getTokenRejectingAsConflict, currentUser } from '../access/current-user.ts';
 import { resolveId } from '../ids.ts';
 import { localizeTimes } from '../times.ts';
 
@@ -46,7 +46,7 @@ export function addReconcileCommand(program: Command): void {
       '--worker-died',
       "with did-not-happen, end the action's open Temporal activity; this doesn't stop code that is still running",
     )
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--json', 'print one JSON document; with --alike, a list')
     .addHelpText(
       'after',

@@ -3,6 +3,7 @@ import { CodingAdapter } from '../../contract/run/pipeline.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 import { DEFAULT_TOKENS, DEFAULT_USD, type DoOptions } from './options.ts';
 import { startTask } from './start-task.ts';
+import { createAsOption } from '../access/current-user.ts';
 
 export function addDoCommand(program: Command): void {
   program
@@ -55,7 +56,7 @@ export function addDoCommand(program: Command): void {
     .addOption(new Option('--hooks').hideHelp())
     .addOption(new Option('--no-signoff').hideHelp())
     .option('--print-pipeline', 'print the pipeline for "mandate run" without starting it')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--detach', 'print the run ID instead of following the run')
     .option('--json', 'print events as JSON Lines, followed by the report')
     .addHelpText('after', EXAMPLES)

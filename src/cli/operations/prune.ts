@@ -4,6 +4,7 @@ import { escapeControls } from '../../values/plain-text.ts';
 import { prune, type Pruned } from '../../worker/retention/prune.ts';
 import { requireOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
+import { createAsOption } from '../access/current-user.ts';
 import { EXIT } from '../errors.ts';
 import { formatTable, printAnswer, printToStderr } from '../output.ts';
 import { formatBytes } from './bytes.ts';
@@ -31,7 +32,7 @@ export function addPruneCommand(program: Command): void {
     .command('prune')
     .description('delete data that is past its retention period')
     .option('--dry-run', 'show what would be removed, and change nothing')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--json', 'print one JSON document: {dryRun, counts, bytes, kept, errors}')
     .addHelpText(
       'after',

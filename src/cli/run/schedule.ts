@@ -7,7 +7,7 @@ import { printAnswer, formatTable, formatFields } from '../output.ts';
 import { withMandate, withPermanentServer, type ConnectedClient } from '../access/connect.ts';
 import { formatMoment } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
-import { currentUser, getTokenRejectingAsConflict } from '../access/current-user.ts';
+import { createAsOption, currentUser, getTokenRejectingAsConflict } from '../access/current-user.ts';
 import { readConfigForOrder } from '../access/stop-config.ts';
 import { hasAccessToWorkersStore, withStore } from '../access/store.ts';
 import { getPipelineName } from '../../contract/run/named-pipeline.ts';
@@ -81,7 +81,7 @@ export function addScheduleCommands(program: Command): void {
     .command('pause <name>')
     .description('pause a schedule; runs in progress continue')
     .option('--reason <text>', 'show this reason in the list of schedules', 'no reason given')
-    .option('--as <user>', AS_HELP)
+    .addOption(createAsOption())
     .addHelpText('after', '\nExample:\n  mandate schedule pause maintenance --reason "release week"')
     .action((name: string, { reason, as }: Acting & { reason: string }) =>
       // The API adds the name of the caller.
@@ -90,7 +90,7 @@ export function addScheduleCommands(program: Command): void {
   schedule
     .command('resume <name>')
     .description('resume a schedule')
-    .option('--as <user>', AS_HELP)
+    .addOption(createAsOption())
     .addHelpText('after', '\nExample:\n  mandate schedule resume maintenance')
     .action((name: string, { as }: Acting) =>
       changeSchedule('resume', name, as, (schedules) => schedules.resume(name)),
@@ -98,14 +98,12 @@ export function addScheduleCommands(program: Command): void {
   schedule
     .command('delete <name>')
     .description('delete a schedule; runs in progress continue')
-    .option('--as <user>', AS_HELP)
+    .addOption(createAsOption())
     .addHelpText('after', '\nExample:\n  mandate schedule delete maintenance')
     .action((name: string, { as }: Acting) =>
       changeSchedule('delete', name, as, (schedules) => schedules.delete(name)),
     );
 }
-
-const AS_HELP = 'act as this user if MANDATE_TOKEN is not set (default: your login name)';
 
 async function changeSchedule(
   command: string,

@@ -19,6 +19,7 @@ import { withMandate } from '../access/connect.ts';
 import { formatMoment, formatLocalTime, toTimeCell } from '../times.ts';
 import { describeStore, readConfigToStop } from '../access/stop-config.ts';
 import { withStore } from '../access/store.ts';
+import { createAsOption } from '../access/current-user.ts';
 import { resolveId } from '../ids.ts';
 import type { OrderOptions } from '../order.ts';
 
@@ -38,7 +39,7 @@ export function defineWithdraw(command: Command): void {
     .description('revoke a standing approval immediately')
     .argument('<approval>', 'ID of the standing approval or its request, from: mandate standing')
     .option('--reason <text>', 'record this reason in the ledger (required)')
-    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .addOption(createAsOption())
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
