@@ -22,10 +22,7 @@ type PrepareDeps = ReachDeps & PeopleDeps;
  */
 export async function prepareRequest(request: ApprovalRequest, deps: PrepareDeps): Promise<PreparedRequest> {
   const fault =
-    validateActionSize(request.action) ??
-    validateRequestSize(request) ??
-    validateChannelsExist(request, deps) ??
-    (await validateChannels(request, deps));
+    validateActionSize(request.action) ?? validateRequestSize(request) ?? (await validateChannels(request, deps));
   return fault === undefined ? prepareApprovers(request, deps) : { ok: false, message: fault };
 }
 
@@ -57,7 +54,7 @@ export async function validatePossibleApprovals(
 ): Promise<Fault[]> {
   const faults = await Promise.all(
     approvals.map(async (approval) => {
-      const unreachable = validateChannelsExist(approval, deps) ?? (await validateChannels(approval, deps));
+      const unreachable = await validateChannels(approval, deps);
       const refused =
         unreachable === undefined ? await validatePossibleApprovers(approval, deps) : createRefusedResult(unreachable);
       if (refused === undefined) return [];
@@ -131,21 +128,16 @@ function createRefusedResult(message: string): Refused {
   return { ok: false, message };
 }
 
-function validateChannelsExist(
-  { channels = [] }: Pick<ApprovalRequest, 'channels'>,
-  deps: ReachDeps,
-): string | undefined {
-  const unknown = channels.filter((name) => !deps.channels.byName.has(name));
-  if (unknown.length === 0) return undefined;
-  const known = [...deps.channels.byName.keys()].join(', ');
-  return `channels: the channel ${unknown.join(', ')} is not configured on the worker; add the channel to the worker's settings, or use one of: ${known}`;
-}
-
-/** Some priorities require several independent channels. */
+/** The channels must exist, and some priorities require several independent ones. */
 async function validateChannels(
   { priority, channels }: Pick<ApprovalRequest, 'channels' | 'priority'>,
   deps: ReachDeps,
 ): Promise<string | undefined> {
+  const unknown = (channels ?? []).filter((name) => !deps.channels.byName.has(name));
+  if (unknown.length > 0) {
+    const known = [...deps.channels.byName.keys()].join(', ');
+    return `channels: the channel ${unknown.join(', ')} is not configured on the worker; add the channel to the worker's settings, or use one of: ${known}`;
+  }
   // Most priorities have no such requirement, which saves looking up the route.
   if (!deps.channels.approvals.requireChannels[priority]) return undefined;
   const route = await findRoute({ class: 'approval_required', priority, channels }, deps);

@@ -39,6 +39,18 @@ export function buildDraftUpdate(
   return buildRequestUpdate({ ...state, draft: draft.draft }, changes, nowMs);
 }
 
+/** Applies a change to a request's question, if it has one. */
+export function changeQuestion(
+  state: RequestState,
+  changes: RequestChanges,
+  change: (asked: ApprovalLifecycle) => void,
+): RequestState {
+  if (state.question === undefined) return state;
+  const asked = new ApprovalLifecycle(state, state.question, changes);
+  change(asked);
+  return { ...state, question: asked.question };
+}
+
 /** Cancels everything that has not started. The outcome of a started effect is looked up. */
 export function cancelUnstartedParts(
   state: RequestState,
@@ -46,13 +58,11 @@ export function cancelUnstartedParts(
   changes: RequestChanges,
   nowMs: number,
 ): RequestState {
-  const asked = state.question && new ApprovalLifecycle(state, state.question, changes);
-  asked?.cancel(nowMs);
-  const question = omitUndefined({ question: asked?.question });
-  if (state.draft === undefined) return { ...state, ...question };
+  const cancelled = changeQuestion(state, changes, (asked) => asked.cancel(nowMs));
+  if (state.draft === undefined) return cancelled;
   const draft = new DraftLifecycle(state.draft, changes);
   draft.cancelUnstarted(error, errorCause);
-  return { ...state, ...question, draft: draft.draft };
+  return { ...cancelled, draft: draft.draft };
 }
 
 export function isRequestClosed({ question, draft }: RequestState): boolean {

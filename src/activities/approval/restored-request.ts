@@ -3,12 +3,11 @@ import { z } from 'zod';
 import type { JudgedMessages } from '../../contract/approval/request-progress.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { createEmptyChanges, type RequestChanges, type RequestState } from '../../policy/approval/request-state.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
 import { readWorkflowStart } from '../recovery/workflow-history.ts';
-import { cancelUnstartedParts, buildRequestUpdate } from './request-change.ts';
+import { cancelUnstartedParts, changeQuestion, buildRequestUpdate } from './request-change.ts';
 
 /** Ends a request that a restored database contains in an older state. Decisions may be missing. */
 export function endRestoredRequest(
@@ -34,13 +33,11 @@ export function endRestoredClaim(
   nowMs: number,
 ): Omit<RequestUpdate<never>, 'createCallerAnswer'> {
   const changes = createLostRequestNotification(state.requestId, state.workflowId, getRequester(state));
-  const { question, draft } = state;
-  const asked = question && new ApprovalLifecycle(state, question, changes);
-  asked?.cancel(nowMs);
-  const changing = draft && new DraftLifecycle(draft, changes);
+  const cancelled = changeQuestion(state, changes, (asked) => asked.cancel(nowMs));
+  const changing = state.draft && new DraftLifecycle(state.draft, changes);
   const why = `The database was restored to a time before the effect of action ${state.requestId} started. Check whether the effect happened.`;
   changing?.markUnknownAfterRestore(why, nowMs);
-  const now = { ...state, ...omitUndefined({ question: asked?.question, draft: changing?.draft }) };
+  const now = { ...cancelled, ...omitUndefined({ draft: changing?.draft }) };
   return { state: now, changes, versionFrom: knownVersion };
 }
 

@@ -13,7 +13,7 @@ type Deps = Roles & { readonly store: Pick<Store, 'accessSettings' | 'principals
 
 /** Returns the pipelines that someone may start, including disabled ones. */
 export async function listStartable(id: string, deps: Deps): Promise<NamedPipeline[]> {
-  const pipelines = await listNamedPipelines(deps);
+  const pipelines = await listNamedPipelines(deps.store);
   if (pipelines.length === 0) return [];
   const starter = await readStarter(id, deps);
   return pipelines.filter((each) => mayStart(starter, each, deps));
@@ -54,7 +54,7 @@ export interface AdmittedStart {
 
 export async function admitNamedStart(given: NamedStart, runId: string, deps: Deps): Promise<AdmittedStart> {
   const { name, file, pipeline, maxOpenRuns } = await requireStartable(given, runId, deps);
-  const wrongId = validateNamedRunId(runId, name, await listNamedPipelines(deps));
+  const wrongId = validateNamedRunId(runId, name, await listNamedPipelines(deps.store));
   if (wrongId !== undefined) throw createInvalidRunError(wrongId);
   if (pipeline === undefined) throw createDisabledError(name);
   // A concurrent start may have opened this very run, which mustn't count against itself.
@@ -66,7 +66,7 @@ export async function admitNamedStart(given: NamedStart, runId: string, deps: De
 /** Returns the request of a run that was started by name, with the pipeline that the name stands for today. */
 export async function updateNamedRequest(request: RunInput, store: Pick<Store, 'accessSettings'>): Promise<RunInput> {
   const { name } = request.pipeline;
-  const found = (await listNamedPipelines({ store })).find((each) => each.name === name);
+  const found = (await listNamedPipelines(store)).find((each) => each.name === name);
   if (found === undefined) throw createUnlistedError(name);
   const { pipeline, file } = found;
   if (pipeline === undefined) throw createDisabledError(name);
@@ -88,11 +88,7 @@ export function createFullError(name: string, maxOpenRuns: number): Error {
   return createFailure('Unavailable', message);
 }
 
-async function listNamedPipelines({
-  store,
-}: {
-  readonly store: Pick<Store, 'accessSettings'>;
-}): Promise<readonly NamedPipeline[]> {
+async function listNamedPipelines(store: Pick<Store, 'accessSettings'>): Promise<readonly NamedPipeline[]> {
   return (await store.accessSettings.getLimits())?.pipelines ?? [];
 }
 

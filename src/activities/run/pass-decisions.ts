@@ -13,6 +13,7 @@ import { placeDecision, type OpenedRequest } from '../../policy/run/place-decisi
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import type { PassedDecision } from '../../store/approval/passed-decisions.ts';
 import type { Store } from '../../store/open.ts';
+import { groupByKey } from '../../values/group-by.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { listDecisionArrivals } from '../approval/arrival-times.ts';
 import { findObjectors } from '../approval/find-objectors.ts';
@@ -66,10 +67,8 @@ export async function passDecisions(
   const results = await Promise.all(signals.map((signal) => placeSignal(signal, requests, store)));
   const refusals = results.filter((each) => 'outcome' in each);
   const placed = results.filter((each) => 'wire' in each);
-  for (const id of new Set(placed.map(({ requestId }) => requestId))) {
-    const decisions = placed.filter(({ requestId }) => requestId === id);
+  for (const [id, decisions] of groupByKey(placed, ({ requestId }) => requestId))
     refusals.push(...(await passToRequest(id, decisions, store)));
-  }
   if (refusals.length === 0) return { refusals: [] };
 
   const requestIds = listTriedRequests(requests);
