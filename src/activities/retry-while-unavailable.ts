@@ -1,5 +1,6 @@
 import { asyncLocalStorage } from '@temporalio/activity';
 import { isGrpcServiceError } from '@temporalio/client';
+import type { RetryIfUnavailable } from '../agent-runtime/turn-recorder.ts';
 import { retry } from '../lib/retry.ts';
 import { getErrorCode, StoreUnavailable } from '../store/database/unavailable.ts';
 
@@ -18,6 +19,10 @@ export function retryWhileUnavailable<T>(shouldRetry: () => boolean, work: () =>
       return true;
     },
   });
+}
+
+export function retryUntilAborted(signal: AbortSignal): RetryIfUnavailable {
+  return (step) => retryWhileUnavailable(() => !signal.aborted, step);
 }
 
 // A full disk, or an exceeded quota.

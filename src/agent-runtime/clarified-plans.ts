@@ -42,7 +42,7 @@ export function findLatestPlanForAgent(
 
 /** Returns whether an agent waits for the approval of an exact plan that it made before its latest instructions. */
 export async function awaitsOutdatedPlan(agent: AgentRecord, store: Pick<Store, 'ledger'>): Promise<boolean> {
-  return awaitsExactPlan(agent) && new Redirections(agent, store, undefined).hasNewPlans();
+  return awaitsExactPlan(agent) && new Redirections(agent, store).hasNewPlans();
 }
 
 /** Instructions that an operator gave since the agent's turn started. */
@@ -53,7 +53,7 @@ export class Redirections {
   private readonly afterPosition: number | undefined;
 
   /** Ledger entries after `afterPosition` have not been read yet. */
-  constructor(agent: AgentRecord, store: Pick<Store, 'ledger'>, afterPosition: number | undefined) {
+  constructor(agent: AgentRecord, store: Pick<Store, 'ledger'>, afterPosition?: number) {
     this.agent = agent;
     this.store = store;
     this.afterPosition = afterPosition;

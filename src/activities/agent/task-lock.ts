@@ -5,8 +5,7 @@ import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { setProgramWait } from '../../policy/agent/program.ts';
 import { isAgentClosed, type AgentRecord } from '../../policy/agent/record.ts';
 import type { Store } from '../../store/open.ts';
-import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
-import type { RetryIfUnavailable } from '../../agent-runtime/turn-recorder.ts';
+import { retryUntilAborted } from '../retry-while-unavailable.ts';
 import type { AgentWork } from './turn/agent-work.ts';
 
 export interface TaskDeps {
@@ -37,7 +36,6 @@ export async function withTaskLock<T>(
   if (task === undefined || isAgentClosed(agent)) return work(context);
   const { store, lockSeconds } = deps;
   const lock = { task, holder: id, seconds: lockSeconds };
-  const isNotAborted = (): boolean => !context.signal.aborted;
   await awaitLock(lock, deps, context, agent);
   const [over, lost] = [new AbortController(), new AbortController()];
   const keeping = renewLockUntilLost(lock, deps, over.signal, () => lost.abort());
@@ -51,7 +49,8 @@ export async function withTaskLock<T>(
     // If this fails, the lock expires by itself. Until then the agent can take it again.
     if (!lost.signal.aborted) await store.locks.keepUntilAgentEnds(id).catch(() => undefined);
   }
-  return retryWhileUnavailable(isNotAborted, () =>
+  const retrying = retryUntilAborted(context.signal);
+  return retrying(() =>
     store.agents.update(id, (changing) => {
       const { id: name } = agent.spec.stage.agent;
       const message = `Agent ${name} was stopped, because it could not renew its lock on the task "${task}" within ${lockSeconds} seconds. Check the connection to the database, then start a new run.`;
@@ -68,7 +67,7 @@ async function awaitLock(
   { signal, hasWaited, setWaiting }: AgentWork,
   { phase, program }: AgentRecord,
 ): Promise<void> {
-  const retrying: RetryIfUnavailable = (step) => retryWhileUnavailable(() => !signal.aborted, step);
+  const retrying = retryUntilAborted(signal);
   let isShown = program?.wait?.code === 'task_locked';
   const update = (change: (changing: AgentLifecycle) => void): Promise<unknown> =>
     retrying(() => store.agents.update(lock.holder, change));

@@ -115,7 +115,7 @@ async function findNext(
   if (recheck === undefined || !isCurrent || isTooOld(recheck, nowMs))
     return changeAgent((changing) => startReading(changing, { id: newId(), sinceMs: nowMs, lastPause }));
   // The next attempt stops the plan.
-  if (await new Redirections(agent, store, undefined).hasNewPlans()) retryLater('The agent has new instructions.');
+  if (await new Redirections(agent, store).hasNewPlans()) retryLater('The agent has new instructions.');
   if (recheck.status === 'passed') return START_STEP;
   return hasTooManySlowTurns(recheck) ? changeAgent(failAfterSlowTurns) : { kind: 'give_turn' };
 }
