@@ -1,5 +1,5 @@
 import { toWellFormed } from './json.ts';
-import { isObject, tryTo, type Fields } from './values.ts';
+import { isObject, isPlainObject, tryTo, type Fields } from './values.ts';
 
 export function toArguments(input: unknown): Fields {
   return isObject(input) && !Array.isArray(input) ? input : { input };
@@ -38,10 +38,7 @@ export function copyArguments(input: unknown): unknown {
   return tryTo(() => copy(input)) ?? input;
 }
 
-/** Also accepts the objects of another realm, such as a test's sandbox, which has its own `Object.prototype`. */
 function isPlainData(value: Fields): boolean {
   if (Array.isArray(value)) return true;
-  const prototype = Object.getPrototypeOf(value) as object | null;
-  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return false;
-  return !Object.values(value).some((each) => typeof each === 'function');
+  return isPlainObject(value) && !Object.values(value).some((each) => typeof each === 'function');
 }

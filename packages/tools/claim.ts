@@ -80,13 +80,13 @@ async function accept(asking: Asking, answer: RunAnswer): Promise<Claim> {
   const badEdit = validation === TOO_SLOW ? undefined : (validation ?? checkEditedKey(options, call, edits));
   const obstacle = findObstacle(asking, answer) ?? (validation === TOO_SLOW ? SLOW_VALIDATION : undefined);
   if (obstacle !== undefined) {
-    await report(asking, answer, { outcome: 'failed', unstarted: true, error: obstacle });
+    await report(asking, id, { outcome: 'failed', unstarted: true, error: obstacle });
     await withdrawIfAborted(asking);
     const advice = obstacle.endsWith(CALL_AGAIN) ? undefined : TELL_NOT_DONE;
     throw new CallError('failed', notDone(obstacle, advice), id, new NothingHappened(obstacle));
   }
   if (badEdit !== undefined) {
-    await report(asking, answer, { outcome: 'failed', error: badEdit });
+    await report(asking, id, { outcome: 'failed', error: badEdit });
     // The text about a changed key says which call to make instead.
     const advice = validation === undefined ? undefined : TELL_NOT_DONE;
     throw new CallError('failed', notDone(badEdit, advice), id, new NothingHappened(badEdit));
@@ -94,9 +94,9 @@ async function accept(asking: Asking, answer: RunAnswer): Promise<Claim> {
   return {
     actionId: id,
     input: applyEdits(call.input, edits),
-    note: describeEdits(answer.edits),
+    note: describeEdits(edits),
     finish: (result) => finish(asking, answer, result),
-    finishUnstored: () => report(asking, answer, { outcome: 'happened' }),
+    finishUnstored: () => report(asking, id, { outcome: 'happened' }),
     fail: (cause, how) => fail(asking, answer, cause, how),
   };
 }

@@ -1,10 +1,8 @@
 import { applyEdits, toArguments } from './arguments.ts';
 import type { Call } from './call.ts';
 import { findBrokenConstraint } from './constraints.ts';
-import { parseWithSchema, type Validation } from './schema.ts';
-import { field, toText, type Fields } from './values.ts';
-
-type Issue = NonNullable<Validation['issues']>[number];
+import { listSteps, parseWithSchema, type Issue } from './schema.ts';
+import { toText, type Fields } from './values.ts';
 
 /** Returns why the tool must not get an approver's edits. They pass the same validation as the model's arguments. */
 export async function checkEdits(call: Call, edits: Fields | undefined): Promise<string | undefined> {
@@ -46,8 +44,4 @@ function concernsEdit(issue: Issue, edits: Fields): boolean {
 
 function identify(issue: Issue): string {
   return JSON.stringify([listSteps(issue), issue.message]);
-}
-
-function listSteps({ path = [] }: Issue): string[] {
-  return path.map((step) => String(field(step, 'key') ?? step));
 }

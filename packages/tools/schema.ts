@@ -4,7 +4,16 @@ const AI_SDK_SCHEMA = Symbol.for('vercel.ai.schema');
 
 export interface Validation {
   readonly value?: unknown;
-  readonly issues?: readonly { readonly message: string; readonly path?: readonly unknown[] | undefined }[];
+  readonly issues?: readonly Issue[];
+}
+
+export interface Issue {
+  readonly message: string;
+  readonly path?: readonly unknown[] | undefined;
+}
+
+export function listSteps({ path = [] }: Issue): string[] {
+  return path.map((step) => String(field(step, 'key') ?? step));
 }
 
 /** Takes a Standard Schema, or a record of them. Other schemas accept everything. */

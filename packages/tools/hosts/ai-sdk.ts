@@ -4,6 +4,7 @@ import { CallError } from '../errors.ts';
 import { streamOnce, type Execute } from '../execute.ts';
 import { listContextMembers, type ContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
+import { drain } from '../lazy-result.ts';
 import { notDone } from '../messages.ts';
 import type { GovernOptions } from '../options.ts';
 import {
@@ -93,11 +94,7 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
       throw new CallError('invalid', message, error.actionId);
     }
   }
-  const execute = async (input: unknown, context?: Fields): Promise<unknown> => {
-    let last: unknown;
-    for await (const part of stream(input, context)) last = part;
-    return last;
-  };
+  const execute = async (input: unknown, context?: Fields): Promise<unknown> => drain(stream(input, context));
   const needsApproval = async (input: unknown, context: Fields): Promise<unknown> => {
     remember(asked, context['toolCallId'], true);
     // Version 6 asks again on resume, and denies the call if the answer has become false.

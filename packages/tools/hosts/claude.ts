@@ -37,7 +37,7 @@ export function adaptClaude(tool: Fields, name: string, options: GovernOptions):
     tool: name,
     schema,
     options,
-    findError: (result) => (field(result, 'isError') === true ? toError(result) : undefined),
+    findError: findClaudeError,
     showResult: (_tool, { result }) => showContent(result),
     prepare: (_due, runtime = {}) => ({ runtime, execute: runWith(runtime) }),
   };
@@ -57,8 +57,9 @@ export function adaptClaude(tool: Fields, name: string, options: GovernOptions):
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
       const runOrThrow: Execute = async (edited, actionId) => {
         const result = await run(edited, actionId);
+        const error = findClaudeError(result);
         // The model reads the error together with what it means for a second call.
-        if (field(result, 'isError') === true) throw toError(result);
+        if (error !== undefined) throw error;
         return result;
       };
       return runOnce(options, call, runOrThrow).then(
@@ -78,6 +79,7 @@ function showContent(result: unknown): string | undefined {
   return Array.isArray(content) ? showParts(content) : showValue(result);
 }
 
-function toError(result: unknown): Error {
+function findClaudeError(result: unknown): Error | undefined {
+  if (field(result, 'isError') !== true) return undefined;
   return findReturnedError(result) ?? new Error('the tool returned an error');
 }

@@ -1,5 +1,5 @@
-import { parseWithSchema, type Validation } from '../schema.ts';
-import { field, isPlainObject, toText, tryTo } from '../values.ts';
+import { listSteps, parseWithSchema, type Validation } from '../schema.ts';
+import { isPlainObject, toText, tryTo } from '../values.ts';
 
 /** What a tool's schema makes of stored arguments. */
 export interface Reparsed {
@@ -17,7 +17,7 @@ export async function reparse(given: unknown, json: unknown): Promise<Reparsed> 
   }));
   if (issues === undefined) return { value, digest: await digestOf({ value }) };
   // The messages can change with the version of the schema's library.
-  const paths = issues.map(({ path = [] }) => path.map((step) => String(field(step, 'key') ?? step)).join('.'));
+  const paths = issues.map((issue) => listSteps(issue).join('.'));
   const problem = issues.map(({ message }, at) => (paths[at] ? `${paths[at]}: ${message}` : message)).join('; ');
   return { problem, digest: await digestOf({ refused: [...paths].sort() }) };
 }
