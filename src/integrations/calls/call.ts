@@ -11,7 +11,13 @@ import { joinWarnings } from '../../policy/approval/warnings.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toNamedSets, type LineApprovers, type LineTerms } from '../../judge/terms.ts';
 import { uniteSets } from '../../policy/approval/sets.ts';
-import { findEdits, identifyCall, type CallDraft, type CallRequest } from '../../policy/call/call-request.ts';
+import {
+  digestAsRequested,
+  findEdits,
+  identifyCall,
+  type CallDraft,
+  type CallRequest,
+} from '../../policy/call/call-request.ts';
 import type { CallQuestion, CallState } from '../../policy/call/call-state.ts';
 import { digestGist, findComparedRemarks } from '../../policy/call/remarks.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';
@@ -166,6 +172,11 @@ export function waitsAlone({ given }: Call): boolean {
 /** Returns whether the arguments identify a call. Otherwise its key does, or a hook's session can repeat it. */
 export function isIdentifiedByArguments({ given, action }: Call): boolean {
   return given.key === undefined && !isHookCall(action);
+}
+
+/** Returns whether an action was requested with a call's arguments. Under a key, it may have had others. */
+export function hasArguments(draft: CallDraft, { input }: ToolCall): boolean {
+  return draft.digests.includes(digestAsRequested(draft, input));
 }
 
 /** Returns the identity of a call with the arguments of its action, if approvers have changed them. */

@@ -69,6 +69,7 @@ async function saveClaim(
   const { rule, line, lines, rulesVersion, because, grounds } = isAllowedByLine(state)
     ? citeRuling(ruling)
     : draft.call;
+  const cited = { rule, line, lines, rulesVersion, because, grounds };
   const mayHavePoller =
     call.entrance.offersLater === true && (unsaved === undefined || draft.call.replaces !== undefined);
   // `CallState` explains these fields.
@@ -104,19 +105,7 @@ async function saveClaim(
         if (!result.claimed) return applyClaimRefusal(changing, result, claim.signed.draft, nowMs);
         const approval = { digest: claim.digest, keyId: UNSIGNED, approvedBy: draft.approvedBy ?? '' };
         changing.recordExecutionStart(approval, [], result.use, nowMs);
-        return {
-          holder,
-          callId,
-          sessionId,
-          store: given.store,
-          rule,
-          line,
-          lines,
-          rulesVersion,
-          because,
-          grounds,
-          ...claimed,
-        };
+        return { holder, callId, sessionId, store: given.store, ...cited, ...claimed };
       });
       // The facts of an action that must go on waiting stay, because a change of them makes it ask.
       const isWaiting = getCallStatus(update.state) === 'approved';

@@ -26,7 +26,7 @@ import { toLoggedCall } from './log.ts';
 import type { Ruling } from './ruling.ts';
 import { notifyWorkflow } from './workflow.ts';
 
-type Denial = Pick<Ruling, 'rule' | 'because' | 'grounds'>;
+export type Denial = Pick<Ruling, 'rule' | 'because' | 'grounds'>;
 
 /** Records a denial, and withdraws the call's open action, unless a mistake in the rules file denies it. */
 export async function denyCall(

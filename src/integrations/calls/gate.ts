@@ -33,7 +33,7 @@ import { claimCall, repeatClaim } from './claim.ts';
 import { createAction } from './create.ts';
 import type { CallDeps } from './deps.ts';
 import { createDueCalls, type DueCalls } from './due.ts';
-import { denyCall, endAction, refuseWithoutFacts, withdrawDenied, withdrawRequest } from './end.ts';
+import { denyCall, endAction, refuseWithoutFacts, withdrawDenied, withdrawRequest, type Denial } from './end.ts';
 import { createFrameworkEntrance } from './entrances/framework.ts';
 import { chooseForm, toFormerCall } from './former-call.ts';
 import { giveBackAttempt } from './give-back.ts';
@@ -45,7 +45,6 @@ import { readSituation } from './read-situation.ts';
 import { createRecheck } from './recheck.ts';
 import { recordDuplicate } from './record-duplicate.ts';
 import { findCall, markOverdue, markUnknown, reportOutcome, readCallAnswer } from './report.ts';
-import type { Ruling } from './ruling.ts';
 import { findSavedActionId, prepareForPollers } from './save-later.ts';
 import type { CallStep } from './step.ts';
 import { Wait } from './wait.ts';
@@ -71,7 +70,7 @@ export interface Calls {
   listWaiting(agent: string, query: WaitingQuery): Promise<WaitingList>;
   withdrawWaiting(agent: string, withdrawal: SessionWithdrawal): Promise<SessionWithdrawalAnswer>;
   /** Withdraws the open actions of a call that a hook has denied by itself. */
-  withdrawDenied(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because' | 'grounds'>): Promise<void>;
+  withdrawDenied(agent: string, call: ToolCall, denial: Denial): Promise<void>;
   /** Applies changes of rules and people to the requests of absent agents. Call it at intervals. */
   readonly recheck: () => Promise<void>;
   /** Finds out whether the database was restored. No call passes until this has succeeded once, and it needs Temporal. */
@@ -86,6 +85,8 @@ export interface Calls {
 
 export function createCalls(deps: CallDeps): Calls {
   const { loadRules = async () => ({ rules: DEFAULT_RULES }), loadAppliedRules = async () => undefined } = deps;
+  const toEntrance = (agent: string, call: ToolCall | WatchedCall): Entrance =>
+    createFrameworkEntrance(call, () => loadRules(agent));
   let checked: Promise<void> | undefined;
   const checkRestore = async (): Promise<void> => {
     await (checked ??= deps.checkRestore?.().catch((error: unknown) => {
@@ -109,12 +110,7 @@ export function createCalls(deps: CallDeps): Calls {
       await checkRestore();
       const toCall = (form: ToolCall): Call =>
         createCall(
-          {
-            agent,
-            given: form,
-            connection,
-            entrance: entrance ?? createFrameworkEntrance(form, () => loadRules(agent)),
-          },
+          { agent, given: form, connection, entrance: entrance ?? toEntrance(agent, form) },
           listDefaultApprovers(deps),
         );
       const found = await findForm(toCall(given), former && toCall(former), deps);
@@ -137,13 +133,7 @@ export function createCalls(deps: CallDeps): Calls {
         await markUnknown(state, toActionError('other', error), deps);
     },
 
-    watch: (agent, call) =>
-      watchCall(
-        agent,
-        call,
-        createFrameworkEntrance(call, () => loadRules(agent)),
-        deps,
-      ),
+    watch: (agent, call) => watchCall(agent, call, toEntrance(agent, call), deps),
 
     withdraw: (agent, id, withdrawal) => withdrawOwnRequest({ agent, id }, withdrawal, deps),
 

@@ -1,12 +1,12 @@
 import { digestOf } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createEmptyChanges } from '../../policy/approval/request-state.ts';
-import { digestAsRequested, isCall, type CallRequest } from '../../policy/call/call-request.ts';
+import { isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import type { CallState } from '../../policy/call/call-state.ts';
 import { keepsApproval } from '../../policy/call/call-status.ts';
 import { currentAction, currentDigest, isEndedAfterExecution } from '../../policy/dispatch/draft-state.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
-import type { Call } from './call.ts';
+import { hasArguments, type Call } from './call.ts';
 
 export interface Predecessors {
   /** The latest action of a duplicate call. */
@@ -84,7 +84,7 @@ function leavesApproval(before: CallRequest, { entrance, given }: Call, nowMs: n
   return (
     keepsApproval(before, nowMs) &&
     // Calls with a key can have other arguments, and retention removes the approved ones.
-    draft.digests.includes(digestAsRequested(draft, given.input)) &&
+    hasArguments(draft, given) &&
     digestOf(currentAction(draft)) === currentDigest(draft) &&
     entrance.isDecidedFor(before)
   );

@@ -25,7 +25,7 @@ import {
   loadRestrictingRules,
   withKnownFacts,
 } from './entrances/mcp.ts';
-import { hasEditedRules, judgeStoredVisit } from './judge-visit.ts';
+import { hasEditedRules, isAppeal, judgeStoredVisit } from './judge-visit.ts';
 import { isUnrestricted, raiseRuling, type Ruling } from './ruling.ts';
 
 /** Returns the current rules of an agent with a key, or of a project. Returns undefined if they are faulty or gone. */
@@ -124,7 +124,8 @@ function listNewlyInvited({ draft }: CallRequest, { listInvited }: CallDeps): { 
   );
 }
 
-function judgeHookCall({ draft, question }: CallRequest, call: RepeatedCall, loaded: LoadedRules): Ruling | undefined {
+function judgeHookCall(request: CallRequest, call: RepeatedCall, loaded: LoadedRules): Ruling | undefined {
+  const { draft } = request;
   const { rules } = loaded;
   const { hookTerms, because, grounds } = draft.call;
   if (hookTerms !== undefined) {
@@ -137,9 +138,8 @@ function judgeHookCall({ draft, question }: CallRequest, call: RepeatedCall, loa
   // Earlier versions did not store what the hook of another machine has said.
   if (rules.isShadow || draft.request.agent !== draft.request.action.target['client']) return undefined;
   const { verdict, rule, line, lines, budget, terms } = judgeCall(call, createLocalContext(call.folder, true), rules);
-  const isAppeal = question?.subject.context['reason'] !== undefined;
   return {
-    verdict: verdict === 'deny' && isAppeal ? 'ask' : verdict,
+    verdict: verdict === 'deny' && isAppeal(request) ? 'ask' : verdict,
     rule,
     line,
     lines,

@@ -13,6 +13,11 @@ interface RulesReader {
   ofFolder(folder: string): HookRules | undefined;
 }
 
+/** Returns whether an agent has asked with a reason, because it knows that its call is denied. */
+export function isAppeal({ question }: CallRequest): boolean {
+  return question?.subject.context['reason'] !== undefined;
+}
+
 /** Returns the current version of each rules file that has judged a call in several projects. */
 export function readCurrentVersions({ draft }: CallRequest, reader: RulesReader): (string | undefined)[] {
   return Object.keys(draft.call.rulesVersions ?? {}).map((folder) => reader.ofFolder(folder)?.version);
@@ -29,8 +34,7 @@ export function hasEditedRules(request: CallRequest, reader: RulesReader): boole
  * rules of one project are faulty or gone, because its approvers would then be missing.
  */
 export function judgeStoredVisit(request: CallRequest, reader: RulesReader, deps: CallDeps): Ruling | undefined {
-  const { draft, question } = request;
-  const { rulesVersions = {}, isVisitor } = draft.call;
+  const { rulesVersions = {}, isVisitor } = request.draft.call;
   const call = readRepeatedCall(request);
   if (call === undefined || !existsSync(call.folder)) return undefined;
   const isLost = ([folder, version]: [string, string]): boolean => {
@@ -39,14 +43,9 @@ export function judgeStoredVisit(request: CallRequest, reader: RulesReader, deps
   };
   if (Object.entries(rulesVersions).some(isLost)) return undefined;
   const context = createLocalContext(call.folder, true);
-  const isAppeal = question?.subject.context['reason'] !== undefined;
-  const input = isAppeal ? { ...call.input, command: `${call.command} # ask: as before` } : call.input;
+  const input = isAppeal(request) ? { ...call.input, command: `${call.command} # ask: as before` } : call.input;
   const load = (project: string): HookRules => reader.ofFolder(project) ?? { rules: DEFAULT_RULES };
-  const judged = decideInProjects({ ...call, input }, context, {
-    dataFolder: deps.dataFolder,
-    isVisitor,
-    load,
-  });
+  const judged = decideInProjects({ ...call, input }, context, { dataFolder: deps.dataFolder, isVisitor, load });
   const { verdict, rule, line, lines, because, grounds, budget, terms = {} } = judged.decision;
   const { source } = judged;
   return { verdict, rule, line, lines, because, grounds, budget, terms, source };

@@ -1,14 +1,14 @@
 import type { CallAnswer, ToolCall } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { NOT_DUE } from '../../policy/call/answer.ts';
-import { digestAsRequested, isUnclaimed } from '../../policy/call/call-request.ts';
+import { isUnclaimed } from '../../policy/call/call-request.ts';
 import { getCallStatus, isReplaceable, STATUS_MARKS } from '../../policy/call/call-status.ts';
 import type { LaterCall } from '../../policy/call/later-call.ts';
 import { isShared } from '../../policy/call/waiters.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import type { Store } from '../../store/open.ts';
-import type { Call } from './call.ts';
+import { hasArguments, type Call } from './call.ts';
 import { changeCall, yieldToDuplicate } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawRequest } from './end.ts';
@@ -92,7 +92,7 @@ async function listToldActions({ identity, given }: Call, step: CallStep, store:
   return duplicates.filter(({ state }) => {
     if (!isReplaceable(state, Date.now())) return given.key !== undefined && isUnclaimed(state);
     // Under a key, the denial may be about other arguments.
-    return state.draft.digests.includes(digestAsRequested(state.draft, given.input));
+    return hasArguments(state.draft, given);
   });
 }
 

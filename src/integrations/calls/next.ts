@@ -28,7 +28,7 @@ import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import { findObstacle, type Obstacle } from '../../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { isPoll, toQuestion, waitsAlone, type Call } from './call.ts';
+import { hasArguments, isPoll, toQuestion, waitsAlone, type Call } from './call.ts';
 import { isFromOtherSession, type Access } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import { findWithdrawal } from './renewal.ts';
@@ -196,7 +196,7 @@ function findReplaced(call: Call, { replaced, latest }: NewSituation, nowMs: num
   const { draft } = latest.state;
   // A second mug is added to the cart while the first awaits its retry.
   if (waitsAlone(call) && draft.call.retryAtMs !== undefined) return undefined;
-  return draft.digests.includes(digestAsRequested(draft, call.given.input)) ? latest : undefined;
+  return hasArguments(draft, call.given) ? latest : undefined;
 }
 
 function nextStepAfterClaim({ attemptDigest }: Call, action: StoredCall, nowMs: number): CallStep {

@@ -13,7 +13,7 @@ import { preventsRepetition, isSameEdit, listExecutions } from '../../policy/cal
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import { findRestoreObstacle } from '../../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
-import { isIdentifiedByArguments, isPoll, identifyEdited, waitsAlone, type Call } from './call.ts';
+import { hasArguments, isIdentifiedByArguments, isPoll, identifyEdited, waitsAlone, type Call } from './call.ts';
 import { addConcerns } from './concerns.ts';
 import type { CallDeps } from './deps.ts';
 import { isGivenBack } from './give-back.ts';
@@ -168,7 +168,7 @@ async function continueAction(action: StoredCall, { toolCalls }: CallDeps['store
 async function reservesKey(action: CallRequest, { given }: Call, { store }: CallDeps): Promise<boolean> {
   const { requestId, draft } = action;
   if (given.key === undefined || draft.call.retryAtMs === undefined || !isReplaceable(action, Date.now())) return false;
-  if (draft.digests.includes(digestAsRequested(draft, given.input))) return false;
+  if (hasArguments(draft, given)) return false;
   return (await store.laterCalls.listOfAction(requestId)).some(({ endedAs }) => endedAs === undefined);
 }
 

@@ -17,7 +17,7 @@ import type { Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawAction } from './end.ts';
 import { createRulesReader, judgeStoredCall, type RulesReader } from './judge-stored.ts';
-import { hasEditedRules, judgeStoredVisit, readCurrentVersions } from './judge-visit.ts';
+import { hasEditedRules, isAppeal, judgeStoredVisit, readCurrentVersions } from './judge-visit.ts';
 import { signalWorkflow } from './workflow.ts';
 
 // Nothing announces a request that was being opened during an edit, or the first rules file of a project.
@@ -115,7 +115,7 @@ async function judgeAgain(
   deps: CallDeps,
 ): Promise<Pick<ToolJudgement, 'verdict' | 'rule' | 'because' | 'grounds'> | undefined> {
   const { loadAppliedRules, store } = deps;
-  const { draft, question } = request;
+  const { draft } = request;
   const call = readRepeatedCall(request);
   const [{ target }, payload] = [currentAction(draft), getArguments(draft)];
   // A run keeps the rules of its start.
@@ -147,8 +147,6 @@ async function judgeAgain(
   const loaded = loadCodingAgentRules(findProjectFolder(folder));
   if (!isNew(loaded)) return undefined;
   if (!isFromHook) return judgeServerTool(loaded);
-  // An agent that asks with a reason knows that its call is denied.
-  const isAppeal = question?.subject.context['reason'] !== undefined;
-  if (isAppeal || loaded.rules.isShadow || draft.request.agent !== target['client']) return undefined;
+  if (isAppeal(request) || loaded.rules.isShadow || draft.request.agent !== target['client']) return undefined;
   return { terms: {}, ...judgeCall(call, createLocalContext(folder, true), loaded.rules) };
 }

@@ -12,7 +12,7 @@ export async function recordDuplicate(call: Call, step: CallStep, answer: CallAn
   const isOwnResult = answer.isReplay || step.action.state.draft.call.holder === attemptDigest;
   if (isPoll || isOwnResult) return;
 
-  const id = digestOf({ session, call: callId || attemptDigest });
+  const id = digestOf({ session, call: callId });
   // The agent must get its result even if this fails, or it would believe that the call never ran.
   await store.duplicateCalls
     .add({ actionId: answer.id, id, session, time: new Date().toISOString() })

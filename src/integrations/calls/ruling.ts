@@ -128,14 +128,7 @@ function formatEditRules(rules: RuleSet, serverTool: ServerTool | undefined): st
 }
 
 /** Returns the fields by which a call names what has decided about it. */
-export function citeRuling({
-  rule,
-  line,
-  lines,
-  source,
-  because,
-  grounds,
-}: Pick<Ruling, 'rule' | 'line' | 'lines' | 'source' | 'because' | 'grounds'>): Citation {
+export function citeRuling({ rule, line, lines, source, because, grounds }: Ruling): Citation {
   return { rule, line, lines, rulesVersion: source?.loaded.version, ...toCodedReason({ because, grounds }) };
 }
 
