@@ -30,7 +30,7 @@ export interface StoredOutput extends NewOutput {
 
 type RunStage = Pick<NewOutput, 'run' | 'stage'>;
 
-interface Validation extends RunStage {
+export interface Validation extends RunStage {
   readonly checksums: readonly string[];
   readonly by: string;
   readonly time: string;
