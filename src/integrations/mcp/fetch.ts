@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
-import { isRecord } from '../../values/own-value.ts';
+import { asText, isRecord } from '../../values/own-value.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
 import type { Served } from './catalog.ts';
@@ -100,6 +100,5 @@ function readValue({ structuredContent, content }: CallToolResult): Json | undef
 /** Returns the text of a part of a result, or of the file that it embeds. */
 function readText(part: unknown): string | undefined {
   if (!isRecord(part)) return undefined;
-  const text = isRecord(part['resource']) ? part['resource']['text'] : part['text'];
-  return typeof text === 'string' ? text : undefined;
+  return asText(isRecord(part['resource']) ? part['resource']['text'] : part['text']);
 }

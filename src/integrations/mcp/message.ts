@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { createLineSplitter } from '../../files/line-splitter.ts';
 import { findVariant } from '../../values/misspelled-argument.ts';
-import { isRecord } from '../../values/own-value.ts';
+import { asText, isRecord } from '../../values/own-value.ts';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
 import { findDuplicateKey, rewriteJson } from './json.ts';
 
@@ -85,8 +85,7 @@ export function isRequest({ rpc }: Packet): boolean {
 
 /** Returns the version that a request of a protocol without sessions names. */
 export function getStatedVersion({ rpc }: Packet): string | undefined {
-  const version = rpc.params?._meta?.[`${META}protocolVersion`];
-  return typeof version === 'string' ? version : undefined;
+  return asText(rpc.params?._meta?.[`${META}protocolVersion`]);
 }
 
 export function createPacket(fields: Rpc): Packet {

@@ -163,9 +163,8 @@ export class Relay {
       return this.caller.read(request, served, await this.options.gate.admit({ client, method }));
     const passed = this.pass(request, served);
     const isHurried = OPENING.includes(method) && identifyClient(client).isHurried === true;
-    const answer = await (isHurried
-      ? this.standIn(packet, passed, served)
-      : passed.then((outcome) => toAnswer(packet, outcome)));
+    const outcome = await (isHurried ? this.standIn(packet, passed, served) : passed);
+    const answer = typeof outcome === 'string' ? failWith(packet, outcome) : outcome;
     return method === 'tools/list' ? this.offerTools(answer, client) : answer;
   }
 
@@ -262,8 +261,4 @@ export class Relay {
     if (isRecord(info) && typeof info['name'] === 'string') this.client = info['name'];
     return this.client;
   }
-}
-
-function toAnswer(request: Packet, outcome: Packet | string): Packet {
-  return typeof outcome === 'string' ? failWith(request, outcome) : outcome;
 }

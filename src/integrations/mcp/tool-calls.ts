@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
 import { GATEWAY_CHECK } from '../../contract/mcp.ts';
+import type { Json } from '../../contract/json.ts';
 import type { Served } from './catalog.ts';
 import { fetchFact } from './fetch.ts';
 import type { AskedCall, ContinuedCall, ReadLease, RelayCaller, RelayGate, RelayStep, RunOutcome } from './gate.ts';
@@ -208,10 +209,7 @@ export class ToolCaller {
   private dropRound(round: Round): Promise<void> {
     this.rounds.delete(round);
     clearTimeout(round.timer);
-    const result = {
-      content: [{ type: 'text', text: 'The tool has asked for input, and the client has sent none.' }],
-      isError: true,
-    };
+    const result = refuse('The tool has asked for input, and the client has sent none.') as Json;
     return this.gate.report({ outcome: 'happened', result, permit: round.run.permit, isDelivered: true });
   }
 }

@@ -1,4 +1,6 @@
 import type { Json, JsonObject } from '../../../contract/json.ts';
+import { groupByKey } from '../../../values/group-by.ts';
+import { joinWords } from '../../../values/join-words.ts';
 import { capitalizeAcronyms } from '../../../values/label.ts';
 import { splitName, toSingular } from '../../../values/name-words.ts';
 import { isRecord } from '../../../values/own-value.ts';
@@ -61,12 +63,9 @@ export function listFields(values: JsonObject, tool: readonly string[]): Field[]
 export function listNestedFields(values: JsonObject): Field[] {
   return Object.entries(values).flatMap(([argument, value]) => {
     if (PROSE.has(findLastWord(argument))) return [];
-    const leaves = new Map<string, Json[]>();
-    for (const [name, item] of listLeaves(argument, value, 0)) {
-      if (!leaves.has(name)) leaves.set(name, []);
-      leaves.get(name)?.push(item);
-    }
-    return [...leaves].flatMap(([name, items]) => {
+    const byName = groupByKey(listLeaves(argument, value, 0), ([name]) => name);
+    return [...byName].flatMap(([name, leaves]) => {
+      const items = leaves.map(([, item]) => item);
       const field = toField(argument, name, items, []);
       if (field?.role !== 'identifier' && field?.role !== 'heading') return [];
       // Otherwise the ID of a new page's parent would pass for its own.
@@ -103,7 +102,7 @@ function toField(argument: string, name: string, items: readonly Json[], tool: r
   const role = findRole(name, tool);
   const texts = items.map(String);
   if (!texts.every((text) => isShowable(text, role, name))) return undefined;
-  return { argument, role, label: toFieldLabel(name), text: joinList(texts), isList: texts.length > 1 };
+  return { argument, role, label: toFieldLabel(name), text: joinWords(texts), isList: texts.length > 1 };
 }
 
 function findRole(name: string, tool: readonly string[]): FieldRole {
@@ -131,10 +130,6 @@ function isShowable(text: string, role: FieldRole, name: string): boolean {
 function toFieldLabel(name: string): string {
   const words = splitName(name).join(' ');
   return capitalizeAcronyms(words.replace(SUFFIX, (suffix, plural: string) => (plural === '' ? '' : suffix)));
-}
-
-function joinList(texts: readonly string[]): string {
-  return texts.length === 1 ? texts.join('') : `${texts.slice(0, -1).join(', ')} and ${texts.at(-1)}`;
 }
 
 function findLastWord(name: string): string {
