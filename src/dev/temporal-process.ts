@@ -1,4 +1,4 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
@@ -100,7 +100,7 @@ export async function spawnProcessEndingWithParent(
   return {
     pid: child.pid as number,
     ended,
-    hasEnded: () => hasEnded(child),
+    hasEnded: () => child.exitCode !== null || child.signalCode !== null,
     lastLines: async () => {
       const whole = await readFile(logPath);
       const wasRotated = whole.length < logStart;
@@ -109,8 +109,4 @@ export async function spawnProcessEndingWithParent(
     },
     stop: () => (stopping ??= killThenRemoveTemporaryLog()),
   };
-}
-
-function hasEnded(child: ChildProcess): boolean {
-  return child.exitCode !== null || child.signalCode !== null;
 }

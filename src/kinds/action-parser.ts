@@ -3,6 +3,7 @@ import type { Adjustments } from '../contract/dispatch/adjustments.ts';
 import type { RetryPolicy } from '../contract/dispatch/limits.ts';
 import type { McpKind } from '../contract/dispatch/mcp-server.ts';
 import type { NonDelegable } from '../contract/dispatch/non-delegable.ts';
+import type { JsonObject } from '../contract/json.ts';
 import { explainLargeInteger, findLargeInteger } from '../contract/large-integer.ts';
 import { DEFAULT_RETRY } from '../contract/retry.ts';
 import { errorMessage } from '../contract/text.ts';
@@ -134,6 +135,9 @@ export function createActionParser<Target, Payload, Context>(
 ): ActionParser {
   // Applied first, because a credential no longer matches once a text is joined into one line or partly redacted.
   const redact = (context: ExecutionContext) => createCredentialRedactor(definition.credentials ?? [], context);
+  const recordReceipt = async (receipt: JsonObject, context: ExecutionContext) => ({
+    happened: await offloadReceipt(redact(context).inData(receipt), context),
+  });
   return (action, adjustments) => {
     const parse = createValuesParser(action.kind, definition);
     const parsed = adjustments === undefined ? parse(action) : parseAsStored(parse, action, adjustments);
@@ -158,9 +162,7 @@ export function createActionParser<Target, Payload, Context>(
         },
         async execute(context) {
           const result = normalizeResult(await definition.execute(createContext(context, read)), action.kind);
-          return 'happened' in result
-            ? { happened: await offloadReceipt(redact(context).inData(result.happened), context) }
-            : result;
+          return 'happened' in result ? recordReceipt(result.happened, context) : result;
         },
         async lookUp(context) {
           if (definition.lookUp === undefined) {
@@ -171,9 +173,7 @@ export function createActionParser<Target, Payload, Context>(
             };
           }
           const found = normalizeLookUp(await definition.lookUp(createContext(context, read)), action.kind);
-          return 'happened' in found
-            ? { happened: await offloadReceipt(redact(context).inData(found.happened), context) }
-            : found;
+          return 'happened' in found ? recordReceipt(found.happened, context) : found;
         },
       };
     } catch (error) {

@@ -37,7 +37,7 @@ export async function findPostedComment(
   issue: Issue,
   signal: AbortSignal,
 ): Promise<LookUpResult> {
-  const marked = await listCommentsWithMarker(createMarker(draft.id), github, draft, issue, signal);
+  const marked = await listCommentsWithMarker(github, draft, issue, signal);
   const name = `${issue.repo}#${issue.issue}`;
   if (marked.length === 0)
     return {
@@ -94,13 +94,13 @@ export function getCommentsPath({ repo, issue }: Issue): string {
 }
 
 async function listCommentsWithMarker(
-  mark: string,
   github: ProviderApi,
   draft: Draft,
   issue: Issue,
   signal: AbortSignal,
 ): Promise<Comment[]> {
   const name = `${issue.repo}#${issue.issue}`;
+  const mark = createMarker(draft.id);
   const since = new Date(Date.parse(draft.createdAt) - SKEW_MS).toISOString();
   const found: Comment[] = [];
   for (let page = 1; page <= MAX_PAGES; page += 1) {

@@ -104,7 +104,7 @@ async function doesPathExist(place: string): Promise<boolean> {
     await lstat(place);
     return true;
   } catch (error) {
-    if (errorCodeOf(error) === 'ENOENT' || errorCodeOf(error) === 'ENOTDIR') return false;
+    if (isMissingPath(error)) return false;
     throw error;
   }
 }
@@ -114,7 +114,7 @@ async function doesPathExist(place: string): Promise<boolean> {
  */
 async function requireWritable(folder: string): Promise<void> {
   const found = await stat(folder).catch((error: unknown) => {
-    if (errorCodeOf(error) === 'ENOENT' || errorCodeOf(error) === 'ENOTDIR') return undefined;
+    if (isMissingPath(error)) return undefined;
     throw error;
   });
   if (found === undefined) return requireWritable(path.dirname(folder));
@@ -127,8 +127,8 @@ async function requireWritable(folder: string): Promise<void> {
   });
 }
 
-function errorCodeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : '';
+function isMissingPath(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTDIR');
 }
 
 function createReceipt(folder: string, metadata: Metadata): JsonObject {

@@ -1,3 +1,4 @@
+import { isRecord } from '../../values/own-value.ts';
 import type { JsonObject } from '../../contract/json.ts';
 
 /** The supported fields of `publishConfig` in a package.json. */
@@ -12,9 +13,7 @@ export interface PublishConfig {
  * differently.
  */
 export function readPublishConfig({ publishConfig = {} }: JsonObject, requiredRegistryUrl: string): PublishConfig {
-  if (typeof publishConfig !== 'object' || publishConfig === null || Array.isArray(publishConfig)) {
-    throw new Error('publishConfig in the package.json must be an object');
-  }
+  if (!isRecord(publishConfig)) throw new Error('publishConfig in the package.json must be an object');
   const { access = null, tag, registry, ...others } = publishConfig;
   const createFieldError = (field: string, requirement: string): Error =>
     new Error(`${requirement}, given ${JSON.stringify(publishConfig[field])}`);

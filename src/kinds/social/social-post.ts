@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import { sha256Hex } from '../../contract/canonical.ts';
 import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import { Name, Text } from '../../contract/text.ts';
@@ -43,7 +43,7 @@ export const socialPost: BuiltInDefinition<Target, z.infer<typeof Payload>> = {
     const mastodon = createProviderApi(account);
     const what = `Post as ${target.account} on ${target.network}`;
     // For one hour, the instance returns the same status for the same key. This adds to the protection by the claim.
-    const key = createHash('sha256').update(`mandate:draft:${draft.id}`).digest('hex');
+    const key = sha256Hex(`mandate:draft:${draft.id}`);
     const headers = { 'idempotency-key': key };
     const sent = await sendEffect(what, () =>
       mastodon.request('/api/v1/statuses', { method: 'POST', body: { status: payload.text }, headers, signal }),
