@@ -11,15 +11,9 @@ export function meetsTerms({ draft, question }: CallRequest, needed: Terms): boo
   const isOpen = draft.status === 'pending';
   if (isOpen && !(asked.editable ?? []).every((name) => coversPath(needed.editable ?? [], name))) return false;
   if (asksEnough(asked, needed)) return true;
-  const voters = isOpen ? [] : (question?.approval.approvals.map(({ by }) => ({ id: by })) ?? []);
-  if (needed.sets !== undefined)
-    return (
-      listOpenSets(
-        needed.sets,
-        voters.map(({ id }) => ({ id, groups: [] })),
-        [],
-      ).length === 0
-    );
+  const votes = isOpen ? [] : (question?.approval.approvals ?? []);
+  const voters = votes.map(({ by }) => ({ id: by, groups: [] }));
+  if (needed.sets !== undefined) return listOpenSets(needed.sets, voters, []).length === 0;
   return voters.length > 0 && isAtLeast({ approvers: voters, rule: { quorum: voters.length } }, needed);
 }
 

@@ -1,4 +1,5 @@
 import type { EarlierPlans, EarlierStep, ExactPlan } from '../../contract/agent/exact-plan.ts';
+import { groupByKey } from '../../values/group-by.ts';
 import { countJsonBytes } from '../../values/json-bytes.ts';
 
 // Leaves 32 KiB of a request for its explanation and its terms.
@@ -28,12 +29,12 @@ export function listCandidates(
   const listed = candidates.filter((each) => (bytes += countJsonBytes(selectEntry(each)) + 1) <= limit);
   const unlisted = candidates.slice(listed.length);
 
-  const counts = new Map<string, number>();
-  for (const { kind } of selectRestarted(unlisted)) counts.set(kind, (counts.get(kind) ?? 0) + 1);
+  const byKind = groupByKey(selectRestarted(unlisted), ({ kind }) => kind);
+  const moreEarlier = [...byKind].map(([kind, actions]) => ({ kind, count: actions.length }));
   const steps = listed.flatMap((each) => ('step' in each ? each.step : []));
   return {
     earlier: selectRestarted(listed),
-    ...(counts.size > 0 && { moreEarlier: [...counts].map(([kind, count]) => ({ kind, count })) }),
+    ...(moreEarlier.length > 0 && { moreEarlier }),
     ...(before !== undefined && { before: addDoneSteps(before, steps) }),
     unlistedIds: unlisted.map(({ actionId }) => actionId),
   };
