@@ -66,7 +66,7 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
     const action = Action.safeParse(created?.['action']).data;
     const edited = Action.safeParse(findEntry('approval.edited')?.body['action']).data;
     const editedKey = edited && kinds.digestKey(edited, Adjustments.safeParse(created?.['adjustments']).data?.inputs);
-    const { status = 'pending', digests } = effects.get(actionId) ?? {};
+    const { status = 'pending', digests, errorCause } = effects.get(actionId) ?? {};
     // Nothing makes up for a corrected action while it still counts as done.
     const end =
       findEntry('effect.corrected') ??
@@ -93,8 +93,8 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
       positions: { proposed: position, started: findEntry('effect.claimed')?.position ?? ended, ended },
       repeats: digests?.at(-1) === digests?.[0] ? asText(body['repeats']) : undefined,
       ...(action && describeParts(action)),
-      ...(effects.get(actionId)?.errorCause?.code === 'already_done' && { isAlreadyDone: true }),
-      ...(effects.get(actionId)?.errorCause?.code === 'denied' && { isDenied: true }),
+      ...(errorCause?.code === 'already_done' && { isAlreadyDone: true }),
+      ...(errorCause?.code === 'denied' && { isDenied: true }),
       ...(isLost && status !== 'completed' && { isLost }),
     };
   };

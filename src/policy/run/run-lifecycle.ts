@@ -181,13 +181,9 @@ export class RunLifecycle {
     }
     const { path, name: stage, agentId = '', status } = found;
     const its = findStageByPath(request.pipeline, path);
-    const said = { stage, plan: this.newId(), by: [by], reason, ...plan };
-    this.addFact(
-      'plan.clarified',
-      its?.kind === 'agent' ? { ...said, originalObjective: its.agent.objective } : said,
-      agentId,
-    );
     const agent = its?.kind === 'agent' ? its.agent : undefined;
+    const said = { stage, plan: this.newId(), by: [by], reason, ...plan };
+    this.addFact('plan.clarified', { ...said, ...(agent && { originalObjective: agent.objective }) }, agentId);
     return {
       outcome: 'accepted',
       message: describeInstructionDelivery({ agentId, stage, isAtWork: status === 'running', agent }),
