@@ -9,17 +9,14 @@ export type Yields = ReadonlyMap<LineMatch, LineMatch>;
 const MAX_PROOFS = 20_000;
 
 /** Returns the matches that give way: `ask` lines to their special cases, and built-in rules. */
-export function yieldByMeaning(matching: Matching, rules: LineSet): Yields {
+export function findYields(matching: Matching, rules: LineSet): Yields {
   const select = (verdict: RuleLine['verdict']): LineMatch[] =>
     matching.matches.filter(({ line }) => line.verdict === verdict && isWritten(line));
   const [allowing, asking] = [select('allow'), select('ask')];
   const yields = new Map<LineMatch, LineMatch>();
-  const record = (match: LineMatch, other: LineMatch | undefined): void => void (other && yields.set(match, other));
   for (const match of allowing.length * asking.length > MAX_PROOFS ? [] : asking) {
-    record(
-      match,
-      allowing.find((each) => liftsQuestion(each, match, matching, rules)),
-    );
+    const lifter = allowing.find((each) => liftsQuestion(each, match, matching, rules));
+    if (lifter !== undefined) yields.set(match, lifter);
   }
   const lifters = [
     ...matching.matches.filter(({ line }) => line.verdict === 'allow'),
@@ -27,10 +24,8 @@ export function yieldByMeaning(matching: Matching, rules: LineSet): Yields {
   ];
   for (const match of matching.matches.filter(({ line }) => line.verdict !== 'allow' && !isWritten(line))) {
     const lifts = match.line.verdict === 'deny' ? liftsDenial : replacesQuestion;
-    record(
-      match,
-      lifters.find((each) => lifts(each, match, matching)),
-    );
+    const lifter = lifters.find((each) => lifts(each, match, matching));
+    if (lifter !== undefined) yields.set(match, lifter);
   }
   return yields;
 }
@@ -55,9 +50,8 @@ export function isSpecialCase(allowing: LineMatch, general: LineMatch, matching:
   const isAboutRule = allowing.finding !== undefined || allowing.caller !== undefined;
   if (isAboutRule && general.finding === undefined) return false;
   if (!isWithinMatch(allowing, general, matching, rules)) return false;
-  return allowing.line.kind !== 'rule' && general.line.kind === 'rule'
-    ? true
-    : isNarrower(allowing.line, general.line, rules);
+  if (allowing.line.kind !== 'rule' && general.line.kind === 'rule') return true;
+  return isNarrower(allowing.line, general.line, rules);
 }
 
 /** Returns whether a line that is within another one leaves some of its calls out. */
@@ -67,7 +61,7 @@ export function isNarrower(line: RuleLine, general: RuleLine, { implies }: LineS
 }
 
 /** Returns whether `general` matches every call of a line. A `rule` line does if the line's own words meet the rule. */
-export function isWithinMatch(match: LineMatch, general: LineMatch, matching: Matching, { implies }: LineSet): boolean {
+function isWithinMatch(match: LineMatch, general: LineMatch, matching: Matching, { implies }: LineSet): boolean {
   if (general.finding === undefined || match.finding !== undefined)
     return isWithinLine(match.line, general.line, implies);
   const { kind, text } = general.line;
@@ -77,7 +71,7 @@ export function isWithinMatch(match: LineMatch, general: LineMatch, matching: Ma
 }
 
 /** Returns whether a line names the rule of a denial, or spells out what that forbids. */
-export function liftsDenial(lifter: LineMatch, { finding }: LineMatch, matching: Matching): boolean {
+function liftsDenial(lifter: LineMatch, { finding }: LineMatch, matching: Matching): boolean {
   if (finding === undefined || lifter.finding !== undefined) return lifter.finding?.rule === finding?.rule;
   if (isGuardrail(finding) || (lifter.line.verdict === 'allow' && !matching.isWhole(lifter))) return false;
   return matching.spellsOut(lifter, finding);

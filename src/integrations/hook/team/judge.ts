@@ -70,8 +70,7 @@ function shorten({ instead: _instead, terms, budget, ...decision }: RuleDecision
   const grounds = whole.because.length > MAX_TEXT ? { code: whole.grounds.code } : whole.grounds;
   const cut = (text: string): string => truncate(redactSecrets(text), MAX_TEXT);
   const { also = [], ...first } = terms ?? {};
-  const uses = budget === undefined ? [] : [budget].flat();
-  const restrictions = omitUndefined({ terms: terms && [first, ...also], budget: uses.length > 0 ? uses : undefined });
+  const restrictions = omitUndefined({ terms: terms && [first, ...also], budget: budget && [...budget] });
   return {
     ...decision,
     ...restrictions,
