@@ -2,6 +2,7 @@ import type { CodedReason } from '../contract/call/grounds.ts';
 import { digestBudgetKey, overlapsBudget, readBudgetSubject, toBudgetKey } from './budget-name.ts';
 import { describeLine, NOT_LOADED, type Budget, type Evaluate, type RuleLine } from './rule-line.ts';
 import type { ClientToolCall } from './tool-names.ts';
+import { cacheByObject } from './cache-by-object.ts';
 
 /** The limit of a budget. Amounts are whole millionths, so that sums are exact. */
 export interface BudgetLimit {
@@ -119,17 +120,11 @@ function listPeers(key: string, file: readonly RuleLine[]): string[] {
   return peers;
 }
 
-const KEYS = new WeakMap<readonly RuleLine[], readonly { readonly key: string; readonly digest: string }[]>();
-
-function listKeys(file: readonly RuleLine[]): NonNullable<ReturnType<typeof KEYS.get>> {
-  const known =
-    KEYS.get(file) ??
-    file
-      .flatMap((line) => listBudgets(line).map((budget) => toBudgetKey(nameBudget(line, budget))))
-      .map((key) => ({ key, digest: digestBudgetKey(key) }));
-  KEYS.set(file, known);
-  return known;
-}
+const listKeys = cacheByObject((file: readonly RuleLine[]) =>
+  file
+    .flatMap((line) => listBudgets(line).map((budget) => toBudgetKey(nameBudget(line, budget))))
+    .map((key) => ({ key, digest: digestBudgetKey(key) })),
+);
 
 /** Returns the budgets of a line, which writes one or a list. */
 export function listBudgets({ budget }: Pick<RuleLine, 'budget'>): readonly Budget[] {

@@ -5,6 +5,7 @@ import { restrictsCommand } from './restriction.ts';
 import { listFileGlobs, namesFileOrFolder, namesTool, type RuleLine } from './rule-line.ts';
 import type { Permission, RuleName } from './rules.ts';
 import { isShellTool } from './tool-names.ts';
+import { cacheByObject } from './cache-by-object.ts';
 
 /** Returns whether the text of two CEL conditions proves that `needed` holds whenever `given` does. */
 export type Implies = (given: string, needed: string) => boolean;
@@ -36,14 +37,13 @@ export function isWithinLine(line: RuleLine, general: RuleLine, implies: Implies
 
 type Covers = (wide: RuleLine, narrow: RuleLine) => boolean;
 
-const EXAMPLES = new WeakMap<RuleLine, readonly (readonly string[])[]>();
+const listExamplesByReading = cacheByObject((line: RuleLine) =>
+  listReadings(line).map((text) => listExamples({ ...line, text })),
+);
 
 /** A restriction in another program's spelling is covered if either reading is. */
-const byExamples: Covers = (wide, narrow) => {
-  const readings = EXAMPLES.get(narrow) ?? listReadings(narrow).map((text) => listExamples({ ...narrow, text }));
-  EXAMPLES.set(narrow, readings);
-  return readings.some((examples) => examples.every((example) => matchesExample(wide, example)));
-};
+const byExamples: Covers = (wide, narrow) =>
+  listExamplesByReading(narrow).some((examples) => examples.every((example) => matchesExample(wide, example)));
 const isAnyCommand: Covers = (wide) => matchesExample(wide, ANY_TEXT);
 const isShell: Covers = (wide) => namesTool(wide, 'Bash') || listToolGlobs(wide.text).some(isShellTool);
 

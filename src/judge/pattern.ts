@@ -3,6 +3,7 @@ import { cacheByText } from '../values/cache-by-text.ts';
 import { compileGlob, type Glob } from '../values/glob.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { hasPlaceholder } from './shell/marks.ts';
+import { cacheByObject } from './cache-by-object.ts';
 
 /**
  * A command as people write it in a rules file: `terraform destroy`. Options between the words are ignored. A word can
@@ -44,19 +45,11 @@ export function matchesCommand(text: string, words: readonly string[]): boolean 
   return matchesCommandPattern(parseOnce(text), name, args);
 }
 
-/** Returns a function that reads each command once, because it is compared with every line of a file. */
-export function cacheByWords<Read>(read: (words: readonly string[]) => Read): (words: readonly string[]) => Read {
-  const cache = new WeakMap<readonly string[], Read>();
-  return (words) => {
-    const known = cache.get(words);
-    if (known !== undefined) return known;
-    const result = read(words);
-    cache.set(words, result);
-    return result;
-  };
-}
-
-const splitCommand = cacheByWords(([program = '', ...args]) => ({ name: getProgramName(program), args }));
+// A command is compared with every line of a file.
+const splitCommand = cacheByObject(([program = '', ...args]: readonly string[]) => ({
+  name: getProgramName(program),
+  args,
+}));
 
 /**
  * Returns whether a pattern accounts for each argument, in order, so that `git push origin feature/*` covers neither a
@@ -102,7 +95,7 @@ export function matchesCommandPattern({ words, options }: Pattern, name: string,
   );
 }
 
-export const listGitOptions = cacheByWords((args): readonly string[] => {
+export const listGitOptions = cacheByObject((args: readonly string[]): readonly string[] => {
   const { settings, options, paths } = parseGitCommand(args);
   const own = [...options].map(([name, value]) => (name.startsWith('--') && value !== '' ? `${name}=${value}` : name));
   return [...settings, ...own, ...(paths === undefined ? [] : ['--'])];

@@ -1,7 +1,6 @@
 import { cacheByText } from '../values/cache-by-text.ts';
 import { matchesPieces, type Glob } from '../values/glob.ts';
 import {
-  cacheByWords,
   compileWord,
   isOption,
   isOptionGiven,
@@ -12,6 +11,7 @@ import {
 import { toPlainPattern, unwrapPermission } from './permission.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { formatPlaceholders } from './shell/marks.ts';
+import { cacheByObject } from './cache-by-object.ts';
 
 /** A pattern of `deny` or `ask`, in the two ways in which people mean it. */
 interface Restriction {
@@ -55,7 +55,7 @@ function matchesView(text: string, words: readonly string[], home: string | unde
 const INTERPRETERS = /^(?:(?:ba|da|z)?sh|source|\.|python[\d.]*|node|tsx|ruby|perl|php)$/;
 
 /** A line about `./deploy.sh` is also meant for `bash deploy.sh`. Returns the script with its arguments, if there is one. */
-const findScript = cacheByWords((words) => {
+const findScript = cacheByObject((words: readonly string[]) => {
   const start = words.findIndex((word, index) => index > 0 && !isOption(word));
   const isScript = INTERPRETERS.test(getProgramName(words[0] ?? '')) && /^(?=.*[./])\S+$/.test(words[start] ?? '');
   return { script: isScript ? words.slice(start) : undefined };

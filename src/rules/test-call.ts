@@ -13,6 +13,7 @@ import { judgeServerCall } from '../integrations/coding-judge/server-call.ts';
 import { judgeTool, listToolLines, weighTool, type ToolJudgement } from '../judge/tool-rules.ts';
 import { isClientTool, type ClientToolCall } from '../judge/tool-names.ts';
 import type { RuleTest } from './tests.ts';
+import { cacheByObject } from '../judge/cache-by-object.ts';
 
 /** What the rules say about the call of a test. */
 export interface JudgedTest {
@@ -59,13 +60,9 @@ function tryClientCall(call: ClientToolCall, example: Context, rules: RuleSet): 
 }
 
 // The judge builds an index for each list of lines, which takes longer than a test.
-const UNCONDITIONAL = new WeakMap<readonly RuleLine[], readonly RuleLine[]>();
-
-function omitConditions(lines: readonly RuleLine[]): readonly RuleLine[] {
-  const known = UNCONDITIONAL.get(lines) ?? lines.map(({ when: _when, facts: _facts, ...line }) => line);
-  UNCONDITIONAL.set(lines, known);
-  return known;
-}
+const omitConditions = cacheByObject((lines: readonly RuleLine[]): readonly RuleLine[] =>
+  lines.map(({ when: _when, facts: _facts, ...line }) => line),
+);
 
 function tryTool(call: ClientToolCall, rules: RuleSet): JudgedTest {
   return {

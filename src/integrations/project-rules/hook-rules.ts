@@ -12,6 +12,7 @@ import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
 import { DEFAULT_RULES, hasExpressions } from '../../judge/default-rules.ts';
 import { isWritten } from '../../judge/special-case.ts';
 import { findRulesFile, isEmptyRulesFile, loadPastRules, loadRulesFile, RULES_FILE } from '../../rules/file.ts';
+import { cacheByObject } from '../../judge/cache-by-object.ts';
 
 // A missing copy reads as an empty text, so each copy begins with a line.
 const HEADING = '# kept\n';
@@ -101,17 +102,15 @@ function addRestrictions(gone: RuleSet, present: RuleSet): RuleSet {
   return hasExpressions(rules) ? withConditions(rules) : rules;
 }
 
-const RESTRICTS_QUIET_TOOLS = new WeakMap<RuleSet, boolean>();
+const restrictsReading = cacheByObject(restrictsQuietTools);
 
 /** The hook's script compares a rules file with this copy, so that any edit sends reading tools to the judge again. */
 function noteQuietRules(file: string, text: string, rules: RuleSet, hookFolder: string): void {
   // Windows runs the hook without that script.
   if (process.platform === 'win32') return;
-  const restricts = RESTRICTS_QUIET_TOOLS.get(rules) ?? restrictsQuietTools(rules);
-  RESTRICTS_QUIET_TOOLS.set(rules, restricts);
   const mark = getMarkPath(file, hookFolder);
   const copy = join(hookFolder, QUIET_RULES_FOLDER, `${dirname(file)}.yaml`);
-  if (restricts) {
+  if (restrictsReading(rules)) {
     if (!existsSync(mark)) save(mark, '');
     // The copy of an earlier empty version would match again if the file were emptied.
     if (existsSync(copy)) rmSync(copy, { force: true });
