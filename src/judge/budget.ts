@@ -136,6 +136,12 @@ export function listBudgetExpressions(line: Pick<RuleLine, 'budget'>): string[] 
   return listBudgets(line).flatMap(({ sum, by }) => [sum ?? [], by ?? []].flat());
 }
 
+/** Returns all CEL expressions of a line: its condition, then those of its budgets. */
+export function listLineExpressions(line: Pick<RuleLine, 'when' | 'budget'>): string[] {
+  const conditions = line.when === undefined ? [] : [line.when];
+  return [...conditions, ...listBudgetExpressions(line)];
+}
+
 export function describeUses(uses: BudgetUses): string {
   return [...new Set(uses.map(({ text }) => text))].join(' and ');
 }

@@ -18,7 +18,7 @@ import {
   DELETING_TOOLS,
   EDITING_TOOLS,
   HARMLESS_TOOLS,
-  MCP_TOOLS,
+  isMcpTool,
   type ClientToolCall,
 } from '../../judge/tool-names.ts';
 
@@ -64,7 +64,7 @@ function judgeByTool(call: ClientToolCall, session: Context): readonly JudgedCom
   }));
   const isChanging = [WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS].some((names) => names.test(tool));
   // `search_replace` edits, although its name begins like that of a search.
-  if (isChanging ? reads.length > 0 : !MCP_TOOLS.test(tool) && HARMLESS_TOOLS.test(tool))
+  if (isChanging ? reads.length > 0 : !isMcpTool(tool) && HARMLESS_TOOLS.test(tool))
     return [{ words: [tool], findings: [], reads }];
   if (!isChanging)
     return judgeMcpCall(tool, input, context).map((each) => (each.words[0] === tool ? { ...each, reads } : each));

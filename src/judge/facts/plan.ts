@@ -1,5 +1,5 @@
 import { listPaths } from '../../policy/run/condition.ts';
-import { listBudgetExpressions } from '../budget.ts';
+import { listLineExpressions } from '../budget.ts';
 import type { RuleLine } from '../rule-line.ts';
 import type { LoadedRules } from '../loaded-rules.ts';
 import { listFactsInFields } from '../show.ts';
@@ -48,9 +48,8 @@ export function explainUnreadableFact({ name, tool }: NamedSource, server: strin
 }
 
 function listNeeds(line: RuleLine): Need[] {
-  const { when, facts = [], show } = line;
-  const expressions = [...(when === undefined ? [] : [when]), ...listBudgetExpressions(line)];
-  const read = expressions.flatMap((each) => listPaths(each, 'context', { omitsTests: true }));
+  const { facts = [], show } = line;
+  const read = listLineExpressions(line).flatMap((each) => listPaths(each, 'context', { omitsTests: true }));
   const shown = listFactsInFields(show);
   return [...[...read, ...shown].map((path) => ({ path })), ...facts.map((path): Need => ({ path, isTest: true }))];
 }

@@ -1,7 +1,7 @@
 import { distance } from 'fastest-levenshtein';
 import type { KindFields } from '../../contract/field-shape.ts';
 import { listToolGlobs, matchesTool } from '../../contract/tool-name.ts';
-import { listBudgetExpressions } from '../../judge/budget.ts';
+import { listLineExpressions } from '../../judge/budget.ts';
 import { listFetchExpressions, type FactSources } from '../../judge/facts/source.ts';
 import { namesTool, type RuleLine } from '../../judge/rule-line.ts';
 import { listShownPaths } from '../../judge/show.ts';
@@ -52,7 +52,7 @@ export function appliesTo(line: RuleLine, tool: string): boolean {
 function listInputPaths(line: RuleLine, sources: FactSources | undefined): ReadPath[] {
   // A fact that serves several kinds may use `has` to choose between their fields.
   const fetched = listFetchExpressions(line, sources).filter((expression) => !/\bhas\(/.test(expression));
-  const expressions = [line.when ?? [], listBudgetExpressions(line), fetched].flat();
+  const expressions = [...listLineExpressions(line), ...fetched];
   const shown = [...listPlaceholders(line.title ?? ''), ...(line.show ?? []).flatMap(listShownPaths)];
   return [
     ...expressions.flatMap((expression) => listReadPaths(expression, 'input')),

@@ -7,6 +7,7 @@ import { replaceFile } from '../../../files/replace-file.ts';
 import type { HookCall } from '../../coding-judge/hook/message.ts';
 import { BACKLOG_FILE, saveLocalCall } from '../local-calls.ts';
 import { changeTeamFolder, TEAM_FOLDER } from './folder.ts';
+import type { CallCause } from '../../tasks/calls/describe-call.ts';
 
 // They travel with the message about a call, which must stay quick.
 const BATCH = 25;
@@ -19,12 +20,7 @@ export interface BacklogBatch {
 }
 
 /** Keeps a denial until the team's server is reachable. */
-export function saveLateDenial(
-  hookFolder: string,
-  call: HookCall,
-  cause: NonNullable<Parameters<typeof saveLocalCall>[2]>,
-  id: string,
-): void {
+export function saveLateDenial(hookFolder: string, call: HookCall, cause: CallCause, id: string): void {
   changeTeamFolder(hookFolder, (folder) => saveLocalCall(folder, call, cause, id));
 }
 

@@ -1,4 +1,4 @@
-import { createCallTitle, toSessionId } from '../../tasks/calls/describe-call.ts';
+import { createCallTitle, toSessionId, type CallCause } from '../../tasks/calls/describe-call.ts';
 import type { WaitingNotice } from '../../../contract/agent/agent-call.ts';
 import type { HookAnswer, HookMessageInput } from '../../../contract/agent/team-hook.ts';
 import { findCopiedStop, readDatabaseCopy } from '../../../files/hook/database-copy.ts';
@@ -114,7 +114,7 @@ function toMessage({ call, hook, id, isLast }: Round, about: TeamCall): HookMess
 function answerAlone(round: Round, failure: TeamFailure, copy: TeamCopy, needsServer = false): string {
   const { call, hook, judged, id } = round;
   const { decision, about } = judged;
-  const refuse = (cause: Parameters<typeof saveLateDenial>[2], message: string): string => {
+  const refuse = (cause: CallCause, message: string): string => {
     saveLateDenial(hook.hookFolder, call, cause, id);
     return formatRefusalAnswer(hook.client, message);
   };
