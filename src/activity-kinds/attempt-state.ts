@@ -4,7 +4,7 @@ import type { Draft } from '../contract/dispatch/draft.ts';
 import { effectActivityId } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { errorMessage } from '../contract/text.ts';
-import { looksLikeFailedAction, type AskedAction } from '../values/guessed-error.ts';
+import { looksLikeFailedAction, type AskedAction } from '../../packages/tools/shared/guessed-error.ts';
 import { isRecord } from '../values/own-value.ts';
 import { isNestedTooDeeply, MAX_JSON_DEPTH } from '../values/recordable-json.ts';
 import { describeReturnedError } from '../values/returned-error.ts';

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { getKindScope } from '../contract/dispatch/kinds.ts';
-import type { AskedAction } from '../values/guessed-error.ts';
+import type { AskedAction } from '../../packages/tools/shared/guessed-error.ts';
 import { findDecisiveAttempt, type AttemptState } from './attempt-state.ts';
 
 /** An operator's statement that an action didn't happen. */

@@ -3,7 +3,7 @@ import type { ActivityOptions, Client } from '@temporalio/client';
 import { CALLS_QUEUE } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
 import { waitUnlessAborted } from '../lib/wait.ts';
-import type { AskedAction } from '../values/guessed-error.ts';
+import type { AskedAction } from '../../packages/tools/shared/guessed-error.ts';
 import { readAttempt, type AttemptState } from './attempt-state.ts';
 
 interface SingleAttempt extends Pick<

@@ -6,7 +6,7 @@ import { JsonObject } from '../contract/json.ts';
 import { omitRoundedIntegers } from '../contract/large-integer.ts';
 import { errorMessage, truncate } from '../contract/text.ts';
 import type { ArtifactStore } from '../store/artifact-store.ts';
-import { looksLikeError } from '../values/guessed-error.ts';
+import { looksLikeError } from '../../packages/tools/shared/guessed-error.ts';
 import { isRecord } from '../values/own-value.ts';
 import { isNestedTooDeeply, toWellFormedJson } from '../values/recordable-json.ts';
 import { readReturnedError } from '../values/returned-error.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { looksLikeError, looksLikeFailedAction } from '../../src/values/guessed-error.ts';
+import { looksLikeError, looksLikeFailedAction } from '../../packages/tools/shared/guessed-error.ts';
 
 it.each([
   'Error: update or delete on table "customers" violates foreign key constraint',

@@ -1,4 +1,4 @@
-import { looksLikeError } from '../../values/guessed-error.ts';
+import { looksLikeError } from '../../../packages/tools/shared/guessed-error.ts';
 import { isRecord } from '../../values/own-value.ts';
 import { readReturnedError } from '../../values/returned-error.ts';
 import type { Packet } from './message.ts';

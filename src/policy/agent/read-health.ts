@@ -1,5 +1,5 @@
 import type { CalledRead } from '../../contract/agent/reads.ts';
-import { looksLikeError } from '../../values/guessed-error.ts';
+import { looksLikeError } from '../../../packages/tools/shared/guessed-error.ts';
 import { reportsLostAnswer } from '../../values/lost-answer.ts';
 
 const MAX_ERROR = 2_000;

@@ -4,7 +4,7 @@ import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { ActionError } from '../../contract/dispatch/error-cause.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { isReturnedError } from '../../../packages/tools/shared/is-returned-error.ts';
-import { looksLikeError } from '../../values/guessed-error.ts';
+import { looksLikeError } from '../../../packages/tools/shared/guessed-error.ts';
 import { describeEarlierStatus } from '../agent/earlier-actions.ts';
 import type { ActionRequest, RequestState } from '../approval/request-state.ts';
 import { listRequestWarnings } from '../approval/warnings.ts';

@@ -1,7 +1,7 @@
 import type { KeptRead } from '../../contract/agent/kept-reads.ts';
 import type { ReadAnswer, ReadTool } from '../../contract/agent/reads.ts';
 import { digestOf, sha256Hex } from '../../contract/canonical.ts';
-import { looksLikeError } from '../../values/guessed-error.ts';
+import { looksLikeError } from '../../../packages/tools/shared/guessed-error.ts';
 import { countJsonBytes } from '../../values/json-bytes.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { groupBy } from '../../values/group-by.ts';

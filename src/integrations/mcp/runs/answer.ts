@@ -3,7 +3,7 @@ import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.t
 import type { JsonObject } from '../../../contract/json.ts';
 import type { ExecutionResult } from '../../../kinds/define-kind.ts';
 import { UnknownResult } from '../../../kinds/unknown-result.ts';
-import { looksLikeFailedAction } from '../../../values/guessed-error.ts';
+import { looksLikeFailedAction } from '../../../../packages/tools/shared/guessed-error.ts';
 import { isRecord } from '../../../values/own-value.ts';
 import { ensureEndPunctuation } from '../../../values/plain-text.ts';
 import { isNestedTooDeeply } from '../../../values/recordable-json.ts';

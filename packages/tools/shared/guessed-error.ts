@@ -1,5 +1,4 @@
 import { mentionsFailure } from './failure-words.ts';
-import { isRecord } from './own-value.ts';
 import { listStrings } from './list-strings.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -93,4 +92,8 @@ function unwrapText(result: Fields): string | undefined {
   const part: unknown = Array.isArray(value) ? value[0] : undefined;
   const text = isRecord(part) && part['type'] === 'text' ? part['text'] : value;
   return typeof text === 'string' ? text : undefined;
+}
+
+function isRecord(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
