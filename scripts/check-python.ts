@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { GOOGLE_ADK, installPythonPackages, PYTHON_FRAMEWORKS, PYTHON_SOURCE } from '../test/support/python.ts';
 import { mergePythonPackage } from './python-module.mjs';
 
-const CHECKERS = ['ruff==0.17.8', 'pyright==1.1.414'];
+const CHECKERS = ['ruff==0.17.9', 'pyright==1.1.414'];
 const ROOT = fileURLToPath(new URL('../', import.meta.url));
 
 const [checkers, frameworks, adk] = await Promise.all([
@@ -31,7 +31,7 @@ try {
   // A project that copies the file has its own settings, and none of the frameworks.
   const copy = join(project, 'mandate_tools.py');
   writeFileSync(copy, mergePythonPackage(join(PYTHON_SOURCE, 'mandate_tools')));
-  await check(['pyright', '--warnings', '--pythonpath', checkers, '--pythonversion', '3.9', copy], project);
+  await check(['pyright', '--warnings', '--pythonpath', checkers, copy], project);
 } finally {
   rmSync(project, { recursive: true, force: true });
 }

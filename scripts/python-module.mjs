@@ -6,13 +6,12 @@ const DOCSTRING = /^""".*?"""\n/s;
 const OWN_IMPORT = /^from (\.+)([\w.]+) import (?:\([^)]*\)|.*)\n/gm;
 const MODULE_IMPORT = /^import [\w.]+\n/gm;
 const NAMES_IMPORT = /^from ([\w.]+) import (.*)\n/gm;
-const TYPES_IMPORT = /^if TYPE_CHECKING:\n(?: {4}from .*\n)+/gm;
-const DEFINITION = /^(?:(?:async )?def |class )?(\w+)(?=\(|:| =)/gm;
+const DEFINITION = /^(?:(?:async )?def |class )?(\w+)(?=[([:]| =)/gm;
 
 /** Returns what `__init__.py` imports as one module, in which each file comes after those that it imports. */
 export function mergePythonPackage(folder) {
   const entry = join(folder, '__init__.py');
-  const [modules, typeImports, names, bodies] = [new Set(), new Set(), new Map(), new Map()];
+  const [modules, names, bodies] = [new Set(), new Map(), new Map()];
   const take = (text, pattern, keep) => text.replaceAll(pattern, (...found) => (keep(...found), ''));
   const add = (file) => {
     if (bodies.has(file)) return;
@@ -21,7 +20,6 @@ export function mergePythonPackage(folder) {
       add(`${join(dirname(file), '../'.repeat(dots.length - 1), ...module.split('.'))}.py`),
     );
     text = take(text, MODULE_IMPORT, (line) => modules.add(line));
-    text = take(text, TYPES_IMPORT, (block) => typeImports.add(block));
     text = take(text, NAMES_IMPORT, (_, module, list) =>
       names.set(module, new Set([...(names.get(module) ?? []), ...list.split(', ')])),
     );
@@ -35,11 +33,11 @@ export function mergePythonPackage(folder) {
   const twice = defined.find((name, index) => defined.indexOf(name) !== index);
   if (twice !== undefined) throw new Error(`Two files of mandate_tools define ${twice}. Rename one.`);
   const sorted = (values) => [...values].sort((a, b) => (a < b ? -1 : 1));
-  const [future, ...others] = sorted(names.keys()).map(
+  const others = sorted(names.keys()).map(
     (module) => `from ${module} import ${sorted(names.get(module)).join(', ')}\n`,
   );
   const [docstring] = DOCSTRING.exec(readSource(entry));
-  return [docstring, future, [...sorted(modules), ...others].join(''), ...typeImports, `\n${body}\n`].join('\n');
+  return [docstring, [...sorted(modules), ...others].join(''), `\n${body}\n`].join('\n');
 }
 
 function readSource(file) {

@@ -94,7 +94,7 @@ it.for([
       const play = async (isPoller: boolean): Promise<unknown> => {
         const given = JSON.stringify({ host, url: model.url, situations, isPoller, isOldest: true });
         const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key };
-        const [node = ''] = project.command(host) ?? [];
+        const [node] = project.command(host);
         const { stdout } = await execa(node, [join(project.folder, 'situations.mjs'), given], { env });
         return JSON.parse(stdout);
       };

@@ -155,7 +155,7 @@ const EVENTS: Readonly<Record<string, (situation: Planned) => Promise<unknown>>>
 async function commandOf(host: string): Promise<[string, string]> {
   if (PYTHON_HOSTS.includes(host))
     return [await installPythonPackages(PYTHON_FRAMEWORKS), join(project.folder, 'situations.py')];
-  return [project.command('ai7')?.[0] ?? '', join(project.folder, 'situations.mjs')];
+  return [project.command('ai7')[0], join(project.folder, 'situations.mjs')];
 }
 
 async function runProgram(given: {

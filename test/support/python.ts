@@ -10,17 +10,17 @@ import { withFileLock } from '../../src/dev/lock.ts';
 /** The folder of the pip package. As PYTHONPATH, it makes `mandate_tools` importable. */
 export const PYTHON_SOURCE = fileURLToPath(new URL('../../packages/python', import.meta.url));
 
-/** The versions that were tried last. They need Python 3.10 or newer. */
+/** The versions that were tried last. */
 export const PYTHON_FRAMEWORKS = [
-  'langchain==1.7.1',
-  'langchain-core==1.9.6',
+  'langchain==1.7.2',
+  'langchain-core==1.9.9',
   'langchain-openai==1.8.11',
-  'langgraph==1.3.6',
+  'langgraph==1.3.7',
   'langgraph-checkpoint-sqlite==3.2.0',
-  'openai-agents==0.28.0',
-  'pydantic-ai-slim[openai]==2.82.0',
-  'claude-agent-sdk==0.2.205',
-  'temporalio==1.38.0',
+  'openai-agents==0.30.0',
+  'pydantic-ai-slim[openai]==2.85.0',
+  'claude-agent-sdk==0.2.207',
+  'temporalio==1.39.0',
 ];
 
 /** Google's ADK has its own environment, because its many dependencies would constrain the other frameworks. */

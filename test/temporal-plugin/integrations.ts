@@ -7,6 +7,6 @@ export const INTEGRATIONS = {
   '@temporalio/openai-agents': '1.23.0',
   ai: '7.1.21',
   '@ai-sdk/openai-compatible': '3.0.103',
-  [nodePackage()]: '24.21.0',
+  [nodePackage()]: '26.15.1',
 };
-export const PYTHON_INTEGRATIONS = ['temporalio==1.38.0', 'temporalio-openai-agents==1.1.0'];
+export const PYTHON_INTEGRATIONS = ['temporalio==1.39.0', 'temporalio-openai-agents==1.1.0'];

@@ -1,7 +1,7 @@
 """Puts the tools of an agent under Mandate.
 
 Each call is judged by the rules, approved if they require it, and executed once. This code needs only the standard
-library of Python 3.9 or newer.
+library of Python 3.15 or newer.
 """
 
 from ._action_id import get_action_id

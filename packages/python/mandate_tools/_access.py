@@ -1,7 +1,5 @@
 """Reads Mandate's address and the agent key, from the options or the environment."""
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

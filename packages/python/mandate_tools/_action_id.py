@@ -1,7 +1,5 @@
 """The id of the action that a tool is executing."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Generator
 from contextvars import ContextVar
@@ -15,7 +13,7 @@ def get_action_id() -> str:
 
 
 @contextlib.contextmanager
-def running_action(action_id: str) -> Generator[None, None, None]:
+def running_action(action_id: str) -> Generator[None]:
     token = _action_id.set(action_id)
     try:
         yield

@@ -1,7 +1,5 @@
 """Governed calls inside Temporal. A call can outlive its activity: a timeout or the end of a workflow stops no code."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime
@@ -72,7 +70,7 @@ def _find_worker_client(activity: Any) -> Any:
 
 
 def _has_timed_out(info: Any) -> bool:
-    now = datetime.datetime.now(datetime.timezone.utc)
+    now = datetime.datetime.now(datetime.UTC)
     limits = [(info.started_time, info.start_to_close_timeout), (info.scheduled_time, info.schedule_to_close_timeout)]
     # The environment for unit tests starts each activity in 1970.
     return any(timeout and start.timestamp() > 0 and now >= start + timeout for start, timeout in limits)

@@ -1,11 +1,6 @@
 """What Mandate answers to a call. A type checker tells the answers apart by their `status`."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, Union
-
-if TYPE_CHECKING:
-    from typing_extensions import NotRequired  # pyright: ignore[reportMissingModuleSource]
+from typing import Any, Literal, NotRequired, TypedDict
 
 
 class _ActionAnswer(TypedDict):
@@ -64,5 +59,5 @@ class RefusedAnswer(TypedDict):
     requestedChanges: NotRequired[str]
 
 
-FinalAnswer = Union[RunAnswer, DoneAnswer, WaitingAnswer, UnknownAnswer, RefusedAnswer]
-Answer = Union[FinalAnswer, ReadyAnswer]
+FinalAnswer = RunAnswer | DoneAnswer | WaitingAnswer | UnknownAnswer | RefusedAnswer
+Answer = FinalAnswer | ReadyAnswer

@@ -1,7 +1,5 @@
 """Copies the arguments of a call, and applies the edits of approvers."""
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import dataclasses

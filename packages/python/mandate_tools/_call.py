@@ -1,7 +1,5 @@
 """A call, and how it is described to Mandate."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import dataclasses
@@ -129,7 +127,7 @@ class Attempt:
             return {}
         try:
             tool, arguments = self.options.name or former.tool, to_json(copy_arguments(former.input))
-        except (TypeError, RecursionError):
+        except TypeError, RecursionError:
             # The decorator has refused such a call.
             return {}
         if arguments != self.body["input"]:

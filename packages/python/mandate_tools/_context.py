@@ -1,7 +1,5 @@
 """Looks up the facts of a call."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import contextlib

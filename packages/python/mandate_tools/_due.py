@@ -1,17 +1,13 @@
 """A call with `later` that can run now, and what an adapter offers to run it."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from ._arguments import Arguments
 from ._errors import SetupError, invalid, to_text
 from ._hints import to_sent_arguments
 from ._options import Options
-
-_Read = TypeVar("_Read")
 
 # The attribute in which an adapter's function keeps its Runner. It survives the copies that frameworks make.
 RUNNER = "_mandate_runner"
@@ -31,7 +27,7 @@ class DueCall:
     receiver: Any = None
     """The object whose method is governed."""
 
-    def parse(self, read: Callable[[Arguments], _Read]) -> _Read:
+    def parse[Read](self, read: Callable[[Arguments], Read]) -> Read:
         """Passes the arguments to the tool's schema, in the form in which it has read them at first."""
         try:
             return read(to_sent_arguments(self.input, self.hints))

@@ -1,7 +1,5 @@
 """The errors of governed calls."""
 
-from __future__ import annotations
-
 import contextlib
 from typing import Any
 

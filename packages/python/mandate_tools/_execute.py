@@ -1,7 +1,5 @@
 """Executes a call at most once: claim, run, report."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import inspect
@@ -101,7 +99,7 @@ class _Execution:
         """Returns whether the tool must be executed."""
         try:
             answer = Wait(self.attempt).for_claim()
-        except (KeyboardInterrupt, SystemExit):
+        except KeyboardInterrupt, SystemExit:
             self._withdraw()
             raise
         self.action_id = answer.get("id", "")
@@ -151,7 +149,7 @@ class _Execution:
             return
         try:
             await asyncio.wait_for(validate(self.arguments), self.start_within_seconds)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             # A slow validator must not start the tool after its permission has run out.
             await in_thread(self._give_back, f"validating an approver's changes took too long. {_CALL_AGAIN}")
         except asyncio.CancelledError:

@@ -1,7 +1,5 @@
 """Finds the governed tool of a due call among those that an application passes to `run_approved`."""
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 from collections.abc import Mapping

@@ -1,12 +1,10 @@
 """Finds the adapter for what an application passes to `govern`."""
 
-from __future__ import annotations
-
 import inspect
 import sys
 from collections.abc import Callable
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import Any, Unpack, overload
 
 from ._hosts.claude import adapt_claude
 from ._hosts.function import adapt_function
@@ -15,11 +13,6 @@ from ._hosts.openai_agents import adapt_openai
 from ._hosts.pydantic_ai import adapt_pydantic_tool, adapt_pydantic_toolset
 from ._options import GovernOptions, Options, read_options
 from ._warnings import warn_once
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack  # pyright: ignore[reportMissingModuleSource]
-
-_Tools = TypeVar("_Tools")
 
 # By the package and the name of a tool's class, so that no framework is loaded to look at a tool of another.
 _ADAPTERS: dict[tuple[str, str], Callable[[Any, Options], Any]] = {
@@ -32,9 +25,9 @@ _ADAPTERS: dict[tuple[str, str], Callable[[Any, Options], Any]] = {
 
 
 @overload
-def govern(tools: _Tools, /, **options: Unpack[GovernOptions]) -> _Tools: ...
+def govern[Tools](tools: Tools, /, **options: Unpack[GovernOptions]) -> Tools: ...
 @overload
-def govern(**options: Unpack[GovernOptions]) -> Callable[[_Tools], _Tools]: ...
+def govern[Tools](**options: Unpack[GovernOptions]) -> Callable[[Tools], Tools]: ...
 def govern(tools: Any = ..., /, **options: Unpack[GovernOptions]) -> Any:
     """Returns governed copies of a framework's tool, of a list of them, or of a plain function.
 

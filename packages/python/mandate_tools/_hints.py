@@ -4,8 +4,6 @@ Mandate stores the arguments after the tool's schema has parsed them. A schema t
 again, and a default would look as if the model had set it. So the hints of a call say what the model had sent instead.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Callable
@@ -91,5 +89,5 @@ def _has_same_types(first: Any, second: Any) -> bool:
     if isinstance(first, dict):
         return first.keys() == second.keys() and all(_has_same_types(first[each], second[each]) for each in first)
     if isinstance(first, (list, tuple)):
-        return all(map(_has_same_types, first, second))
+        return all(map(_has_same_types, first, second, strict=False))
     return first == second if isinstance(first, (set, frozenset)) else True

@@ -1,7 +1,5 @@
 """Turns arguments, facts and results into JSON."""
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import decimal

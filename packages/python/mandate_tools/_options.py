@@ -1,7 +1,5 @@
 """The options of `govern`, `run_call` and `must_wait`."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import inspect

@@ -1,7 +1,5 @@
 """Requests that Mandate hasn't answered."""
 
-from __future__ import annotations
-
 import re
 import ssl
 import time

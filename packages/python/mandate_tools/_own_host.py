@@ -1,11 +1,9 @@
 """The two operations from which an adapter for any framework is made."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any, Unpack
 
 from ._arguments import Arguments
 from ._ask import ask_once
@@ -17,9 +15,6 @@ from ._hosts.results import find_returned_error
 from ._options import GovernOptions, Options, read_options
 from ._threads import in_thread
 from ._watch import watch_call, watch_call_async
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack  # pyright: ignore[reportMissingModuleSource]
 
 
 def run_call(call: ModelCall, execute: Callable[[Arguments], Any], **options: Unpack[GovernOptions]) -> CallResult:

@@ -1,7 +1,5 @@
 """The options of `run_approved`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Protocol, TypedDict
 

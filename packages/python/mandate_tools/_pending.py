@@ -1,7 +1,5 @@
 """Follows work that goes on after a tool has returned, such as the coroutine that a `lambda` returns."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import inspect
@@ -62,7 +60,7 @@ def _follow_generator(work: Any, on_end: OnEnd) -> Generator[Any, Any, Any]:
     return result
 
 
-async def _follow_stream(work: AsyncGenerator[Any, Any], on_end: OnEnd) -> AsyncGenerator[Any, None]:
+async def _follow_stream(work: AsyncGenerator[Any, Any], on_end: OnEnd) -> AsyncGenerator[Any]:
     try:
         async for each in work:
             yield each

@@ -1,7 +1,5 @@
 """The version check between this library and the server."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 
@@ -23,7 +21,7 @@ def require_same_version(header: str, refusal: bytes) -> None:
     try:
         is_mandate = json.loads(refusal)["error"]["type"] in ("VersionMismatch", "InvalidInput")
         server = int(header)
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return
     if is_mandate and server < _PROTOCOL:
         raise invalid("the Mandate server is too old for this library. Upgrade the server.", AccessError)

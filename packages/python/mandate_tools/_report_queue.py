@@ -1,7 +1,5 @@
 """Sends reports in the background, until Mandate answers."""
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import dataclasses

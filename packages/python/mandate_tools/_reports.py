@@ -1,7 +1,5 @@
 """The reports that are sent in the background."""
 
-from __future__ import annotations
-
 import atexit
 import os
 

@@ -1,7 +1,5 @@
 """Stores the results that frameworks treat as more than data, and restores them for a repeated call."""
 
-from __future__ import annotations
-
 import dataclasses
 import sys
 from typing import Any

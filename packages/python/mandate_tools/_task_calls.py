@@ -1,7 +1,5 @@
 """Gives ids to the calls that a node of LangGraph makes itself."""
 
-from __future__ import annotations
-
 import collections
 import sys
 import threading

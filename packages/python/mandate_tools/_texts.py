@@ -4,8 +4,6 @@ The model turns these texts into its reply. So each one starts with the state of
 "executed" for what hasn't happened, says what to tell the user, and ends with its only id.
 """
 
-from __future__ import annotations
-
 NOT_DONE = "Not done: "
 CORRECT_OR_TELL = "Correct the call if it has a mistake. Otherwise tell the user that it could not be done."
 TELL_NOT_DONE = "Tell the user that it could not be done."

@@ -1,20 +1,16 @@
 """Runs blocking work beside an event loop."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import threading
 from collections.abc import Callable
 from contextvars import copy_context
-from typing import Any, TypeVar
-
-_Value = TypeVar("_Value")
+from typing import Any
 
 
-def start_thread(work: Callable[..., _Value], *args: Any) -> concurrent.futures.Future[_Value]:
+def start_thread[Value](work: Callable[..., Value], *args: Any) -> concurrent.futures.Future[Value]:
     """Uses a thread of its own, because calls that wait for minutes would use up the threads of the event loop."""
-    future: concurrent.futures.Future[_Value] = concurrent.futures.Future()
+    future: concurrent.futures.Future[Value] = concurrent.futures.Future()
     future.set_running_or_notify_cancel()
 
     def run() -> None:
@@ -27,5 +23,5 @@ def start_thread(work: Callable[..., _Value], *args: Any) -> concurrent.futures.
     return future
 
 
-async def in_thread(work: Callable[..., _Value], *args: Any) -> _Value:
+async def in_thread[Value](work: Callable[..., Value], *args: Any) -> Value:
     return await asyncio.wrap_future(start_thread(work, *args))

@@ -1,7 +1,5 @@
 """Records an error of a tool, and describes it for the model."""
 
-from __future__ import annotations
-
 from ._call import Attempt
 from ._errors import CallError, LaterError, NothingHappened, TemporaryError, to_text
 from ._outcome_report import report_outcome, report_temporary_failure

@@ -1,11 +1,9 @@
 """Lists and withdraws the calls of a session that haven't ended."""
 
-from __future__ import annotations
-
 import dataclasses
 import uuid
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Literal, TypedDict
+from typing import Any, Literal, TypedDict, Unpack
 
 from ._activity import refuse_workflow
 from ._connection import Connection, Fields
@@ -13,9 +11,6 @@ from ._errors import CallError
 from ._options import Options
 from ._texts import NOT_CANCELLED
 from ._threads import in_thread
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack  # pyright: ignore[reportMissingModuleSource]
 
 
 class ConnectionOptions(TypedDict, total=False):

@@ -1,7 +1,5 @@
 """Lines for the person who runs the program."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import re

@@ -1,7 +1,5 @@
 """Runs a call as it runs without Mandate, and reports it afterwards."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import uuid

@@ -7,7 +7,7 @@ import sys
 import threading
 import urllib.request
 from importlib import import_module
-from typing import Annotated, Optional
+from typing import Annotated
 
 from pydantic import AfterValidator
 
@@ -16,7 +16,7 @@ from mandate_tools import govern, run_approved_async
 given = json.loads(sys.argv[1])
 PROVIDER = {"base_url": f"{given['url']}/v1", "api_key": "made-up"}
 PARTS = [{"type": "text", "text": "refunded"}]
-Day = Optional[datetime.date]
+Day = datetime.date | None
 # The second process only calls `run_approved`. A host then returns its tools.
 IS_POLLER = given.get("isPoller", False)
 

@@ -19,7 +19,7 @@ import time
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from typing import Annotated, Optional
+from typing import Annotated, TypeAliasType
 from unittest import mock
 
 import agents
@@ -43,7 +43,6 @@ from pydantic import AfterValidator, BaseModel, Field, HttpUrl, SecretStr
 from pydantic_ai.messages import ModelResponse, TextPart, ToolCallPart, ToolReturn
 from pydantic_ai.models.function import FunctionModel
 from pydantic_ai.toolsets import AbstractToolset, FunctionToolset
-from typing_extensions import TypeAliasType
 
 from mandate_tools import (
     CallError,
@@ -160,8 +159,8 @@ class Account(BaseModel):
 
 
 class Patch(BaseModel):
-    city: Optional[str] = None
-    street: Optional[str] = None
+    city: str | None = None
+    street: str | None = None
 
 
 class Receipt(BaseModel):
@@ -638,7 +637,7 @@ class InLangChain(EachHost, Case):
                 return pay(order)
 
         tools = self.govern([Refund(), SimpleTool("mail", lambda text: pay(text), "A tool.")])
-        for made, name in zip(tools, ("order", "__arg1")):
+        for made, name in zip(tools, ("order", "__arg1"), strict=False):
             for value in "aab":
                 await self.host.call(made, {name: value})
         self.assertEqual(self.runs, [("a",), ("b",)] * 2)
@@ -993,7 +992,7 @@ class PlainFunctions(Case):
 
         class Bank:
             @govern(session=self.session, later=True, store=False, **PATIENT)
-            def wire(self, lines: list[Line], speed: Optional[Speed], account: Account, *ids: uuid.UUID, wanted):
+            def wire(self, lines: list[Line], speed: Speed | None, account: Account, *ids: uuid.UUID, wanted):
                 return pay(self, lines, speed, account, ids, threading.current_thread())
 
         bank, account, order = Bank(), Account(holderName="A"), uuid.uuid4()

@@ -1,11 +1,12 @@
 """Only checked by pyright: governed tools keep the types that their frameworks expect."""
 
+from typing import assert_type
+
 from agents import Agent as OpenAiAgent
 from agents import FunctionTool, function_tool
 from langchain.agents import create_agent
 from langchain_core.tools import BaseTool, tool
 from pydantic_ai import Agent, FunctionToolset
-from typing_extensions import assert_type
 
 from mandate_tools import ModelCall, govern, must_wait, run_approved, run_call
 

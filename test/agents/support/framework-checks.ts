@@ -40,8 +40,7 @@ export function useFrameworks(
   return {
     project: () => project,
     async check(framework, check, context) {
-      const command = project.command(framework) ?? context.skip(`${framework} cannot be installed here`);
-      const agent = new RefundAgent(world, project, framework, command);
+      const agent = new RefundAgent(world, project, framework, project.command(framework));
       context.onTestFinished(() => agent.stop());
       await check(agent, world);
     },

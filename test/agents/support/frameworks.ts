@@ -1,14 +1,9 @@
-import { cpSync, existsSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { execa } from 'execa';
-import { getCacheFolder } from '../../../src/config/cache-folder.ts';
-import { digestOf } from '../../../src/contract/canonical.ts';
-import { withFileLock } from '../../../src/dev/lock.ts';
-import { installFromConda } from '../../support/conda.ts';
-import { reportNotRun } from '../../support/not-run.ts';
 import { installNpmPackages } from '../../support/npm-packages.ts';
 import { installPythonPackages, PYTHON_FRAMEWORKS } from '../../support/python.ts';
 import { nodePackage } from '../../support/verdaccio.ts';
@@ -29,7 +24,7 @@ const PACKAGES = {
   '@anthropic-ai/claude-agent-sdk': '0.3.358',
   zod: '4.6.7',
   '@types/node': '20.19.43',
-  [nodePackage()]: '24.21.0',
+  [nodePackage()]: '26.15.1',
 };
 /** The minimums in docs/guides/tools.md. The agents for AI SDK 6 run on version 5 here. */
 const OLDEST_PACKAGES = {
@@ -41,9 +36,9 @@ const OLDEST_PACKAGES = {
   '@langchain/openai': '0.5.18',
   zod: '3.25.76',
   '@types/node': '20.19.43',
-  [nodePackage()]: '24.21.0',
+  [nodePackage()]: '26.15.1',
 };
-const OLDER_LANGGRAPH = 'python=3.12 langgraph=1.1.3 langchain-openai=1.1.11';
+const OLDER_LANGGRAPH = ['langgraph==1.1.3', 'langchain-openai==1.1.11'];
 
 export const FRAMEWORKS = ['ai7', 'ai6', 'openai', 'langgraph', 'mastra', 'claude', 'python'] as const;
 export type Framework = (typeof FRAMEWORKS)[number];
@@ -53,13 +48,12 @@ const ANY_NODE: readonly Framework[] = ['ai6', 'claude'];
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const AGENTS = join(ROOT, 'test', 'agents', 'frameworks');
-const CACHE = join(getCacheFolder(process.env), 'frameworks');
 
 /** A folder with the frameworks, and a refund agent for each. */
 export interface FrameworkProject {
   readonly folder: string;
-  /** Returns the command of an agent, or undefined if it cannot run on this machine. */
-  command(framework: Framework): readonly [string, string] | undefined;
+  /** Returns the command of an agent. */
+  command(framework: Framework): readonly [string, string];
 }
 
 /** Installs the frameworks for Node once per machine, and returns their `node_modules`. */
@@ -74,7 +68,7 @@ export async function createFrameworkProject({
 } = {}): Promise<FrameworkProject> {
   const [modules, python] = await Promise.all([
     isOldest ? installNpmPackages(OLDEST_PACKAGES) : installFrameworks(),
-    hasOlderLangGraph ? installOlderLangGraph() : installPythonPackages(PYTHON_FRAMEWORKS),
+    installPythonPackages(hasOlderLangGraph ? OLDER_LANGGRAPH : PYTHON_FRAMEWORKS),
   ]);
   const folder = mkdtempSync(join(tmpdir(), 'mandate-frameworks-'));
   symlinkSync(modules, join(folder, 'node_modules'), 'junction');
@@ -98,7 +92,7 @@ export async function createFrameworkProject({
   return {
     folder,
     command(framework) {
-      if (framework === 'python') return python === undefined ? undefined : [python, join(folder, 'python.py')];
+      if (framework === 'python') return [python, join(folder, 'python.py')];
       const node = ANY_NODE.includes(framework) ? process.execPath : join(modules, nodePackage(), 'bin', 'node');
       return [node, join(folder, `${framework}.mjs`)];
     },
@@ -115,22 +109,4 @@ export async function compileAgents({ folder }: FrameworkProject, files = '*.mts
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, include: [files] }));
   const { all, exitCode } = await execa('tsc', ['-p', folder], { preferLocal: true, reject: false, all: true });
   return exitCode === 0 ? '' : `tsc ended with ${exitCode}: ${all}`;
-}
-
-async function installOlderLangGraph(): Promise<string | undefined> {
-  const folder = join(CACHE, 'python', shortDigest(OLDER_LANGGRAPH));
-  const python = join(folder, 'bin', 'python');
-  const canImport = async (): Promise<boolean> =>
-    existsSync(python) && !(await execa(python, ['-c', 'import langgraph'], { reject: false })).failed;
-  // An environment of conda cannot be moved, so it is made in its place.
-  await withFileLock(join(CACHE, 'python', 'lock'), {}, async () => {
-    if (!(await canImport())) await installFromConda(OLDER_LANGGRAPH, folder);
-  });
-  if (await canImport()) return python;
-  reportNotRun("the tests with Python's LangGraph, which micromamba installs from conda-forge.");
-  return undefined;
-}
-
-function shortDigest(value: string): string {
-  return digestOf(value).slice(-12);
 }

@@ -79,19 +79,17 @@ export async function checkRestore(frameworks: readonly Framework[], fresh: Fres
   const installation = await openInstallation(fresh);
   const { world } = installation;
   const agents: RefundAgent[] = [];
-  const addAgent = (framework: Framework): RefundAgent | undefined => {
-    const command = project.command(framework);
-    if (command !== undefined) agents.push(new RefundAgent(world, project, framework, command));
-    return command && agents.at(-1);
+  const addAgent = (framework: Framework): RefundAgent => {
+    const agent = new RefundAgent(world, project, framework, project.command(framework));
+    agents.push(agent);
+    return agent;
   };
   try {
     const calls = await Promise.all(
-      frameworks
-        .flatMap((framework) => addAgent(framework) ?? [])
-        .map(async (agent) => {
-          const first = await agent.start();
-          return { agent, first, id: await first.asked() };
-        }),
+      frameworks.map(addAgent).map(async (agent) => {
+        const first = await agent.start();
+        return { agent, first, id: await first.asked() };
+      }),
     );
     await installation.backUp();
     for (const { first, id } of calls) {

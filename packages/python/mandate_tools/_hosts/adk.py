@@ -1,7 +1,5 @@
 """Supports decorated functions in Google's ADK, whose callbacks read a result as a dictionary."""
 
-from __future__ import annotations
-
 import functools
 import inspect
 import sys

@@ -1,7 +1,5 @@
 """Gives values from JSON the types that the annotations of a plain function name."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import datetime
@@ -17,8 +15,6 @@ from typing import Any
 
 from .._arguments import get_field_alias, has_fixed_default, read_duration
 from .._json import is_text_class, to_json
-
-_UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))
 
 
 def read_annotation(owner: Callable[..., Any], annotation: Any, include_extras: bool = False) -> Any:
@@ -77,7 +73,7 @@ def from_json(value: Any, annotation: Any) -> Any:
     members = typing.get_args(annotation)
     if value is None or annotation is Any:
         return value
-    if kind in _UNIONS:
+    if kind is typing.Union:
         for member in members:
             with contextlib.suppress(Exception):
                 return from_json(value, member)
@@ -102,7 +98,7 @@ def _to_record(value: Any, kind: Any) -> Any:
     declared = {
         name: each for base in reversed(kind.__mro__) for name, each in getattr(base, "__annotations__", {}).items()
     }
-    given = dict(zip(kind._fields, value)) if hasattr(kind, "_fields") else value
+    given = dict(zip(kind._fields, value, strict=False)) if hasattr(kind, "_fields") else value
     if missing := set(getattr(kind, "__required_keys__", ())) - set(given):
         raise TypeError(f"it lacks {', '.join(sorted(missing))}")
     is_dataclass: bool = hasattr(kind, "__dataclass_fields__")
@@ -123,7 +119,7 @@ def _to_collection(value: Any, kind: Any, members: tuple[Any, ...]) -> Any:
         raise TypeError(f"it is no {kind.__name__}")
     has_places = kind is tuple and len(members) == len(value) and ... not in members
     item_types = members if has_places else [members[0] if members else Any] * len(value)
-    return make(map(from_json, value, item_types))
+    return make(map(from_json, value, item_types, strict=False))
 
 
 def _to_scalar(value: Any, kind: Any) -> Any:

@@ -4,8 +4,6 @@ Below `@tool(response_format="content_and_artifact")`, a refusal must be a pair 
 about its tool, so only the stack has the answer. A tool that is passed to `govern` needs none of this.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable
 from typing import Any

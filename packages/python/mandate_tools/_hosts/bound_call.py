@@ -1,7 +1,5 @@
 """Describes the call of a plain function, and makes it again from what Mandate has stored."""
 
-from __future__ import annotations
-
 import dataclasses
 import inspect
 from collections.abc import Callable, Container, Iterable

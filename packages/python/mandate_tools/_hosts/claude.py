@@ -1,7 +1,5 @@
 """Governs a tool of the Claude Agent SDK."""
 
-from __future__ import annotations
-
 import dataclasses
 from importlib import import_module
 from typing import Any

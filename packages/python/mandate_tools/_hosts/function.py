@@ -1,7 +1,5 @@
 """Governs a plain function or coroutine function."""
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import inspect

@@ -1,7 +1,5 @@
 """Governs a tool of LangChain and LangGraph."""
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import dataclasses
@@ -110,7 +108,7 @@ def adapt_langchain(tool: Any, options: Options) -> Any:
 
 
 @contextlib.contextmanager
-def _enter_due_call(tool: Any, method: Any, due: DueCall, options: Options) -> Generator[_LangChainCall, None, None]:
+def _enter_due_call(tool: Any, method: Any, due: DueCall, options: Options) -> Generator[_LangChainCall]:
     """Prepares what `run` and a graph would: the arguments of `method`, and the config that `get_config` returns."""
     runtime_names = due.hints.get("runtimes", [])
     has_runtime = bool(runtime_names) or is_run_context(due.runtime)
@@ -187,7 +185,7 @@ class _LangChainCall:
     def _to_parsed(self, raw: Arguments, args: tuple[Any, ...], kwargs: Arguments) -> Parsed:
         aliases = {name: get_field_alias(name, field) for name, field in self.fields.items() if name not in raw}
         # A tool with a single input gets it without a name.
-        values = dict(zip((each for each in raw if each not in self.injected), args))
+        values = dict(zip((each for each in raw if each not in self.injected), args, strict=False))
         defaults = {} if args else self._find_defaults(kwargs)
         for name, value in {**kwargs, **defaults}.items():
             shown = aliases.get(name, name)

@@ -1,7 +1,5 @@
 """Governs a function tool of OpenAI's Agents SDK."""
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import functools

@@ -3,8 +3,6 @@
 The handler is a tool's `on_invoke_tool`. It's an object in recent versions, and a closure in older ones, such as 0.9.
 """
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import functools

@@ -1,7 +1,5 @@
 """Describes a call whose arguments a framework has parsed."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import decimal

@@ -1,7 +1,5 @@
 """Governs a tool or a toolset of Pydantic AI."""
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import inspect

@@ -1,7 +1,5 @@
 """Returns the text that a model would have read if its own call had returned a tool's result."""
 
-from __future__ import annotations
-
 import gc
 import inspect
 import json

@@ -1,7 +1,5 @@
 """Gives notes, refusals and errors a shape that frameworks accept."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 from typing import Any

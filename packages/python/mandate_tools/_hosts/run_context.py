@@ -1,7 +1,5 @@
 """The objects in which frameworks pass a run's context to a tool."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 from importlib import import_module

@@ -1,7 +1,5 @@
 """Refuses a tool that an adapter cannot govern, before the first call."""
 
-from __future__ import annotations
-
 import dataclasses
 import re
 from importlib import import_module

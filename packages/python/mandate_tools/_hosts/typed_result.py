@@ -1,7 +1,5 @@
 """Keeps the result of a decorated function in the type that it declares, because servers of MCP check that."""
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 import sys

@@ -1,7 +1,5 @@
 """Runs a governed activity, and the two with which its workflow waits and withdraws the request."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import dataclasses

@@ -1,7 +1,5 @@
 """The running activity as a call of a tool."""
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import dataclasses

@@ -1,7 +1,5 @@
 """The handle of an activity that may have to be scheduled again."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 from collections.abc import Callable, Coroutine, Generator

@@ -4,8 +4,6 @@ The workflow cannot do that itself. It runs no code when it is terminated or tim
 withdrawal, it would lose the signals that arrive in between.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import dataclasses

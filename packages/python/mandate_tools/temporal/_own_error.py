@@ -3,8 +3,6 @@
 The retry policy then ends the activity as it would without Mandate, and a saga can compensate.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from typing import Any
 

@@ -1,12 +1,10 @@
 """Configures a worker."""
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 import math
 from collections.abc import Awaitable, Callable, Iterable
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import Any, Unpack, cast
 
 from temporalio import activity
 from temporalio.client import Client
@@ -25,10 +23,6 @@ from ._activity_call import PluginOptions
 from ._open_requests import OpenRequests
 from ._workflow import WaitingInterceptor
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack  # pyright: ignore[reportMissingModuleSource]
-
-_Config = TypeVar("_Config", WorkerConfig, ReplayerConfig)
 _FOR_TOOLS = ("name", "pause", "wait_seconds", "withdraw_on_abort", "raises")
 
 
@@ -118,7 +112,7 @@ class MandatePlugin(SimplePlugin):
             await asyncio.gather(in_thread(flush_reports), self._requests.flush())
 
 
-def _configure_workflows(config: _Config) -> _Config:
+def _configure_workflows[Config: (WorkerConfig, ReplayerConfig)](config: Config) -> Config:
     interceptors = list(config.get("interceptors") or [])
     if not any(isinstance(each, WaitingInterceptor) for each in interceptors):
         config["interceptors"] = [*interceptors, WaitingInterceptor()]

@@ -1,7 +1,5 @@
 """Keeps the wait for a report from timing an activity out. Its workflow would take a payment for a failure."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

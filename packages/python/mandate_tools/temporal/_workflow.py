@@ -1,7 +1,5 @@
 """Runs in the application's workflows. It adds no command unless an activity must wait, so older histories replay."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

@@ -1,7 +1,5 @@
 """The actions of the fake, and which of them answers a call."""
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import datetime
@@ -179,7 +177,7 @@ class Action:
 
 
 def format_time(seconds: float) -> str:
-    moment = datetime.datetime.fromtimestamp(seconds, datetime.timezone.utc)
+    moment = datetime.datetime.fromtimestamp(seconds, datetime.UTC)
     return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 

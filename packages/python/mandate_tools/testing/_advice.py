@@ -1,7 +1,5 @@
 """The server's advice for the developer, who should read it in a test and not in production."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ._actions import Fields, ToolCall

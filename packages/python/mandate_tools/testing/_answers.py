@@ -1,7 +1,5 @@
 """The answers to calls."""
 
-from __future__ import annotations
-
 from ._actions import Action, Fields, ToolCall, find_changes, format_time, to_json_text
 from ._messages import (
     NO_OTHER_WAY,

@@ -1,7 +1,5 @@
 """A rejection whose reason starts with `Request changes:` asks the model for a corrected call."""
 
-from __future__ import annotations
-
 import dataclasses
 import re
 

@@ -1,7 +1,5 @@
 """What `run_approved` asks besides its calls."""
 
-from __future__ import annotations
-
 import time
 
 from ._actions import Action, Fields, ToolCall

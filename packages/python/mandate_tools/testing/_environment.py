@@ -1,7 +1,5 @@
 """Points the clients at a fake."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Mapping
 

@@ -1,7 +1,5 @@
 """An approval is for what the approver saw: the facts under `show`, or each fact if the call has no arguments."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ._actions import Action, ToolCall, is_same

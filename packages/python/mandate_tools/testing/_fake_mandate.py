@@ -1,7 +1,5 @@
 """What a test does in the place of rules and people."""
 
-from __future__ import annotations
-
 import inspect
 import os
 import time

@@ -1,7 +1,5 @@
 """Answers a call without waiting."""
 
-from __future__ import annotations
-
 import dataclasses
 import time
 

@@ -1,7 +1,5 @@
 """What the gate does for calls with `later`."""
 
-from __future__ import annotations
-
 from ._actions import Action, Fields, Moment, ToolCall, find_action, is_same, list_equal
 from ._answers import NOT_DUE, OTHER_CALL, describe_left
 from ._gate import pass_gate

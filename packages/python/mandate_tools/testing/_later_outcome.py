@@ -1,7 +1,5 @@
 """Describes how a call with `later` has ended."""
 
-from __future__ import annotations
-
 from ._actions import Fields, find_changes, to_json_text
 from ._answers import TESTER, UNDECIDED, end_sentence
 from ._corrections import Correction

@@ -1,7 +1,5 @@
 """What a model reads. The sentences are the server's, because a test may show them to a real model."""
 
-from __future__ import annotations
-
 from ._actions import Fields, to_json_text
 
 _PROMISE_NOTHING = "and promise nothing until you are told the result."

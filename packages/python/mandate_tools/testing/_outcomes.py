@@ -1,7 +1,5 @@
 """What an agent tells Mandate besides its calls."""
 
-from __future__ import annotations
-
 import dataclasses
 import time
 

@@ -1,7 +1,5 @@
 """A remark only explains a call, so a model that writes its call anew rewords it. The rest of the call is its gist."""
 
-from __future__ import annotations
-
 import re
 
 from ._actions import Action, Fields, ToolCall, to_sorted_json

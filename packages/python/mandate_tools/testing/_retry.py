@@ -1,7 +1,5 @@
 """Temporary failures. Each attempt is an action of its own, which continues the one that has failed."""
 
-from __future__ import annotations
-
 import time
 
 from ._actions import Action, ToolCall, is_same, list_equal

@@ -1,7 +1,5 @@
 """The routes that an agent key can use."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import functools

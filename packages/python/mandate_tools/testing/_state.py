@@ -1,20 +1,18 @@
 """Everything that one fake Mandate knows."""
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import threading
 import time
 import uuid
 from collections.abc import Callable
-from typing import Any, Optional, Union
+from typing import Any
 
 from ._actions import Action, Fields, Moment, ToolCall
 from ._remarks import summarize_earlier
 from ._types import JudgedCall, Permission, RecordedCall, RecordedStatus, Verdict
 
-Choice = Callable[[JudgedCall], Optional[Union[Permission, Verdict]]]
+Choice = Callable[[JudgedCall], Permission | Verdict | None]
 
 
 @dataclasses.dataclass(eq=False)

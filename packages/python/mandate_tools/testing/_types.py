@@ -1,7 +1,5 @@
 """What a test passes to the fake, and reads from it."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Sequence
 from typing import Any, Literal

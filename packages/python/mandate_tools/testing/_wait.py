@@ -1,7 +1,5 @@
 """Lets a call wait for the test's decision, but not for long."""
 
-from __future__ import annotations
-
 import math
 import time
 

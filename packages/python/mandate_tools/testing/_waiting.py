@@ -1,7 +1,5 @@
 """Lists the calls that a session waits for."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from ._actions import Action, Fields, Moment, format_time

@@ -1,7 +1,5 @@
 """Ends the calls that an agent no longer needs."""
 
-from __future__ import annotations
-
 from ._actions import Action, Fields, to_json_text
 from ._answers import TESTER, refuse
 from ._messages import explain_unknown_id, explain_withdrawal

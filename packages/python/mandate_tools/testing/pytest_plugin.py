@@ -1,7 +1,5 @@
 """The fixture `mandate`. Only pytest loads this module, through the package's entry point."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest  # pyright: ignore[reportMissingImports]
