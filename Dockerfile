@@ -1,4 +1,4 @@
-FROM node:24.21.0-bookworm-slim AS build
+FROM node:26.15.1-bookworm-slim AS build
 # Temporal's SDK needs the system's certificates for its download.
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates
 WORKDIR /app
@@ -14,7 +14,7 @@ RUN npm ci && npm install --omit=dev --ignore-scripts --save-prod \
 COPY tools/temporal tools/temporal
 RUN node scripts/install-temporal.ts /opt/temporal
 
-FROM node:24.21.0-bookworm-slim
+FROM node:26.15.1-bookworm-slim
 # Temporal's core reads the system's certificates, which the slim image does not have. Pipelines need git.
 RUN apt-get update \
   && apt-get install --yes --no-install-recommends ca-certificates git \

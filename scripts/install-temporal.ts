@@ -1,4 +1,4 @@
-// Puts the pinned `temporal` program and its license into a folder. The Dockerfile runs this with Node 24.
+// Puts the pinned `temporal` program and its license into a folder. The Dockerfile runs this with Node 26.
 import { chmod, copyFile, mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { getCacheFolder } from '../src/config/cache-folder.ts';

@@ -18,10 +18,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/setup-python@v5
         with:
-          python-version: '3.12'
+          python-version-file: .python-version
       - name: Compare the tag with the version
         run: |
           version=$(node -p 'require("./package.json").version')

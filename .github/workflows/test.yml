@@ -15,8 +15,8 @@ jobs:
       matrix:
         include:
           - { os: ubuntu-latest, node: 20 }
-          - { os: ubuntu-latest, node: 24 }
-          - { os: macos-latest, node: 20 }
+          - { os: ubuntu-latest, node: 26 }
+          - { os: macos-latest, node: 26 }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
@@ -29,7 +29,7 @@ jobs:
           cache: npm
       - uses: actions/setup-python@v5
         with:
-          python-version: '3.12'
+          python-version-file: .python-version
       - name: Install the system packages
         if: runner.os == 'Linux'
         run: |

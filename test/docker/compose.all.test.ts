@@ -203,12 +203,12 @@ describe('deploy/make-secrets.sh', () => {
 });
 
 describe('Dockerfile', () => {
-  it('pins its images to a version of Node 24 and does not run as root', async () => {
+  it('pins its images to a version of Node 26 and does not run as root', async () => {
     const lines = (await readFile(path.join(ROOT, 'Dockerfile'), 'utf8')).split('\n');
 
     const images = lines.filter((line) => line.startsWith('FROM ')).map((line) => line.split(' ')[1]);
 
-    expect(new Set(images)).toEqual(new Set([expect.stringMatching(/^node:24\.\d+\.\d+-bookworm-slim$/)]));
+    expect(new Set(images)).toEqual(new Set([expect.stringMatching(/^node:26\.\d+\.\d+-bookworm-slim$/)]));
     expect(lines.filter((line) => line.startsWith('USER '))).toEqual(['USER 1000:1000']);
   });
 

@@ -21,7 +21,7 @@ export interface Verdaccio {
 const VERDACCIO = '6.10.4';
 // Verdaccio needs Node 22. If the tests run on an older version, this one is installed next to it.
 const OLDEST_NODE = 22;
-const NODE = '24.21.0';
+const NODE = '26.15.1';
 const INSTALL_MS = 300_000;
 
 /** Starts Verdaccio, which is installed once per machine. Fails if npm's registry cannot be reached. */
