@@ -115,7 +115,7 @@ export async function checkRestore(frameworks: readonly Framework[], fresh: Fres
     if (loss === 'data folder') await installation.run('restored', '--close-gap', '--reason', 'checked');
     for (const framework of frameworks) {
       const agent = addAgent(framework);
-      if (agent !== undefined) await CI_CHECKS[framework](agent, world);
+      await CI_CHECKS[framework](agent, world);
     }
     await installation.run('ledger', 'verify');
   } finally {
