@@ -175,6 +175,12 @@ export function listFacts({ lines }: RuleSet, tool: string): FactPath[] {
   return [...new Map(paths.map((path) => [JSON.stringify(path), path])).values()];
 }
 
+/** Returns whether a condition about a tool reads facts. A budget that only reads them is charged atomically. */
+export function testsFacts(rules: RuleSet, tool: string): boolean {
+  const lines = rules.lines.filter(({ when }) => when?.includes('context'));
+  return listFacts({ ...rules, lines }, tool).length > 0;
+}
+
 /** Returns paths such as `order.total`. An empty path stands for each fact. */
 export function nameFacts(paths: readonly FactPath[], context: object): string[] {
   return [...new Set(paths.flatMap((path) => (path.length === 0 ? Object.keys(context) : [path.join('.')])))];

@@ -6,6 +6,8 @@ import { createMandate, type Mandate as Client } from '../../src/client.ts';
 import { CallAnswer, OutcomeAnswer, type CallOutcome, type ToolCallInput } from '../../src/contract/call/call.ts';
 import type { ServerOptions } from '../../src/server/routes.ts';
 import { startPageServer, type PageServer } from '../../src/server/server.ts';
+import { getStoreLocation } from '../../src/config/config.ts';
+import { openDatabase } from '../../src/store/open.ts';
 import { issueAgentKey } from './agent-key.ts';
 import { createCallsOn } from './call-deps.ts';
 import { startMandate, type Mandate } from './mandate.ts';
@@ -54,6 +56,12 @@ export class CallWorld {
 
   writeRules(text: string): void {
     writeFileSync(this.rulesFile, withVersion(text));
+  }
+
+  /** Makes all tools idle, so that the next call with facts neither waits nor has to look them up again. */
+  async clearTurns(): Promise<void> {
+    const database = await openDatabase(getStoreLocation(this.mandate.config));
+    await database.write((tx) => tx.deleteFrom('tool_turns').execute()).finally(() => database.close());
   }
 
   /** Starts the server, at the same address after `stopServer`. */

@@ -36,7 +36,9 @@ export async function runDue(given: RunApprovedOptions, due: ApprovedCall, lease
 
   const { url = given.url, agentKey = given.agentKey, retrySeconds = given.retrySeconds } = runner.options;
   const access = { url, agentKey, retrySeconds };
-  const options = { ...runner.options, ...access, session, later: true, pause: false, waitSeconds: 0 };
+  // With `later`, a call only waits for other calls that are running.
+  const waitSeconds = leaseSeconds / 2;
+  const options = { ...runner.options, ...access, session, later: true, pause: false, waitSeconds };
   const { schema, findError } = runner;
   const call = {
     tool,

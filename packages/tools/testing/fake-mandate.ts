@@ -49,7 +49,10 @@ export async function startFakeMandate(options: FakeMandateOptions = {}): Promis
     allow: (tool, terms) => void state.choices.push(chooseFor(tool, { ...terms, verdict: 'allow' })),
     ask: (tool, terms) => void state.choices.push(chooseFor(tool, { ...terms, verdict: 'ask' })),
     deny: (tool, terms) => void state.choices.push(chooseFor(tool, { ...terms, verdict: 'deny' })),
-    judge: (choose) => void state.choices.push(choose),
+    judge(choose) {
+      state.choices.push(choose);
+      state.readsFacts = true;
+    },
     onRequest: (decide) => void (state.onRequest = decide),
     ...createDecisions(state),
     stop: () => (stopping ??= stop()),

@@ -30,6 +30,7 @@ import { listChangedFacts } from './facts.ts';
 import { listReworded, overtakes, summarizeEarlier } from './remarks.ts';
 import { findKeyReservation, isRetryDelayed } from './retry.ts';
 import type { State } from './state.ts';
+import { checkTurn, describeReady } from './turns.ts';
 import type { Ruling } from './verdicts.ts';
 
 const START_WITHIN_MS = 30_000;
@@ -50,7 +51,8 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
   if (refusal !== undefined) return refusal;
   if (found !== undefined && !isUnclaimed(found)) return answerClaimed(state, call, found);
   if (call.contextFailed === true) return NO_CONTEXT;
-  if (found !== undefined && hasStaleFacts(call, found, joined)) return describeAction(found, call);
+  if (found !== undefined && hasStaleFacts(call, found, joined))
+    return found.status === 'approved' ? describeReady(state, call, found) : describeAction(found, call);
 
   const ruling = state.judge(call, found === undefined ? call.input : getArguments(found));
   if (ruling.verdict === 'deny') return deny(state, call, ruling, found);
@@ -76,7 +78,8 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
   if (needsPerson && action.approvedAt === undefined) state.ask(action, ruling, reworded);
   if (action.status === 'waiting') return describeReview(action, call, earlier);
   if (awaitsTurn(state, action, call)) return describeTurn(action, call);
-  return call.attempt === undefined ? describeAction(action, call) : claim(action, call, ruling);
+  if (call.attempt === undefined) return describeAction(action, call);
+  return checkTurn(state, call, action, ruling) ?? claim(action, call, ruling);
 }
 
 /** Returns the action, or a new one if the approver has not seen what the call would do now. */

@@ -29,11 +29,21 @@ export interface DueCall {
   lease?: { readonly poller: string; readonly untilMs: number } | undefined;
 }
 
+/** The latest action of a tool whose calls take turns. */
+interface Turn {
+  readonly action: Action;
+  /** The calls that were sent to look up their facts after it had ended. */
+  readonly knownTo: Set<string>;
+}
+
 /** Everything that one fake Mandate knows. */
 export class State {
   readonly actions: Action[] = [];
   readonly dueCalls = new Map<string, DueCall>();
   readonly choices: Choice[] = [];
+  /** Set once the test chooses verdicts by a function. */
+  readsFacts = false;
+  readonly turns = new Map<string, Turn>();
   /** What must fail the test, although a framework may have passed it only to the model. */
   readonly failures: unknown[] = [];
   readonly timeoutSeconds: number;

@@ -23,6 +23,7 @@ import { isFromOtherSession } from './other-session.ts';
 import { markUnknown } from './report.ts';
 import { citeRuling, findBudget, type Ruling } from './ruling.ts';
 import { saveForPollers } from './save-later.ts';
+import { takesTurns } from './turn.ts';
 import { notifyWorkflow } from './workflow.ts';
 
 // If the database takes longer, the call is judged again, since it may have been stopped in the meantime.
@@ -82,6 +83,7 @@ async function saveClaim(
     isClaimedByRepeat: (mayHavePoller && given.dueId === undefined) || undefined,
     waiters: isFromOtherSession(call, state) ? keepFirstWaiter(draft) : draft.call.waiters,
     isReversible: ruling.isIrreversible === false || undefined,
+    hasTurn: takesTurns(call, ruling) || undefined,
   };
   const claiming = deps.store.requests.claimRequestEffect(
     {

@@ -47,6 +47,7 @@ import { recordDuplicate } from './record-duplicate.ts';
 import { findCall, markOverdue, markUnknown, reportOutcome, readCallAnswer } from './report.ts';
 import { findSavedActionId, prepareForPollers } from './save-later.ts';
 import type { CallStep } from './step.ts';
+import { Turn } from './turn.ts';
 import { Wait } from './wait.ts';
 import { listWaiting } from './waiting.ts';
 import { watchCall } from './watch.ts';
@@ -173,11 +174,12 @@ async function passGate(call: Call, deps: CallDeps): Promise<Partial<Answered> &
   const tooLarge = validateActionSize(call.action);
   if (tooLarge !== undefined) return { answer: { status: 'denied', message: `Not done. ${tooLarge}` } };
   const wait = new Wait(call, deps);
+  const turn = new Turn(call, deps.store);
   let savedActionId: string | undefined;
   try {
     for (let progress = START; ;) {
       const situation = await readSituation(call, progress, deps);
-      const step = nextCallStep(call, situation, Date.now());
+      const step = await turn.admit(nextCallStep(call, situation, Date.now()));
       const { source, sources = source === undefined ? [] : [source] } =
         step.do !== 'wait' && 'ruling' in step ? step.ruling : {};
       for (const each of sources) await storeProjectRules(each, deps.store);

@@ -163,7 +163,7 @@ function toLookUp({ identity }: Call, situation: Known, nowMs: number): CallStep
 }
 
 /** `ready` permits nothing. It tells the caller to look up its facts, for these edits, and to call again. */
-function toReady(id: string, edits: JsonObject | undefined): CallStep {
+export function toReady(id: string, edits: JsonObject | undefined): CallStep {
   return { do: 'answer', answer: { status: 'ready', id, ...omitUndefined({ edits }) } };
 }
 

@@ -71,6 +71,8 @@ export interface Ruling extends Pick<
   readonly lineText?: string | undefined;
   /** The facts that the lines of the tool read. */
   readonly facts?: readonly FactPath[];
+  /** Set if a condition of these lines reads facts that the caller has looked up. */
+  readonly readsFacts?: boolean;
   /** Set if facts have changed on which an approval rests, or would rest. */
   readonly changedFacts?: readonly FactChange[];
   /** Set if a possible repeat has started, and the approvers may not have known that. */

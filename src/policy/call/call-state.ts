@@ -127,6 +127,8 @@ interface CallClaim {
   readonly holder?: string | undefined;
   /** Set if the deciding line says that the call can be undone. */
   readonly isReversible?: true | undefined;
+  /** Set if other calls of the tool wait while this one runs. */
+  readonly hasTurn?: true | undefined;
   /** The identity of a call with the edited arguments: after an edit from 90 to 9, that of a call for 9. */
   readonly editedIdentity?: string | undefined;
   /** Set if the call must not be repeated. A unique index then keeps other actions from claiming the same arguments. */

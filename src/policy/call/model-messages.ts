@@ -75,6 +75,10 @@ export function explainRunning(id: string): string {
   return `In progress: the same call is already running, and was not started a second time. Tell the user only that it is in progress, ${PROMISE_NOTHING} ${REPEAT} (action ${id})`;
 }
 
+export function explainBusyTool(id: string): string {
+  return `Not done yet, because another call of this tool is still running. Make exactly the same call again. (action ${id})`;
+}
+
 export function explainUnknownOutcome(id: string, error: string): string {
   return `Outcome unknown. This may or may not have been done: ${error} It will not be repeated until a person has checked. If the error plainly refuses the call, correct the arguments or tell the user what it says. Otherwise tell the user only that it is being checked, and ${NO_OTHER_WAY} (action ${id})`;
 }

@@ -44,6 +44,7 @@ const CALL: Erasure<CallState> = {
   isReversible: 'keep',
   editedIdentity: 'keep',
   isSole: 'keep',
+  hasTurn: 'keep',
   isClaimedByRepeat: 'keep',
   hasLostClaim: 'keep',
   repeats: 'keep',

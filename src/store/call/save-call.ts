@@ -18,6 +18,7 @@ import { refundBudget } from './budgets.ts';
 import { saveCallRecord } from './call-log.ts';
 import { CHANGED_CALLS } from './call-watch.ts';
 import { moveLaterCalls } from './later-calls.ts';
+import { saveTurn } from './tool-turns.ts';
 
 // A caller that hasn't retried an allowed call by then has probably given up.
 const AWAIT_RETRY_MS = 300_000;
@@ -26,10 +27,11 @@ const AWAIT_RETRY_MS = 300_000;
 export async function saveCall(
   database: Database,
   tx: Transaction<Tables>,
-  { requestId: id, draft, question }: CallRequest,
+  request: CallRequest,
   before: DraftState | undefined,
   records: readonly CallRecord[],
 ): Promise<RecordedCall | undefined> {
+  const { requestId: id, draft, question } = request;
   database.runAfterCommit(tx, () => CHANGED_CALLS.emit(id));
   for (const record of records) await saveCallRecord(tx, record);
   const { status, begunAtMs, call } = draft;
@@ -57,6 +59,7 @@ export async function saveCall(
     .values({ id, identity, repetition, ...columns })
     .onConflict((conflict) => conflict.column('id').doUpdateSet(columns));
   await send(tx, upsert);
+  if (call.hasTurn === true && status !== before?.status) await saveTurn(database, tx, request);
   if (before?.call === undefined && call.replaces !== undefined) await moveLaterCalls(tx, call.replaces, id);
   if (status !== before?.status && isRefunded(draft, before)) await refundBudget(database, tx, id);
   if (begunAtMs === undefined || before?.begunAtMs !== undefined) return undefined;

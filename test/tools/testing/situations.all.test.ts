@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { startFakeMandate } from '../../../packages/tools/testing/index.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { play } from './play.ts';
@@ -12,6 +12,8 @@ beforeAll(async () => {
   world = await CallWorld.start();
 });
 afterAll(() => Promise.all([world.stop(), python.stop()]));
+// Each situation has a new fake, whose tool has never run.
+beforeEach(() => world.clearTurns());
 
 it.each(Object.entries(SITUATIONS))('answers in both fakes as the server does if %s', async (_title, steps) => {
   const fake = await startFakeMandate({ timeoutSeconds: 60 });

@@ -120,6 +120,15 @@ export const SITUATIONS: Situations = {
     gets('failed', { ...KEY, session: 'b', contextFailed: true }),
   ],
 
+  'calls that are judged by facts take turns': [
+    ALLOW,
+    { verdict: 'deny', when: ['context.refunded', 90] },
+    gets('run', { context: { refunded: 0 } }),
+    waits({ ...LOW, ...SAME_ID, context: { refunded: 0 } }),
+    { report: 'happened', of: 1, gets: 'recorded' },
+    gets('ready', { ...LOW, ...SAME_ID, context: { refunded: 0 } }),
+    runs({ ...LOW, ...SAME_ID, context: { refunded: 1 } }),
+  ],
   'facts are looked up again after a wait': [
     ASK,
     { verdict: 'deny', when: ['context.state', 'shipped'] },

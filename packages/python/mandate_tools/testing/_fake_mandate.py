@@ -66,6 +66,7 @@ class FakeMandate:
         """Chooses verdicts by a function, which may run several times for a call. After None, earlier choices count."""
         _require_blocking("judge", choose)
         self._state.choices.append(choose)
+        self._state.reads_facts = True
 
     def wait_for_request(self, tool: str | None = None) -> RecordedCall:
         """Returns the oldest call that waits for a decision, as soon as there is one."""
@@ -158,7 +159,7 @@ class FakeMandate:
     def _choose_for(self, tool: str | None, verdict: Verdict) -> None:
         if tool is not None and not isinstance(tool, str):
             raise TypeError(f"{verdict.verdict} takes the name of a tool. To choose by a function, use judge.")
-        self.judge(lambda call: verdict if tool in (None, call.tool) else None)
+        self._state.choices.append(lambda call: verdict if tool in (None, call.tool) else None)
 
     def _pick(self, verb: str, target: RecordedCall | str | None, *statuses: RecordedStatus) -> Action:
         """Returns the action that the test names, or the only one that has one of the statuses."""

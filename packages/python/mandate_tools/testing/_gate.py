@@ -22,6 +22,7 @@ from ._facts import list_changed_facts
 from ._remarks import list_reworded, overtakes, summarize_earlier
 from ._retry import find_key_reservation, is_retry_delayed
 from ._state import State
+from ._turns import check_turn, describe_ready
 from ._types import Verdict
 
 _START_WITHIN_MS = 30_000
@@ -39,7 +40,7 @@ def pass_gate(
     if call.context_failed:
         return NO_CONTEXT
     if found and _has_stale_facts(call, found, joined):
-        return describe_action(found, call)
+        return describe_ready(state, call, found) if found.status == "approved" else describe_action(found, call)
 
     verdict = state.judge(call, found.arguments if found else call.input)
     if verdict.verdict == "deny":
@@ -72,7 +73,9 @@ def pass_gate(
         return describe_review(action, call, earlier)
     if awaits_turn(state, action, call):
         return describe_turn(action, call)
-    return describe_action(action, call) if call.attempt is None else _claim(action, call, verdict)
+    if call.attempt is None:
+        return describe_action(action, call)
+    return check_turn(state, call, action, verdict) or _claim(action, call, verdict)
 
 
 def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdict) -> Action:

@@ -59,6 +59,13 @@ def explain_turn(action_id: str) -> str:
     )
 
 
+def explain_busy_tool(action_id: str) -> str:
+    return (
+        "Not done yet, because another call of this tool is still running. "
+        f"Make exactly the same call again. (action {action_id})"
+    )
+
+
 def explain_running(action_id: str) -> str:
     return (
         "In progress: the same call is already running, and was not started a second time. "

@@ -41,6 +41,15 @@ class DueCall:
         return self.own_end is not None and self.own_end["status"] == "left"
 
 
+@dataclasses.dataclass
+class Turn:
+    """The latest action of a tool whose calls take turns."""
+
+    action: Action
+    known_to: set[tuple[str, str]] = dataclasses.field(default_factory=set)
+    """The calls that were sent to look up their facts after it had ended."""
+
+
 class State:
     """Threads hold `changed` while they read or write it."""
 
@@ -49,6 +58,9 @@ class State:
         self.actions: list[Action] = []
         self.due_calls: dict[str, DueCall] = {}
         self.choices: list[Choice] = []
+        # Set once the test chooses verdicts by a function.
+        self.reads_facts = False
+        self.turns: dict[str, Turn] = {}
         # What must fail the test, although a framework may have passed it only to the model.
         self.failures: list[BaseException] = []
         self.on_request: Callable[[RecordedCall], object] | None = None

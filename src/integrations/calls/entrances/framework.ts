@@ -1,6 +1,6 @@
 import type { ToolCall } from '../../../contract/call/call.ts';
 import type { LoadedRules } from '../../../judge/loaded-rules.ts';
-import { judgeTool } from '../../../judge/tool-rules.ts';
+import { judgeTool, testsFacts } from '../../../judge/tool-rules.ts';
 import type { Entrance } from '../call.ts';
 import { citeFacts, combineRulings, isUnrestricted, toRuling, type Ruling } from '../ruling.ts';
 
@@ -19,7 +19,8 @@ export function createFrameworkEntrance(
       const isRestricted =
         other !== undefined && other.rule !== '' && !isUnrestricted(other) && other.line !== own.line;
       const ruling = isRestricted ? combineRulings(own, other) : own;
-      return { ...ruling, ...citeFacts({ tool, input, context }, loaded.rules) };
+      const readsFacts = context !== undefined && [tool, alias ?? tool].some((name) => testsFacts(loaded.rules, name));
+      return { ...ruling, ...citeFacts({ tool, input, context }, loaded.rules), readsFacts };
     },
     describe: () => ({}),
     isDecidedFor: () => true,

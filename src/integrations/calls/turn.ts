@@ -1,0 +1,94 @@
+import { digestOf } from '../../contract/canonical.ts';
+import { findEdits } from '../../policy/call/call-request.ts';
+import { explainBusyTool } from '../../policy/call/model-messages.ts';
+import { identifyTurn, isHeld, LOOK_UP_MS, mayPredate } from '../../policy/call/tool-turn.ts';
+import type { Store } from '../../store/open.ts';
+import { isPoll, type Call } from './call.ts';
+import { toReady } from './next.ts';
+import type { Ruling } from './ruling.ts';
+import type { CallStep } from './step.ts';
+
+/** `fresh`: the call has the turn, and its facts count. `stale`: it must look them up again. `busy`: its time is up. */
+type Standing = 'fresh' | 'stale' | 'busy';
+
+/** After these steps, a call may still claim without waiting. */
+const ON_THE_WAY: readonly CallStep['do'][] = ['create', 'withdraw', 'join', 'repeat claim'];
+
+/** Returns whether a call needs its tool's turn. A read is repeatable and reversible, and changes no facts. */
+export function takesTurns({ given }: Call, { readsFacts, isIrreversible }: Ruling): boolean {
+  const isRead = given.repeatable === true && isIrreversible === false;
+  return readsFacts === true && given.context !== undefined && !isRead;
+}
+
+/** The part of one request to the gate in the turns of its tool. `tool-turn.ts` says what they are for. */
+export class Turn {
+  private readonly call: Call;
+  private readonly turns: Store['toolTurns'];
+  private readonly calledAtMs = Date.now();
+
+  constructor(call: Call, { toolTurns }: Store) {
+    this.call = call;
+    this.turns = toolTurns;
+  }
+
+  /** Returns the step that the call can take, given the other calls of its tool. */
+  async admit(step: CallStep): Promise<CallStep> {
+    const { call } = this;
+    const hasContext = call.given.context !== undefined || call.given.contextFailed === true;
+    if (!hasContext || ON_THE_WAY.includes(step.do)) return step;
+
+    if (step.do === 'claim') {
+      if (!takesTurns(call, step.ruling)) return step;
+      const { requestId, draft } = step.action.state;
+      const standing = await this.take();
+      if (standing === 'fresh') return step;
+      return standing === 'stale' ? toReady(requestId, findEdits(draft)) : toBusy(requestId);
+    }
+    if (step.do === 'answer' && step.answer.status === 'ready') {
+      const isBusy = isPoll(call) && (await this.take()) === 'busy';
+      return isBusy ? toBusy(step.answer.id) : step;
+    }
+    await this.leave();
+    return step;
+  }
+
+  private get id(): string {
+    return identifyTurn(this.call.agent, this.call.given.tool);
+  }
+
+  /** A poll has no attempt, so only its identity and call ID connect it with the claim that follows. */
+  private get holder(): string {
+    return digestOf([this.call.identity, this.call.given.callId ?? '']);
+  }
+
+  /** Waits for the turn for as long as the request may wait. */
+  private async take(): Promise<Standing> {
+    const { call, id, holder, calledAtMs } = this;
+    for (;;) {
+      if (call.connection.signal?.aborted === true) return 'busy';
+      const latest = await this.turns.get(id);
+      const isOwn = latest?.holder === holder;
+      if (!isOwn && isHeld(latest, Date.now())) {
+        if (Date.now() >= calledAtMs + call.given.waitSeconds * 1_000) return 'busy';
+        call.connection.beforeWait?.();
+        await this.turns.waitForEnd(id);
+        continue;
+      }
+      const isFresh = isOwn || !mayPredate(calledAtMs, latest);
+      // The tool has been idle, or takes no turns at all.
+      if (isPoll(call) && !mayPredate(calledAtMs, latest)) return 'stale';
+      const until = new Date(Date.now() + LOOK_UP_MS).toISOString();
+      if (await this.turns.replace(latest, { id, holder, until })) return isFresh ? 'fresh' : 'stale';
+    }
+  }
+
+  private async leave(): Promise<void> {
+    const { id, holder } = this;
+    const latest = await this.turns.get(id);
+    if (latest?.holder === holder && isHeld(latest, Date.now())) await this.turns.end(id, holder);
+  }
+}
+
+function toBusy(id: string): CallStep {
+  return { do: 'answer', answer: { status: 'waiting', id, waitsFor: 'call', message: explainBusyTool(id) } };
+}
