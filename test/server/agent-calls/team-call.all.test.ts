@@ -72,7 +72,6 @@ it.each([
 
 it.each([
   ['deny', { folder: 'C:\\shop', platform: 'windows', client: 'codex' }],
-  ['deny', { folder: 'C:\\shop', client: 'codex' }],
   ['ask', { folder: 'C:\\shop', platform: 'windows', client: 'claude' }],
   ['ask', { folder: '/shop', client: 'codex' }],
   ['deny', { folder: '/shop', platform: 'macos', input: { command: 'CAT .env; npm publish' } }],

@@ -91,7 +91,7 @@ describe.concurrent('a plan that is sent back', () => {
     working.finish();
 
     expect(third).toMatchObject({
-      tools: [],
+      tools: ['give_up'],
       turn: { phase: 'PLAN', feedback: { message: 'Two are enough.', plan: { text: 'Add ten servers.' } } },
     });
     expect(third.turn.prompt).toMatch(/No restarts.*Add ten servers.*Two are enough/s);

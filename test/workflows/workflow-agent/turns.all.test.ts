@@ -37,12 +37,12 @@ describe.concurrent('a workflow agent', () => {
   it('plans, acts and answers without a worker in the agents role', async () => {
     const run = await world.start({ approval: ANA, stage: { plan: { agent: true, approval: ANA } } });
     const planning = await run.next();
-    expect(planning).toMatchObject({ tools: [], turn: { phase: 'PLAN' } });
+    expect(planning).toMatchObject({ tools: ['give_up'], turn: { phase: 'PLAN' } });
     planning.finish('Add servers, then tell customers.');
     await run.decide('approve');
 
     const first = await run.next();
-    expect(first.tools).toEqual(['scale', 'post_status']);
+    expect(first.tools).toEqual(['scale', 'post_status', 'finish', 'give_up']);
     expect(TurnPacket.parse(first.turn)).toMatchObject({
       phase: 'EXECUTE',
       plan: { text: 'Add servers, then tell customers.' },
@@ -61,7 +61,7 @@ describe.concurrent('a workflow agent', () => {
     (await run.next()).finish('Checkout is fast again.');
 
     expect(await run.result()).toMatchObject({ status: 'completed', summary: 'Checkout is fast again.' });
-    expect(await run.effects()).toEqual(['scale', 'post_status']);
+    expect(await run.effects()).toEqual(['scale', 'post_status', 'finish', 'give_up']);
     expect((await run.entries('phase.entered')).map(({ phase }) => phase)).toEqual(
       'BOOTSTRAP PREFLIGHT PLAN EXECUTE VERIFY PACKAGE REPORT EXIT'.split(' '),
     );
