@@ -5,7 +5,7 @@ import { adaptFunction } from './hosts/function.ts';
 import { adaptLangChain } from './hosts/langchain.ts';
 import { adaptMastra } from './hosts/mastra.ts';
 import { adaptOpenAi } from './hosts/openai.ts';
-import { requireValidOptions, warnUnknownOptions, type GovernOptions } from './options.ts';
+import { requireValidOptions, type GovernOptions } from './options.ts';
 import type { Governed, GovernedFunction, LastPart, OptionsFor, Parsed, ToolContext } from './tool-types.ts';
 import { isObject, isPlainObject, toText, type AnyFunction, type Fields } from './values.ts';
 import { warnOnce } from './warnings.ts';
@@ -36,7 +36,6 @@ export function govern<Tool extends object>(
 ): Governed<Tool>;
 export function govern(tool: unknown, given: object = {}): unknown {
   const options: GovernOptions = given;
-  warnUnknownOptions(options);
   requireValidOptions(options);
   if (findAdapter(tool) !== undefined || !isObject(tool)) return adapt(tool, options);
   if (options.name !== undefined) throw new TypeError('govern: the name option only applies to a single tool.');

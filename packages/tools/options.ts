@@ -1,5 +1,3 @@
-import { warnOnce } from './warnings.ts';
-
 export interface GovernOptions<Input = unknown, Result = unknown> {
   /**
    * The conversation or job. Duplicate calls of one session are one action. Default in LangGraph and Mastra: the
@@ -70,6 +68,8 @@ const OPTION_NAMES: Readonly<Record<keyof GovernOptions, true>> = {
   agentKey: true,
 };
 
+export const GOVERN_OPTIONS: readonly string[] = Object.keys(OPTION_NAMES);
+
 // As a method, its parameter can have the type of any framework's context.
 type FromRuntime = { find(runtime: unknown): string }['find'];
 
@@ -88,16 +88,17 @@ export interface ContextCall {
   readonly runtime: unknown;
 }
 
-/** A misspelt `key` would let an action run twice without any sign. */
-export function warnUnknownOptions(options: object): void {
-  for (const name of Object.keys(options).filter((each) => !Object.hasOwn(OPTION_NAMES, each)))
-    warnOnce(
-      `the option ${name} is unknown and has no effect. Valid options: ${Object.keys(OPTION_NAMES).join(', ')}.`,
-    );
+/** Throws if an option is misspelt. Without its `key`, for example, an action could run twice. */
+export function requireKnownOptions(caller: string, options: object, known: readonly string[]): void {
+  const unknown = Object.keys(options).find((each) => !known.includes(each));
+  if (unknown !== undefined)
+    throw new TypeError(`${caller}: the option ${unknown} is unknown. The options: ${known.join(', ')}.`);
 }
 
-/** Throws if two options contradict each other. */
-export function requireValidOptions({ later, pause, watch, remarks }: GovernOptions): void {
+/** Throws if an option is unknown, or contradicts another. */
+export function requireValidOptions(options: GovernOptions): void {
+  requireKnownOptions('govern', options, GOVERN_OPTIONS);
+  const { later, pause, watch, remarks } = options;
   if (watch === true) return;
   if (later === true && Boolean(pause))
     throw new TypeError('govern: later and pause cannot be used together. Use later for a chat, and pause for a job.');

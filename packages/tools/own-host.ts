@@ -1,6 +1,6 @@
 import { isWaiting } from './ask.ts';
 import { runOnce, type Execute } from './execute.ts';
-import { requireValidOptions, warnUnknownOptions, type GovernOptions } from './options.ts';
+import { requireValidOptions, type GovernOptions } from './options.ts';
 import { watchAsync } from './watch.ts';
 
 // The two functions from which an adapter for any other framework is made.
@@ -31,7 +31,6 @@ export async function runCall<Input, Result>(
   given: GovernOptions<NoInfer<Input>, NoInfer<Awaited<Result>>>,
 ): Promise<CallResult<Awaited<Result>>> {
   const options = given as GovernOptions;
-  warnUnknownOptions(options);
   requireValidOptions(options);
   if (options.watch !== true) return (await runOnce(options, call, execute as Execute)) as CallResult<Awaited<Result>>;
   const result = await watchAsync(options, call, (actionId) => execute(call.input, actionId));
@@ -43,7 +42,6 @@ export async function mustWait<Input>(
   call: ModelCall<Input>,
   options: GovernOptions<NoInfer<Input>>,
 ): Promise<boolean> {
-  warnUnknownOptions(options);
   requireValidOptions({ ...(options as GovernOptions), pause: true });
   return options.watch !== true && isWaiting(options as GovernOptions, call);
 }

@@ -1,7 +1,7 @@
 import { post } from './connection.ts';
 import { CallError } from './errors.ts';
 import { NOT_CANCELLED } from './messages.ts';
-import type { GovernOptions } from './options.ts';
+import { requireKnownOptions, type GovernOptions } from './options.ts';
 import { OutageError } from './outage.ts';
 import { isObject, typeOf, type Fields } from './values.ts';
 import { warn } from './warnings.ts';
@@ -95,13 +95,6 @@ function readSession(name: string, options: unknown): string {
   // `govern` accepts a number too.
   if (isFilled(session) || Number.isFinite(session)) return String(session);
   throw new TypeError(`${name}: session is ${describeValue(session)}. Pass the id of the conversation.`);
-}
-
-/** A warning isn't enough: with `id` in place of `actionId`, every call of the session would be withdrawn. */
-function requireKnownOptions(name: string, options: object, known: readonly string[]): void {
-  const unknown = Object.keys(options).find((each) => !known.includes(each));
-  if (unknown !== undefined)
-    throw new TypeError(`${name}: the option ${unknown} is unknown. The options: ${known.join(', ')}.`);
 }
 
 function isFilled(value: unknown): value is string {

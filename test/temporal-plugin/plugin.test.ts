@@ -19,6 +19,8 @@ it.each<[string, Partial<PluginOptions>, Partial<WorkerOptions>, RegExp]>([
   ['an activity that is no function', { activities: { refund: 1 } as never }, {}, /or functions/],
   ['no time between polls', { maxPollSeconds: 0 }, {}, /at least 1/],
   ['later', { later: true } as object, {}, /workflow itself waits/],
+  ['a misspelt option', { keys: () => 1 } as object, {}, /option keys is unknown/],
+  ['an option that only govern has', { pause: true } as object, {}, /option pause is unknown/],
   ['remarks that are no list', { remarks: 'reason' as never }, {}, /list of argument names/],
   ['no agent key', { agentKey: '' }, {}, /MANDATE_AGENT_KEY/],
   ['a bundle without the plugin', {}, { workflowBundle: { code: '' } }, /bundleWorkflowCode/],

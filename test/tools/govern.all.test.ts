@@ -10,7 +10,14 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Clock } from '../../src/server/frame/clock.ts';
 import { readTimelineEvents } from '../../src/server/record/timeline-event.ts';
-import { govern, NothingHappened, runCall, type GovernOptions } from '../../packages/tools/index.ts';
+import {
+  govern,
+  mustWait,
+  NothingHappened,
+  runApproved,
+  runCall,
+  type GovernOptions,
+} from '../../packages/tools/index.ts';
 import { built } from '../cli/support/built.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
 import { CallWorld } from '../support/call-world.ts';
@@ -439,11 +446,14 @@ it('does not execute an edit that changes the key', async () => {
   expect(spy).not.toHaveBeenCalled();
 });
 
-it('warns about an unknown option', () => {
-  const warnings = catchWarnings();
-  aTool('ping', { keys: () => 'A-1' } as GovernOptions);
-
-  expect(warnings).toEqual([expect.stringMatching(/option keys is unknown.* key,/)]);
+it.each<[string, (options: object) => unknown]>([
+  ['govern', (options) => aTool('ping', options)],
+  ['a watched tool', (options) => aTool('ping', { ...options, watch: true })],
+  ['runCall', (options) => runCall({ tool: 'ping', input: {} }, () => 'ok', { ...access(), ...options })],
+  ['mustWait', (options) => mustWait({ tool: 'ping', input: {} }, { ...access(), ...options })],
+  ['runApproved', (options) => runApproved({ tools: {}, onOutcome: () => undefined, ...options })],
+])('refuses a misspelt option of %s', async (_, use) => {
+  await expect(async () => use({ keys: () => 'A-1' })).rejects.toThrow(/option keys is unknown.* url,/);
 });
 
 describe('bad input', () => {

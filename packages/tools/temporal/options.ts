@@ -1,7 +1,8 @@
 import type { Context } from '@temporalio/activity';
-import type { GovernOptions } from '../options.ts';
+import { GOVERN_OPTIONS, requireKnownOptions, requireValidOptions, type GovernOptions } from '../options.ts';
 
-type ForTools = 'name' | 'session' | 'later' | 'pause' | 'waitSeconds' | 'withdrawOnAbort';
+const FOR_TOOLS = ['name', 'later', 'pause', 'waitSeconds', 'withdrawOnAbort'] as const;
+type ForTools = (typeof FOR_TOOLS)[number] | 'session';
 
 export const DEFAULT_POLL_SECONDS = 60;
 
@@ -20,4 +21,11 @@ export interface PluginOptions<Input = Record<string, unknown>> extends Omit<Gov
   readonly forModel?: boolean | undefined;
   /** The longest time between two questions to Mandate while an activity waits. Default: 60. */
   readonly maxPollSeconds?: number | undefined;
+}
+
+export function requirePluginOptions(options: PluginOptions<never>): void {
+  const inherited = GOVERN_OPTIONS.filter((name) => !FOR_TOOLS.some((each) => each === name));
+  requireKnownOptions('MandatePlugin', options, ['activities', 'forModel', 'maxPollSeconds', ...inherited]);
+  const { activities: _names, forModel: _forModel, maxPollSeconds: _seconds, ...shared } = options;
+  requireValidOptions(shared as GovernOptions);
 }

@@ -6,7 +6,6 @@ import type { ActivityInterceptorsFactory, BundleOptions, Worker, WorkerOptions 
 import { readAccess } from '../access.ts';
 import { post } from '../connection.ts';
 import { AccessError, SettingError } from '../errors.ts';
-import { requireValidOptions, type GovernOptions } from '../options.ts';
 import { explain, OutageError } from '../outage.ts';
 import { flushReports } from '../reports.ts';
 import { field, isObject, tryTo } from '../values.ts';
@@ -14,7 +13,7 @@ import { warn } from '../warnings.ts';
 import { governActivity } from './activities.ts';
 import { rememberHeaders } from './activity-call.ts';
 import { OpenRequests } from './open-requests.ts';
-import { DEFAULT_POLL_SECONDS, type PluginOptions } from './options.ts';
+import { DEFAULT_POLL_SECONDS, requirePluginOptions, type PluginOptions } from './options.ts';
 import { CALL_HEADER, WAIT_SUFFIX } from './protocol.ts';
 
 const OLDEST_MINOR = 14;
@@ -44,7 +43,7 @@ export class MandatePlugin<Input = Record<string, unknown>> {
       throw new RangeError(`MandatePlugin: maxPollSeconds is ${maxPollSeconds}, and must be at least 1.`);
     if (field(options, 'later'))
       throw new TypeError('MandatePlugin: remove the option later. The workflow itself waits, and then runs the call.');
-    requireValidOptions(options as GovernOptions);
+    requirePluginOptions(options);
     requirePluginSupport();
     this.options = options;
     this.requests = new OpenRequests(maxPollSeconds);
