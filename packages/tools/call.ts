@@ -13,6 +13,8 @@ export interface Call {
   readonly alias?: unknown;
   readonly input: unknown;
   readonly callId?: unknown;
+  /** Set if a retry of the call may get another ID. */
+  readonly hasUnstableId?: boolean;
   /** The framework's id of the conversation, or a promise of it. */
   readonly thread?: unknown;
   readonly signal?: unknown;
@@ -62,18 +64,17 @@ export function findError(call: Call, result: unknown): Error | undefined {
 
 /** Copies the arguments before it waits for anything, because a watched tool may change them. */
 export async function describe(options: GovernOptions, call: Call): Promise<Fields> {
-  const { tool, alias, input, callId, thread, runtime } = call;
-  const { repeatable, store, timeoutSeconds } = options;
+  const { tool, alias, input, thread, runtime } = call;
+  const { store, timeoutSeconds } = options;
   const key = findKey(options, tool, input);
   const body = {
     tool,
     // A tool that the application has named has no other name in the rules.
     alias: typeof alias === 'string' && alias !== tool && options.name === undefined ? alias : undefined,
     input: toArguments(input),
-    // Some providers put a long signature after the id.
-    callId: typeof callId === 'string' && callId !== '' ? callId.slice(0, 200) : undefined,
+    callId: readCallId(call),
     key,
-    repeatable,
+    repeatable: chooseRepeatable(options, call),
     ...(options.watch !== true && {
       store,
       timeoutSeconds,
@@ -91,6 +92,17 @@ export async function describe(options: GovernOptions, call: Call): Promise<Fiel
   if (call.due !== undefined) return { ...described, hints: call.due.hints, dueId: call.due.id };
   const hints = await findHints(call, copy['input'] as Fields, copy['alias']);
   return { ...described, hints: { ...hints, contextMembers: call.listContext?.() } };
+}
+
+function readCallId({ callId }: Call): string | undefined {
+  // Some providers put a long signature after the id.
+  return typeof callId === 'string' && callId !== '' ? callId.slice(0, 200) : undefined;
+}
+
+/** Only its ID tells a retry from a call that is meant to run again. Without one, an approver has to. */
+function chooseRepeatable({ repeatable }: GovernOptions, call: Call): GovernOptions['repeatable'] {
+  const isIdentified = readCallId(call) !== undefined && call.hasUnstableId !== true;
+  return repeatable === true && !isIdentified ? 'ask' : repeatable;
 }
 
 function chooseRemarks(options: GovernOptions, call: Call, key: string | undefined): unknown {

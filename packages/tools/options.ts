@@ -20,7 +20,7 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly withdrawOnAbort?: boolean | undefined;
   /** Identifies an action across sessions, such as the order of a refund. `false`: this call needs no key. */
   readonly key?: ((input: Input) => string | number | false | undefined) | undefined;
-  /** Executes a duplicate call again if the model makes it again, as a switch needs. With `ask`, a person decides. */
+  /** Runs a duplicate call that has a new call ID, as a switch needs. With `ask` or without an ID, it needs approval. */
   readonly repeatable?: boolean | 'ask' | undefined;
   /**
    * The arguments that only explain a call. A person decides about a call that differs from an earlier one only in

@@ -11,7 +11,6 @@ import {
   checkNeighbours,
   checkPause,
   CHECKS,
-  runApproved,
   useFrameworks,
   type Check,
 } from './support/framework-checks.ts';
@@ -65,13 +64,12 @@ it("OpenAI Agents 0.3 warns that it can't notice an aborted run", (context) =>
     context,
   ));
 
-it('LangGraph 0.4 warns that a retried node repeats its repeatable calls', (context) =>
+it('LangGraph 0.4 needs approval for a repeatable call that may be the retry of a node', (context) =>
   frameworks.check(
     'langgraph',
-    async (agent, world) => {
-      const running = runApproved(agent, world, { variant: 'node', repeatable: true, pause: true });
-
-      expect(await running).toMatchObject({ warnings: [expect.stringContaining('retries a node')] });
+    async (agent) => {
+      expect(await agent.run({ variant: 'node', repeatable: true, pause: true })).toMatchObject({ isPaused: true });
+      expect(amountsOf(agent)).toEqual([5]);
     },
     context,
   ));

@@ -58,9 +58,33 @@ describe('duplicate calls', () => {
 
   it('executes a repeatable tool once for each call id', async () => {
     const { call, spy } = aTool('ping', { repeatable: true });
-    for (const callId of ['a', 'a', 'b'.repeat(3_000), undefined]) await call({}, { callId });
+    for (const callId of ['a', 'a', 'b'.repeat(3_000)]) await call({}, { callId });
 
-    expect(spy).toHaveBeenCalledTimes(3);
+    expect(spy).toHaveBeenCalledTimes(2);
+  });
+
+  it('needs approval to repeat a repeatable call that has no ID', async () => {
+    const { call, spy } = aTool('ping', { repeatable: true, waitSeconds: 0 });
+    await call({});
+    const { status, actionId = '' } = await errorOf(call({}));
+    expect([status, spy.mock.calls.length]).toEqual(['waiting', 1]);
+
+    await approve(actionId);
+    await call({});
+    expect(spy).toHaveBeenCalledTimes(2);
+  });
+
+  it.each<[string, (id: string) => object[]]>([
+    ['the AI SDK', (toolCallId) => [{ toolCallId, messages: [] }]],
+    ['OpenAI Agents', (callId) => [{ context: {}, usage: {} }, { toolCall: { callId } }]],
+    ['LangChain', (id) => [{ recursionLimit: 25, toolCall: { id } }]],
+    ['Mastra', (toolCallId) => [{ requestContext: {}, observe: {}, agent: { toolCallId } }]],
+    ["Claude's SDK", (id) => [{ requestId: 1, sendNotification: {}, _meta: { 'claudecode/toolUseId': id } }]],
+  ])('takes the ID of a repeatable function from the context of %s', async (_, toContext) => {
+    const { call, spy } = aTool('ping', { repeatable: true, waitSeconds: 0 });
+    for (const id of ['a', 'a', 'b']) await Reflect.apply(call, undefined, [{}, ...toContext(id)]);
+
+    expect(spy).toHaveBeenCalledTimes(2);
   });
 
   it('tells the model and the developer that a later call may have replaced the result', async () => {

@@ -302,7 +302,8 @@ describe('remarks', () => {
   ])('with %j, a plain function runs %d of two rewordings, and warns %d times', async (options, runs, warned) => {
     const spy = aSpy();
     const ping = govern(spy, { ...chat.access, session: 'chat', name: 'ping', waitSeconds: 0, ...options });
-    for (const reason of ['wet box', 'damaged items']) await ping({ reason }).catch(() => undefined);
+    for (const reason of ['wet box', 'damaged items'])
+      await ping({ reason }, { callId: reason }).catch(() => undefined);
 
     expect(spy.mock.calls.length).toEqual(runs);
     expect(chat.warnings.length).toEqual(warned);

@@ -135,9 +135,10 @@ class Govern(Case):
         self.assertRaises(AttributeError, governed(session=lambda _: self.missing)(self.tool))
         self.assertEqual(governed(session=lambda ctx: ctx.id if ctx else uuid.uuid4())(self.tool)(), {"runs": 1})
 
-    def test_repeatable_calls_are_executed_again(self):
-        ping = governed(repeatable=True)(self.tool)
-        self.assertEqual([ping(), ping()], [{"runs": 1}, {"runs": 2}])
+    def test_a_repeatable_call_without_an_id_needs_approval_to_run_again(self):
+        ping = governed(repeatable=True, wait_seconds=0)(self.tool)
+        ping()
+        self.assertEqual((self.error_of(ping).status, len(self.runs)), ("waiting", 1))
 
     def test_a_key_refuses_other_arguments(self):
         order = uuid.uuid4()

@@ -17,7 +17,7 @@ from ._errors import SetupError, invalid, to_text
 from ._hints import MAX_HINTS_BYTES, list_differences
 from ._json import encode, to_json
 from ._options import Options, count_required
-from ._task_calls import number_in_task
+from ._task_calls import counts_task_attempts, number_in_task
 from ._texts import TELL_NOT_DONE
 
 _MAX_CALL_BYTES = 250_000
@@ -106,7 +106,7 @@ class Attempt:
             advice = "Make it with shorter arguments."
             raise invalid(f"the call has {size} bytes, and the limit is {_MAX_CALL_BYTES}. {advice}")
         session = self._check_session(call.due) if call.due else self._find_session()
-        self.body.update(session=session, tool=self.tool, repeatable=options.repeatable)
+        self.body.update(session=session, tool=self.tool, **self._identify())
         # A tool that the application has named has no other name in the rules.
         if call.alias and call.alias != self.tool and not options.name:
             self.body["alias"] = call.alias
@@ -117,9 +117,17 @@ class Attempt:
             self.body.update(self._describe_remarks())
         if options.later and not options.watch:
             self.body.update(self._describe_due(call.due) if call.due else self._describe_hints(), later=True)
+
+    def _identify(self) -> Fields:
+        """Only its ID tells a retry from a call that is meant to run again. Without one, an approver has to."""
+        given = self.call.due.call_id if self.call.due else self.call.call_id
+        call_id = given or number_in_task(self.tool, self.body["input"])
+        is_identified = bool(given) or (call_id is not None and counts_task_attempts())
+        repeatable = self.options.repeatable
+        if repeatable is True and not is_identified:
+            repeatable = "ask"
         # Some providers put a long signature after the id.
-        call_id = call.due.call_id if call.due else call.call_id
-        self.body["callId"] = (call_id or number_in_task(self.tool, self.body["input"]) or self.id)[:200]
+        return {"callId": (call_id or self.id)[:200], "repeatable": repeatable}
 
     def _describe_former(self) -> Fields:
         former = self.call.former

@@ -35,7 +35,7 @@ class GovernOptions(TypedDict, total=False):
     key: Callable[[dict[str, Any]], Any] | None
     """Identifies an action across sessions, from the arguments. It returns False if a call needs no key."""
     repeatable: bool | Literal["ask"]
-    """Executes a duplicate call again. With "ask", a person decides."""
+    """Runs a duplicate call that has a new call ID. With "ask" or without an ID, it needs approval."""
     remarks: bool | Iterable[str] | None
     """The arguments that only explain a call. A person decides about a repeat that differs only in these.
 

@@ -14,14 +14,12 @@ _task_lock = threading.Lock()
 
 def number_in_task(tool: str, arguments: object) -> str | None:
     """Returns an id that is the same when the node is resumed or retried, or None outside a node."""
-    current = getattr(sys.modules.get("langchain_core.runnables.config"), "var_child_runnable_config", None)
-    config: Any = (current and current.get()) or {}
-    settings = config.get("configurable", {})
+    settings = _read_task_settings()
     # LangGraph makes this counter anew for each resume.
     task, execution = settings.get("checkpoint_ns"), getattr(settings.get("__pregel_scratchpad"), "call_counter", None)
     if not task or execution is None:
         return None
-    tries = getattr(getattr(settings.get("__pregel_runtime"), "execution_info", None), "node_attempt", 1)
+    tries = _read_task_attempt(settings)
     with _task_lock:
         counts = _task_counts.setdefault(execution, collections.Counter())
         _task_counts.move_to_end(execution)
@@ -30,3 +28,18 @@ def number_in_task(tool: str, arguments: object) -> str | None:
         key = (tries, tool, hash(encode(arguments)))
         counts[key] += 1
         return f"{task[-100:]}#{counts[key]}"
+
+
+def counts_task_attempts() -> bool:
+    """Older versions of LangGraph don't say when they retry a node, so the retry's calls get new numbers."""
+    return _read_task_attempt(_read_task_settings()) is not None
+
+
+def _read_task_settings() -> dict[str, Any]:
+    current = getattr(sys.modules.get("langchain_core.runnables.config"), "var_child_runnable_config", None)
+    config: Any = (current and current.get()) or {}
+    return config.get("configurable", {})
+
+
+def _read_task_attempt(settings: dict[str, Any]) -> int | None:
+    return getattr(getattr(settings.get("__pregel_runtime"), "execution_info", None), "node_attempt", None)

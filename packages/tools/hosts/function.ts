@@ -5,7 +5,7 @@ import type { GovernOptions } from '../options.ts';
 import type { CallOptions } from '../tool-types.ts';
 import { evaluate, field, invoke, isObject, isStreaming, type AnyFunction, type Fields } from '../values.ts';
 import { watchAsync, watchStream } from '../watch.ts';
-import { checkFurtherArguments, withhold } from './further-arguments.ts';
+import { checkFurtherArguments, findCallId, withhold } from './further-arguments.ts';
 import { showAiSdkResult, showMastraResult } from './model-text.ts';
 import { showOpenAiResult } from './openai-results.ts';
 
@@ -34,9 +34,9 @@ function governFunction(tool: Fields, name: string, options: GovernOptions): Any
   return (input: unknown, ...further: unknown[]) => {
     const unjudged = checkFurtherArguments(name, options, further);
     const [runtime = {}] = further;
-    const { session, callId, signal } = runtime as CallOptions;
+    const { session, signal } = runtime as CallOptions;
     const own = { ...options, session: session ?? options.session };
-    const call = { tool: name, input, callId, signal, runtime, isFromProgram: true };
+    const call = { tool: name, input, callId: findCallId(further), signal, runtime, isFromProgram: true };
     const run: Execute = (edited, actionId) => evaluate(tool, edited, withhold(name, { actionId, signal }, unjudged));
     if (isStreaming(tool)) return streamOnce(own, call, run);
     return runOnce(own, call, run).then(({ result }) => result, throwForActivity);
@@ -47,10 +47,10 @@ function watchFunction(tool: Fields, name: string, options: GovernOptions): AnyF
   const watch = isStreaming(tool) ? watchStream : watchAsync;
   return function watched(this: unknown, input: unknown, given: unknown = {}, ...others: unknown[]) {
     const isOptions = isObject(given) && Object.getPrototypeOf(given) === Object.prototype;
-    const { session, callId }: CallOptions = isOptions ? given : {};
+    const { session }: CallOptions = isOptions ? given : {};
     return watch(
       { ...options, session: session ?? options.session },
-      { tool: name, input, callId, runtime: given },
+      { tool: name, input, callId: findCallId([given, ...others]), runtime: given },
       (actionId) => invoke(tool, 'call', this, input, isOptions ? { ...given, actionId } : given, ...others),
     );
   };

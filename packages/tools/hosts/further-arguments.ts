@@ -1,6 +1,6 @@
 import { findActivity } from '../activity.ts';
 import type { GovernOptions } from '../options.ts';
-import { isObject, isPlainObject, typeOf, type Fields } from '../values.ts';
+import { field, isObject, isPlainObject, typeOf, type Fields } from '../values.ts';
 
 // Mandate judges only the first argument of a plain function, so the function gets no other. A caller that passes
 // `{ dryRun: true }` beside it must not end up paying.
@@ -46,6 +46,19 @@ export function withhold(name: string, context: Fields, unjudged: readonly strin
     Object.defineProperty(context, member, { get, enumerable: true });
   }
   return context;
+}
+
+/** Returns the call's ID from its options, or from the context of a framework that calls the function as its tool. */
+export function findCallId([second, third]: readonly unknown[]): unknown {
+  const own = field(second, 'callId');
+  if (own !== undefined || !isFrameworkContext(second)) return own;
+  return (
+    field(second, 'toolCallId') ?? // AI SDK
+    field(field(third, 'toolCall'), 'callId') ?? // OpenAI Agents
+    field(field(second, 'toolCall'), 'id') ?? // LangChain
+    field(field(second, 'agent'), 'toolCallId') ?? // Mastra
+    field(field(second, '_meta'), 'claudecode/toolUseId')
+  );
 }
 
 function isFrameworkContext(value: unknown): boolean {

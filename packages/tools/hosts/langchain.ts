@@ -51,6 +51,8 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
         tool: name,
         input,
         callId,
+        // Without `executionInfo`, LangGraph doesn't say when it retries a node, so the retry's calls get new numbers.
+        hasUnstableId: toolCall === undefined && config['executionInfo'] === undefined,
         thread,
         signal,
         runtime: config,
@@ -61,7 +63,7 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
       };
       const run: Execute = (edited, actionId) => invoke(tool, '_call', edited, manager, { ...config, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
-      if (toolCall === undefined) checkOlderVersions(name, options, config);
+      if (toolCall === undefined) checkOlderVersions(name, config);
       const runToEnd: Execute = async (edited, actionId) => readEvents(await run(edited, actionId), manager);
       const running = runOnce(options, call, runToEnd).then(({ result, note }) => {
         const artifact = readStoredMessage(result)?.['artifact'];
@@ -88,17 +90,10 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
 }
 
 /** Says which protections a call without `toolCall` lacks in older versions. */
-function checkOlderVersions(name: string, options: GovernOptions, { configurable, executionInfo }: Fields): void {
+function checkOlderVersions(name: string, { configurable }: Fields): void {
   if (field(configurable, 'tool_call_id') !== undefined) {
     const advice = adviseUpgrade('@langchain/core');
     warnOnce(`${name} can't see the model's call, so the model isn't told about edits or duplicates. ${advice}`);
-  }
-  const isInNode = field(configurable, 'checkpoint_ns') !== undefined;
-  if (isInNode && executionInfo === undefined && options.repeatable === true) {
-    warnOnce(
-      `this version of LangGraph doesn't say when it retries a node, so a retry would run ${name} again. ` +
-        'Upgrade LangGraph, or govern the plain function and pass it a callId.',
-    );
   }
 }
 

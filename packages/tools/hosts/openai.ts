@@ -87,7 +87,7 @@ async function parseForApproval(schema: unknown, input: unknown, mayBeParsed: bo
 }
 
 /** Says which protections a call lacks in an older SDK. */
-function checkOlderSdk({ tool, callId, runtime }: Call, options: GovernOptions): void {
+function checkOlderSdk({ tool, runtime }: Call, options: GovernOptions): void {
   // The tools of AI SDK 4 have `parameters` too, so they end up in this adapter.
   if (field(runtime, 'toolCallId') !== undefined) {
     const advice = adviseUpgrade('AI SDK');
@@ -98,9 +98,6 @@ function checkOlderSdk({ tool, callId, runtime }: Call, options: GovernOptions):
   }
   const isInRun = field(runtime, 'usage') !== undefined;
   if (!isInRun) return;
-  if (callId === undefined) {
-    warnOnce(`${tool} got no call ID, so a retried repeatable call runs again. ${adviseUpgrade('@openai/agents')}`);
-  }
   const waitsInRun = options.later !== true && !options.pause && options.waitSeconds !== 0;
   if (waitsInRun || options.withdrawOnAbort === true) {
     warnOnce(
