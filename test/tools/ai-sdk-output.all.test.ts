@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { NotesByResult } from '../../packages/tools/hosts/ai-sdk-notes.ts';
 import { showAiSdkResult } from '../../packages/tools/hosts/model-text.ts';
-import { catchWarnings } from './support.ts';
 
 const RECEIPT = { receipt: 'r-1', secret: 'hunter2' };
 const COMMAND = { output: 'r-1', secret: 'hunter2' };
@@ -33,7 +32,7 @@ it.each<[string, (given: never) => unknown, unknown]>([
 
 describe('a note in AI SDK 5', () => {
   it('is found for a string that an earlier step also returned', () => {
-    const notes = new NotesByResult('refund', false);
+    const notes = new NotesByResult(false);
     notes.add('paid', undefined);
     notes.read('paid');
     notes.add('paid', 'A duplicate.');
@@ -41,24 +40,20 @@ describe('a note in AI SDK 5', () => {
     expect(notes.read('paid')).toBe('A duplicate.');
   });
 
-  it('is left out with a warning if parallel calls return the same string', () => {
-    const warnings = catchWarnings();
-    const notes = new NotesByResult('parallel', false);
+  it('only says what may have happened if parallel calls return the same string', () => {
+    const notes = new NotesByResult(false);
     notes.add('paid', 'Edited.');
     notes.add('paid', undefined);
 
-    expect(notes.read('paid')).toBeUndefined();
-    expect(warnings).toEqual([expect.stringContaining('Return a new object')]);
+    expect(notes.read('paid')).toContain('may have changed the arguments');
   });
 
   it('is only found by a unique object if sessions share the tool', () => {
-    const warnings = catchWarnings();
-    const notes = new NotesByResult('shared', true);
+    const notes = new NotesByResult(true);
     notes.add('paid', 'Edited.');
     notes.add(RECEIPT, 'Edited.');
 
-    expect(notes.read('paid')).toBeUndefined();
+    expect(notes.read('paid')).not.toContain('Edited.');
     expect(notes.read(RECEIPT)).toBe('Edited.');
-    expect(warnings).toHaveLength(1);
   });
 });

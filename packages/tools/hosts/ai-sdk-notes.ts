@@ -1,10 +1,13 @@
 import { isObject } from '../values.ts';
-import { warnOnce } from '../warnings.ts';
 
 // AI SDK 5 passes only the result to `toModelOutput`, so a note can't be found by the id of its call.
 
 const MAX_CALLS = 1_000;
 const MAX_KEY_LENGTH = 200;
+// It quotes nothing, because the note itself may be about another customer's call.
+const UNCERTAIN_NOTE =
+  'An approver may have changed the arguments of this call, or it may be a duplicate that did not run again. ' +
+  'Do not tell the user any details that the result does not confirm.';
 
 interface Entry {
   readonly note: string | undefined;
@@ -17,11 +20,9 @@ interface Entry {
 export class NotesByResult {
   private readonly objects = new WeakMap<object, Entry>();
   private readonly values = new Map<unknown, Entry>();
-  private readonly tool: string;
   private readonly hasManySessions: boolean;
 
-  constructor(tool: string, hasManySessions: boolean) {
-    this.tool = tool;
+  constructor(hasManySessions: boolean) {
     this.hasManySessions = hasManySessions;
   }
 
@@ -41,11 +42,7 @@ export class NotesByResult {
     if (entry === undefined) return undefined;
     entry.isRead = true;
     if (entry.note === undefined || !entry.isAmbiguous) return entry.note;
-    warnOnce(
-      `the model wasn't told that a call to ${this.tool} was edited or a duplicate, because AI SDK 5 can't tell ` +
-        'equal results apart. Return a new object from the tool, or upgrade to AI SDK 6.',
-    );
-    return undefined;
+    return UNCERTAIN_NOTE;
   }
 
   private find(result: unknown): Entry | undefined {

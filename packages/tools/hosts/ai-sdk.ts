@@ -68,7 +68,7 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
   }
   // The application gets the result with its exact type, so notes reach the model on another way.
   const notes = new Map<unknown, string | undefined>();
-  const notesByResult = new NotesByResult(name, typeof options.session === 'function');
+  const notesByResult = new NotesByResult(typeof options.session === 'function');
   const asked = new Map<unknown, true>();
   async function* stream(input: unknown, context: Fields = {}): AsyncGenerator<unknown, void> {
     const { toolCallId } = context;

@@ -16,7 +16,6 @@ import {
   type AnyFunction,
   type Fields,
 } from '../values.ts';
-import { warnOnce } from '../warnings.ts';
 import { watchAsync } from '../watch.ts';
 import {
   findErrorMessage,
@@ -25,7 +24,7 @@ import {
   reviveOutput,
   showLangChainResult,
 } from './langchain-results.ts';
-import { adviseUpgrade } from './older-versions.ts';
+import { refuseVersion } from './older-versions.ts';
 import { addNoteToParts } from './results.ts';
 
 export function adaptLangChain(tool: Fields, name: string, options: GovernOptions): unknown {
@@ -63,7 +62,9 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
       };
       const run: Execute = (edited, actionId) => invoke(tool, '_call', edited, manager, { ...config, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
-      if (toolCall === undefined) checkOlderVersions(name, config);
+      // Older versions only pass the ID of the model's call, so the model couldn't be told about edits or duplicates.
+      const isTooOld = toolCall === undefined && field(configurable, 'tool_call_id') !== undefined;
+      if (isTooOld) throw refuseVersion(name, '@langchain/core');
       const runToEnd: Execute = async (edited, actionId) => readEvents(await run(edited, actionId), manager);
       const running = runOnce(options, call, runToEnd).then(({ result, note }) => {
         const artifact = readStoredMessage(result)?.['artifact'];
@@ -87,14 +88,6 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
       }
     },
   });
-}
-
-/** Says which protections a call without `toolCall` lacks in older versions. */
-function checkOlderVersions(name: string, { configurable }: Fields): void {
-  if (field(configurable, 'tool_call_id') !== undefined) {
-    const advice = adviseUpgrade('@langchain/core');
-    warnOnce(`${name} can't see the model's call, so the model isn't told about edits or duplicates. ${advice}`);
-  }
 }
 
 function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner {

@@ -9,7 +9,7 @@ import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, takesSecondParameter, type Fields } from '../values.ts';
 import { warnOnce } from '../warnings.ts';
 import { watchAsync } from '../watch.ts';
-import { adviseUpgrade } from './older-versions.ts';
+import { refuseVersion } from './older-versions.ts';
 import { runGuardrails, trackGuardrails } from './openai-guardrails.ts';
 import { isOutputType, showOpenAiResult } from './openai-results.ts';
 import { addNoteToParts, errorText } from './results.ts';
@@ -86,25 +86,18 @@ async function parseForApproval(schema: unknown, input: unknown, mayBeParsed: bo
   return twice.digest === once.digest ? once.value : input;
 }
 
-/** Says which protections a call lacks in an older SDK. */
+/** Throws if an older SDK would ignore an option. */
 function checkOlderSdk({ tool, runtime }: Call, options: GovernOptions): void {
-  // The tools of AI SDK 4 have `parameters` too, so they end up in this adapter.
-  if (field(runtime, 'toolCallId') !== undefined) {
-    const advice = adviseUpgrade('AI SDK');
-    warnOnce(
-      `in AI SDK 4, ${tool} can't pause, notice an aborted run or recognize a retried repeatable call. ${advice}`,
-    );
-    return;
-  }
+  // The tools of AI SDK 4 have `parameters` too, so they end up in this adapter. They can't pause or notice an abort.
+  if (field(runtime, 'toolCallId') !== undefined) throw refuseVersion(tool, 'AI SDK');
   const isInRun = field(runtime, 'usage') !== undefined;
   if (!isInRun) return;
+  const problem = `this version of @openai/agents doesn't tell ${tool} when its run is aborted`;
+  const advice = 'Upgrade to 0.14 or newer, or call withdraw when you abort a run.';
+  if (options.withdrawOnAbort === true)
+    throw new TypeError(`govern: withdrawOnAbort can't work, because ${problem}. ${advice}`);
   const waitsInRun = options.later !== true && !options.pause && options.waitSeconds !== 0;
-  if (waitsInRun || options.withdrawOnAbort === true) {
-    warnOnce(
-      `this version of @openai/agents doesn't tell ${tool} when its run is aborted, so a waiting call still runs ` +
-        'once approved. Upgrade to 0.14 or newer, or call withdraw when you abort a run.',
-    );
-  }
+  if (waitsInRun) warnOnce(`${problem}, so a waiting call still runs once approved. ${advice}`);
 }
 
 function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner {
