@@ -123,23 +123,17 @@ describeOnSharedDatabases('frameworks', (useDatabase) => {
       context,
     ));
 
-  it.for([
-    ['warns once about an unregistered supervisor without memory', 'no-memory', 1, [5, 5]],
-    ["warns once about a resource that ends with the agent's ID", 'output-schema', 1, [5]],
-    ["doesn't warn about an unregistered supervisor with memory", 'unregistered', 0, [5]],
-    ["doesn't warn about a registered supervisor", 'delegate', 0, [5]],
-  ] as const)('mastra %s', ([, variant, count, paid], context) =>
+  it('mastra pays nothing for an unregistered supervisor without memory, and says what to do', (context) =>
     frameworks.check(
       'mastra',
       async (agent) => {
-        const { warnings } = await agent.run({ variant, amounts: [5] });
+        const { told } = await agent.run({ variant: 'no-memory', amounts: [5] });
 
-        expect(warnings.filter((each) => each.includes('Register the supervisor'))).toHaveLength(count);
-        expect(amountsOf(agent)).toEqual(paid);
+        expect(told).toContain('new Mastra({ agents })');
+        expect(amountsOf(agent)).toEqual([]);
       },
       context,
-    ),
-  );
+    ));
 
   it.for(['openai', 'langgraph', 'ai6'] as const)("%s isn't mistaken for an older version", (framework, context) =>
     frameworks.check(

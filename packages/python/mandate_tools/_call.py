@@ -15,6 +15,7 @@ from ._connection import Connection, Fields
 from ._due import DueCall
 from ._errors import SetupError, invalid, to_text
 from ._hints import MAX_HINTS_BYTES, list_differences
+from ._hosts.adk import to_adk_chat_session
 from ._json import encode, to_json
 from ._options import Options, count_required
 from ._task_calls import counts_task_attempts, number_in_task
@@ -187,7 +188,7 @@ class Attempt:
             session = self.call.thread
         if not isinstance(session, (str, int, uuid.UUID)):
             raise invalid("the tool has no session. Pass the id of the conversation to govern.", SetupError)
-        return str(session)
+        return to_adk_chat_session(str(session), self.call.runtime)
 
     def _read_session(self, read: Callable[..., object]) -> object:
         if count_required(read) == 0:

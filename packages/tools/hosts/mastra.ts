@@ -1,12 +1,11 @@
 import { validate } from '../schema.ts';
-import { CallError, NothingHappened } from '../errors.ts';
+import { CallError, invalid, NothingHappened } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
 import { listContextMembers, type ContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import type { Finished } from '../outcome.ts';
 import { copyWith, field, invoke, toText, tryTo, type Fields } from '../values.ts';
-import { warnOnce } from '../warnings.ts';
 import { watchAsync } from '../watch.ts';
 import { showMastraResult } from './model-text.ts';
 import { addNote, textPart } from './results.ts';
@@ -38,7 +37,12 @@ export function adaptMastra(tool: Fields, name: string, options: GovernOptions):
         findError: findMastraError,
         listContext: () => listMastraContext(context),
       };
-      if (options.watch === true) return watchAsync(options, call, (actionId) => run(given, actionId));
+      if (options.watch === true) {
+        const watched = { ...call, thread: thread?.catch(() => host['threadId']) };
+        return watchAsync(options, watched, (actionId) => run(given, actionId));
+      }
+      // Otherwise its refusal would be an unhandled rejection if something else fails first.
+      await thread;
       // Mastra does not parse the arguments of a resumed call, which would then be another call than the approved one.
       const isRaw = callId !== undefined && (resumeData ?? undefined) !== undefined;
       const { value: input = given } = isRaw ? await validate(schema, given) : {};
@@ -114,6 +118,7 @@ const NESTED_DELEGATION = /(?:-?[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}){3}$/;
 /**
  * Returns the thread of the conversation. Each delegation appends a random id to the thread, and the name of the
  * sub-agent to the resource. Applications end their threads with such ids too, so only both together prove one.
+ * Throws if the call may have been delegated by a supervisor that Mastra doesn't know.
  */
 async function findMastraThread(
   { threadId, resourceId, agentId }: Fields,
@@ -149,16 +154,17 @@ async function findMastraThread(
     // The resource ends with the supervisor's key for the sub-agent, which needn't be the sub-agent's id.
     const hasAgentSuffix = resourceId.endsWith(`-${String(agentId)}`);
     const hasOtherSuffix = !agents.has(agentId) && NAME_SUFFIX.test(resourceId) && !DELEGATION.test(resourceId);
-    if (hasAgentSuffix || hasOtherSuffix) warnAboutSupervisor(String(agentId));
+    if (hasAgentSuffix || hasOtherSuffix) throw explainUnknownSupervisor(String(agentId));
     return thread;
   }
   // After nested delegations, the conversation is not known, and a repeated job would run again.
   return NESTED_DELEGATION.test(threadId) ? undefined : threadId.replace(DELEGATION, '');
 }
 
-function warnAboutSupervisor(agent: string): void {
-  warnOnce(
-    `the Mastra agent ${agent} may be the sub-agent of an unregistered supervisor. If so, a job that is delegated ` +
-      'twice runs twice. Register the supervisor in new Mastra({ agents }), or pass session to govern.',
+function explainUnknownSupervisor(agent: string): CallError {
+  return invalid(
+    `the Mastra agent ${agent} may be a sub-agent, whose thread changes with each job, so a repeated job would run ` +
+      'twice. Tell the user to register the agent and any supervisor in new Mastra({ agents }), or to pass session ' +
+      'to govern.',
   );
 }

@@ -34,8 +34,8 @@ const delegating = {
 const supervisor = new Agent(delegating);
 const storage = new LibSQLStore({ id: 'runs', url: 'file:runs.db' });
 const agent = chooseAgent();
-// A resource that looks like that of a sub-agent.
-const memory = { thread: scenario.session, resource: 'customer-support' };
+// Both end like those of a sub-agent, but the resource doesn't name this agent.
+const memory = { thread: scenario.session, resource: 'customer-ada' };
 
 function chooseAgent(): Agent {
   if (scenario.variant === 'unregistered') return new Agent({ ...delegating, memory: new MockMemory() });

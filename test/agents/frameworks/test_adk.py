@@ -13,7 +13,7 @@ from google.adk.agents import Agent, RunConfig
 from google.adk.agents.run_config import ToolThreadPoolConfig
 from google.adk.models import Gemini
 from google.adk.runners import InMemoryRunner
-from google.adk.tools import FunctionTool, ToolContext
+from google.adk.tools import AgentTool, FunctionTool, ToolContext
 from google.genai import types
 
 from mandate_tools import NothingHappened, govern, run_approved_async
@@ -121,6 +121,32 @@ class InAdk(unittest.IsolatedAsyncioTestCase):
         first, second = [await self.call(refund, {"members": ["note", "result"]}) for _ in range(2)]
         self.assertIn("Already ran", second.pop("call_note"))
         self.assertEqual(second, first)
+
+    async def test_a_job_that_is_delegated_twice_is_paid_once_in_the_session_of_the_chat(self):
+        paid = []
+
+        @govern(session=lambda ctx: f"{ctx.user_id}:{ctx.session.id}", retry_seconds=200)
+        async def refund(tool_context: ToolContext):
+            paid.append(tool_context.session.id)
+            return {"status": "paid"}
+
+        clerk = Agent(name="clerk", model=self.model, tools=[refund])
+        team = Agent(name="team", model=self.model, tools=[AgentTool(clerk)])
+        runner = InMemoryRunner(Agent(name="support", model=self.model, tools=[AgentTool(team), refund]))
+        direct = {"name": "refund", "args": {}}
+        job = {"name": "clerk", "args": {"request": json.dumps(direct)}}
+        delegated = {"name": "team", "args": {"request": json.dumps(job)}}
+
+        async def count_payments(calls):
+            chat = await runner.session_service.create_session(app_name=runner.app_name, user_id="ada")
+            for call in calls:
+                message = types.UserContent(json.dumps(call))
+                async for _ in runner.run_async(user_id="ada", session_id=chat.id, new_message=message):
+                    pass
+            return len(paid)
+
+        self.assertEqual(await count_payments([delegated, delegated, direct]), 1)
+        self.assertEqual(await count_payments([delegated]), 2)
 
     async def test_a_delayed_call_ends_with_its_result(self):
         def refund():

@@ -32,6 +32,22 @@ def is_adk_call(function: Callable[..., Any], arguments: Iterable[object]) -> bo
     return False
 
 
+def to_adk_chat_session(session: str, context: Any) -> str:
+    """Replaces the ID of a sub-agent's session with the chat's, because `AgentTool` makes a new one for each job."""
+    while (caller := _find_adk_caller(context)) is not None:
+        session = session.replace(context.session.id, caller.session.id)
+        context = caller
+    return session
+
+
+def _find_adk_caller(context: Any) -> Any:
+    """Returns the context of the agent that has delegated this run. Only the service for artifacts keeps it."""
+    if find_framework(context) != "google":
+        return None
+    service = getattr(getattr(context, "_invocation_context", None), "artifact_service", None)
+    return getattr(service, "tool_context", None)
+
+
 def _is_wrapper(value: Any, function: Callable[..., Any]) -> bool:
     if isinstance(value, functools.partial):
         return _is_wrapper(value.func, function)
