@@ -63,6 +63,11 @@ const CHECKS: Readonly<Record<string, Check>> = {
     result: 'TooLate',
     except: [[['signal'], 'no workflow', 'Temporal refuses a signal once the workflow has ended.']],
   },
+  'a tool call with facts': {
+    play: async ({ readRefund }) => (await readRefund({}, { isShipped: false })).decide(),
+    result: 'accepted',
+    except: [[MESSAGES, 'not_shown', 'Messages never include facts.']],
+  },
   'a second vote': {
     async play({ readRequest }) {
       const { decide } = await readRequest({ rule: { quorum: 2 } });

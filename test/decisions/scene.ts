@@ -57,10 +57,11 @@ export function createScene(office: Office, way: Way, person: string) {
   }
 
   /** Sends a refund, and pays it if the gate says so. */
-  async function refund(more: JsonObject = {}) {
+  async function refund(more: JsonObject = {}, context?: JsonObject) {
     const attempt = randomUUID();
     const input = { amount: 900, note: 'wet box', ...more };
-    const { id = '', status } = await world.call({ session: person, tool: person, input, remarks: ['note'], attempt });
+    const call = { session: person, tool: person, input, remarks: ['note'], attempt };
+    const { id = '', status } = await world.call({ ...call, ...(context && { context }) });
     if (status === 'run') await world.report(id, { attempt, outcome: 'happened' });
     return { id, status };
   }
@@ -77,7 +78,7 @@ export function createScene(office: Office, way: Way, person: string) {
     person,
     read,
     readRequest,
-    readRefund: async (more?: JsonObject) => read((await refund(more)).id),
+    readRefund: async (more?: JsonObject, context?: JsonObject) => read((await refund(more, context)).id),
     refund,
     approveAsTom,
     changePerson: (change: PrincipalChange) => store.principals.update(person, change, CHANGER),

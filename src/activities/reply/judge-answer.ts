@@ -9,6 +9,7 @@ import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { Channel } from '../../notifications/channel.ts';
 import { findAddress, findAddressId } from '../../notifications/compose-message.ts';
 import type { ReplyJudgement } from './reply-source.ts';
+import { wasShownWhole } from './shown-whole.ts';
 
 /** `principal` is the person to whom the message was sent. */
 export type JudgedAnswer = ReplyJudgement & { readonly principal?: string };
@@ -32,7 +33,7 @@ export async function recordAnswer(
   const { messageId, requestId, principal, digest } = message;
   const address = await findAddress(principal, channel, store);
   if (address === undefined || findAddressId(channel, address) !== message.address) return refuse('not_an_approver');
-  if (verdict === 'approve' && message.hidden !== null) return refuse('not_shown');
+  if (verdict === 'approve' && !(await wasShownWhole(message, store))) return refuse('not_shown');
   const edits = forSession === true ? await findAllowForSessionEdit(requestId, store) : undefined;
   const decision: MailDecision = {
     decisionId: toAnswerDecisionId(id),

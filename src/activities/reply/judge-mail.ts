@@ -13,6 +13,7 @@ import type { FoundMail } from '../../store/notification/mails.ts';
 import type { Store } from '../../store/open.ts';
 import { findActivePersonEmail } from '../../store/approval/principals.ts';
 import type { ReplyJudgement } from './reply-source.ts';
+import { wasShownWhole } from './shown-whole.ts';
 
 /** The recipient of an automatic reply, and the message that it refers to. */
 interface Correspondent {
@@ -26,7 +27,7 @@ interface Correspondent {
 export type MailJudgement = ReplyJudgement & { readonly sender: Correspondent | null };
 
 interface Around {
-  readonly store: Pick<Store, 'mails' | 'principals'>;
+  readonly store: Pick<Store, 'mails' | 'principals' | 'requests'>;
   readonly now: string;
   /** Mandate's mail address. */
   readonly ours: string | undefined;
@@ -83,7 +84,7 @@ export async function judgeMail(evidence: MailEvidence, { store, now, ours }: Ar
   if (isAutomaticMail(evidence)) return createRefusal('automatic');
   if (evidence.verdict === null) return createRefusal('no_decision');
   const { verdict, reason, receivedAt } = evidence;
-  if (verdict === 'approve' && sent.hidden !== null) return createRefusal('not_shown');
+  if (verdict === 'approve' && !(await wasShownWhole(sent, store))) return createRefusal('not_shown');
   const { messageId, requestId, principal, digest, run } = sent;
   const kept = {
     decisionId,

@@ -19,9 +19,9 @@ export function readAgentTitle({ isRuled, context }: InboxItem): string | undefi
   return isRuled && asText(context['agentTitle']);
 }
 
-/** Returns whether the rules ask about an action for which its kind has fetched facts. False for tool calls. */
-export function hasActionFacts({ isRuled, context }: InboxItem): boolean {
-  return isRuled === true && context['hasFacts'] === true;
+/** Returns whether facts were fetched for the action or tool call of a request. No message shows them. */
+export function hasFacts({ context }: Pick<InboxItem, 'context'>): boolean {
+  return context['hasFacts'] === true;
 }
 
 /** An edit is in the agent's unit, while `show` describes the parsed value. A schema may turn euros into cents. */
