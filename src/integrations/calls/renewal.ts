@@ -64,7 +64,17 @@ function findNewTerms(call: Call, request: CallRequest, ruling: Ruling): string 
   if (isEdited && permitsAnyEdit(ruling.isRaised === true ? { ...ruling, verdict: 'allow' } : ruling)) return undefined;
   // The line of the edited arguments need not permit edits itself.
   const needed = { ...toQuestion(call, ruling), ...(isEdited && { editable: draft.call.question.editable ?? [] }) };
+  if (needed.approvers === undefined && hasSameLine(request, ruling)) return undefined;
   return meetsTerms(request, needed) ? undefined : formatTerms(needed);
+}
+
+/**
+ * Returns whether the rule that opened a request is unchanged. If it names no approvers, the request asked the server's
+ * default ones. It keeps them if the server no longer has any, because a new request would be refused.
+ */
+function hasSameLine({ draft }: CallRequest, { line, source }: Ruling): boolean {
+  const asked = draft.call.followed ?? draft.call;
+  return asked.line === line && asked.rulesVersion === source?.loaded.version;
 }
 
 /**
