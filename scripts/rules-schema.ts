@@ -135,7 +135,7 @@ const RulesFile = z.strictObject({
     .optional()
     .describe('How long a hook or an MCP call waits for approval, up to 14m. Default: 5m.'),
   approvers: Names.optional().describe(
-    'The approvers to use when no matching rule names any. Default: everyone invited with "mandate people invite" and, on the local server, you.',
+    'The approvers to use when no matching rule names any. Default on the local server: you and the colleagues you have invited. A team server has no default.',
   ),
   facts: z
     .record(z.string().regex(/^[A-Za-z]\w*$/), Fact)

@@ -20,6 +20,7 @@ import { createRepeatableOption } from '../repeatable-option.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 import { TLS_ADVICE } from '../setup/share.ts';
 import { formatMoment } from '../times.ts';
+import { isDefaultApprover } from './default-approver.ts';
 import {
   createDeactivatedPersonError,
   createEmailTakenError,
@@ -86,9 +87,9 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
       ? `Send this link only to ${id}. It works once, until ${formatMoment(expiresAt)}.`
       : `To try the web UI as ${id}, open this link in a private window. It works once, until ${formatMoment(expiresAt)}.\n${UNSHARED_ADVICE}`,
     explainRights(person, access),
-    person.signedUpWith === INVITATION
+    isDefaultApprover(person, config, process.env)
       ? `${id} can also decide open and future tool calls, unless the rules name the approvers. For a task, add: --approver ${quoteForShell(id)}`
-      : undefined,
+      : `To have ${id} decide tool calls, name them under "approvers" in the rules.`,
     isSecureUrl(page) ? undefined : TLS_ADVICE,
   ];
   for (const note of notes) for (const line of note?.split('\n') ?? []) printToStderr(escapeControls(line));

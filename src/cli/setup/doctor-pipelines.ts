@@ -1,12 +1,11 @@
 import { isTrustedNamespace, type Config } from '../../config/config.ts';
-import { INVITATION, type Principal } from '../../contract/approval/principal.ts';
+import type { Principal } from '../../contract/approval/principal.ts';
 import type { NamedPipeline } from '../../contract/run/named-pipeline.ts';
 import { readNamedPipelines } from '../../pipeline/named-pipelines.ts';
 import { isAmong } from '../../policy/roles.ts';
 import { listFreeInputs } from '../../policy/run/free-text.ts';
 import { listAllStages } from '../../policy/run/stage-paths.ts';
 import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
-import { abbreviateNameList } from '../output.ts';
 import { passedCheck, warningWithFix, type CheckOutcome, type Diagnosis } from './diagnosis.ts';
 
 /** What the workers' database says. */
@@ -20,7 +19,7 @@ interface Known {
 export async function checkNamedPipelines(config: Config, isDatabaseUp: boolean): Promise<Diagnosis[]> {
   if (config.pipelines.length === 0) return [];
   const known = isDatabaseUp ? await readKnown(config) : undefined;
-  const warnings = [...(await listWarnings(config, known)), ...warnOfInvitedStarters(config, known)];
+  const warnings = await listWarnings(config, known);
   const names = config.pipelines.map(({ name }) => name).join(', ');
   return (warnings.length > 0 ? warnings : [passedCheck(names)]).map((each) => ({ check: 'pipelines', ...each }));
 }
@@ -84,13 +83,4 @@ function warnOfUnwatchedText({ name, pipeline, starters = [] }: NamedPipeline): 
   if (inputs.length === 0 || !skipsApproval) return [];
   const detail = `the pipeline ${name} has runIfAllowed and takes free text (${inputs.join(', ')}), so a starter can steer its agent to do anything that the rules allow, without approval`;
   return [warningWithFix(detail, 'use only numbers and inputs with choices, or remove runIfAllowed')];
-}
-
-function warnOfInvitedStarters({ pipelines }: Config, known: Known | undefined): CheckOutcome[] {
-  const starters = pipelines.flatMap((each) => each.starters ?? []);
-  const invited = (known?.active ?? []).filter((each) => each.signedUpWith === INVITATION && isAmong(each, starters));
-  if (invited.length === 0) return [];
-  const names = abbreviateNameList(invited.map(({ id }) => id));
-  const detail = `invited starters (${names}) are also default approvers of tool calls whose rules name nobody`;
-  return [warningWithFix(detail, 'name the approvers in your rules')];
 }

@@ -4,7 +4,7 @@ import { INVITATION_LABEL, type TokenRecord } from '../../contract/approval/prin
 export interface DefaultApprovers {
   /** The user of this machine, in a trusted namespace. */
   readonly user?: string | undefined;
-  /** Returns the active people that `mandate people invite` has added. */
+  /** Returns the active people whom `mandate people invite` has made approvers. A team server has none. */
   readonly listInvited?: (() => readonly string[]) | undefined;
 }
 

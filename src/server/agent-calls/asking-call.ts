@@ -33,13 +33,6 @@ export async function answerAskingCall(
   const { calls, store } = options;
   if (calls === undefined) throw new Error('This server does not govern the calls of tools.');
   const approvers = listDefaultApprovers(options);
-  const needsPeople = decision.verdict === 'ask' && decision.budget === undefined;
-  if (needsPeople && (decision.terms?.approvers ?? approvers).length === 0) {
-    return formatRefusalAnswer(
-      hook.client,
-      `A person must approve this call (rule ${decision.rule}), but mandate.rules.yaml names no approvers. Ask the person who runs you to add approvers to the file.`,
-    );
-  }
   const linkTo = (requestId: string): string => `${hook.pageUrl}${requestPath(requestId)}`;
   const onWaiting = (requestId: string): void => {
     const heading = `${displayNameOfCodingAgent(call.client)} is waiting for approval in ${call.repository ?? basename(decision.otherProject ?? findProjectFolder(call.folder))}`;

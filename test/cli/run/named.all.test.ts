@@ -2,7 +2,6 @@ import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished }
 import { stringify } from 'yaml';
 import { createMandate } from '../../../src/client.ts';
 import { cancelStandingRequest } from '../../../src/client/standing-approval.ts';
-import { INVITATION } from '../../../src/contract/approval/principal.ts';
 import { startPageServer, type PageServer } from '../../../src/server/server.ts';
 import { describeOnPostgresql } from '../../support/databases.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
@@ -152,7 +151,7 @@ describe('check and doctor', () => {
     const settings = { MANDATE_CONFIG: folder.config, MANDATE_TRUST_NAMESPACE: 'no' };
     const mandate = await startMandate({ env: settings, roles: ['worker'] });
     onTestFinished(() => mandate.stop());
-    const sam = { id: 'sam', kind: 'person' as const, groups: [], email: null, signedUpWith: INVITATION };
+    const sam = { id: 'sam', kind: 'person' as const, groups: [], email: null };
     await mandate.store.principals.add(sam, { by: 'root', time: new Date().toISOString() });
     await folder.write({ 'fixed.yaml': { ...ERASURE, name: 'fixed' } });
     const { address, namespace } = mandate;
@@ -174,7 +173,7 @@ describe('check and doctor', () => {
       /ticket has runIfAllowed and takes free text \(run\.id\)/,
     ];
     expect(findings.filter(({ check }) => check === 'pipelines').map(({ detail }) => detail)).toEqual(
-      [...expected, /invited starters \(sam\)/].map((pattern) => expect.stringMatching(pattern)),
+      expected.map((pattern) => expect.stringMatching(pattern)),
     );
     for (const pattern of expected) expect(checked.stderr).toMatch(pattern);
     expect(checked.exitCode).toBe(0);

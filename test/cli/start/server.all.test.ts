@@ -85,6 +85,16 @@ it('runs a gate, which needs a proof even from a shell on the server', async () 
   expect(await as('ada').result(runId)).toMatchObject({ status: 'completed' });
 });
 
+it('asks no invited person about a tool call whose rules name no approvers', async () => {
+  const { key } = await cli.json<{ key: string }>(['keys', 'create', 'support'], { MANDATE_TOKEN: tokens.ada });
+  const body = JSON.stringify({ session: 'chat', tool: 'refund', input: { amount: 5 }, attempt: randomUUID() });
+  const headers = { Authorization: `Bearer ${key}` };
+  const answer: unknown = await (await fetch(`${localUrl}/api/calls`, { method: 'POST', headers, body })).json();
+
+  expect(answer).toMatchObject({ message: expect.stringContaining('the rules name no approvers') });
+  expect(await as('ben').inbox()).toEqual([]);
+});
+
 const WORKFLOW_STAGE = { kind: 'agent', name: 'work', agent: { id: 'bot', objective: 'Work', workflow: 'oncall' } };
 
 function checkPipeline(pipeline: object) {
