@@ -22,6 +22,7 @@ import urllib.error
 import urllib.request
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from typing import TYPE_CHECKING
 from unittest import mock
 
 from mandate_tools import (
@@ -41,6 +42,14 @@ from mandate_tools import (
     withdraw,
     withdraw_async,
 )
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+    from sqlite3 import Connection
+
+
+def describe_unchecked(arguments: Mapping[str, object]) -> Mapping[str, int]:
+    return {"count": len(arguments)}
 
 
 def governed(**options):
@@ -536,6 +545,25 @@ class TemporaryFailures(Case):
         outcome = self.next_outcome(ping)
         self.assertEqual((outcome.status, len(self.runs)), ("done", 3))
         self.assertTrue(outcome.message.endswith(' Result: {"status": "paid"}'), outcome.message)
+
+    def test_later_runs_a_tool_whose_annotations_only_exist_for_type_checkers(self):
+        @dataclasses.dataclass
+        class Order:
+            day: datetime.date
+            lines: Sequence[str]
+
+        @governed(session=self.session, later=True, ignore="db", context=describe_unchecked)
+        def ping(order: Order, tags: Sequence[str], db: Connection | None = None) -> Mapping[str, int]:
+            self.runs.append((order, tags))
+            if len(self.runs) == 1:
+                raise NothingHappened("The bank is down.", temporary=True)
+            return {"runs": len(self.runs)}
+
+        order = Order(datetime.date(2020, 1, 2), ["mug"])
+        self.assertEqual(self.error_of(ping, order, ["gift"]).status, "waiting")
+        self.assertEqual(self.next_outcome(ping).status, "done")
+        self.assertEqual(self.runs, [(order, ["gift"])] * 2)
+        self.assertEqual(ping(order, ["gift"]), {"runs": 2})
 
     def test_later_passes_on_plain_json_that_does_not_fit_its_annotation(self):
         def ping(items: list[dict], value: float, count: int, day: datetime.date):

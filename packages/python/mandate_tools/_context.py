@@ -14,6 +14,7 @@ from ._connection import Fields
 from ._errors import to_text
 from ._json import encode, to_json
 from ._options import count_required
+from ._signatures import read_signature
 from ._threads import start_thread
 
 _MAX_CONTEXT_BYTES = 32_768
@@ -48,7 +49,7 @@ class LookUp:
         try:
             facts = attempt.options.context
             if callable(facts):
-                count = max(count_required(facts), min(len(inspect.signature(facts).parameters), 1))
+                count = max(count_required(facts), min(len(read_signature(facts).parameters), 1))
                 facts = facts(*[arguments, attempt.tool, attempt.call.runtime][:count])
             if not inspect.isawaitable(facts):
                 self._accept(facts)

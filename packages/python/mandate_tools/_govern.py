@@ -12,6 +12,7 @@ from ._hosts.langchain import adapt_langchain
 from ._hosts.openai_agents import adapt_openai
 from ._hosts.pydantic_ai import adapt_pydantic_tool, adapt_pydantic_toolset
 from ._options import GovernOptions, Options, read_options
+from ._signatures import read_signature
 from ._warnings import warn_once
 
 # By the package and the name of a tool's class, so that no framework is loaded to look at a tool of another.
@@ -76,7 +77,7 @@ def _is_function(tool: Any) -> bool:
 
 def _to_framework_tool(function: Any) -> Any:
     """Pydantic AI and LangChain take a plain function in a list of tools. As their tool, it sees the run."""
-    annotations = [str(each.annotation) for each in inspect.signature(function).parameters.values()]
+    annotations = [str(each.annotation) for each in read_signature(function).parameters.values()]
     has_pydantic, has_langchain = "pydantic_ai" in sys.modules, "langchain_core" in sys.modules
     if has_pydantic and has_langchain:
         has_pydantic = any("RunContext" in each for each in annotations)

@@ -2,12 +2,12 @@
 
 import contextlib
 import dataclasses
-import inspect
 import uuid
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Literal, TypedDict
 
 from ._errors import NothingHappened
+from ._signatures import read_signature
 
 
 class GovernOptions(TypedDict, total=False):
@@ -138,6 +138,6 @@ def count_required(function: Callable[..., Any]) -> int:
     """Returns how many positional arguments a function of the application requires."""
     # Some built-in functions, such as ContextVar.get, have no signature.
     with contextlib.suppress(ValueError):
-        parameters = inspect.signature(function).parameters.values()
+        parameters = read_signature(function).parameters.values()
         return sum(each.default is each.empty and each.kind <= each.POSITIONAL_OR_KEYWORD for each in parameters)
     return 0

@@ -1,5 +1,6 @@
 """Gives values from JSON the types that the annotations of a plain function name."""
 
+import annotationlib
 import contextlib
 import dataclasses
 import datetime
@@ -15,6 +16,7 @@ from typing import Any
 
 from .._arguments import get_field_alias, has_fixed_default, read_duration
 from .._json import is_text_class, to_json
+from .._signatures import read_signature
 
 
 def read_annotation(owner: Callable[..., Any], annotation: Any, include_extras: bool = False) -> Any:
@@ -32,7 +34,7 @@ def read_annotation(owner: Callable[..., Any], annotation: Any, include_extras: 
 def check_constraints(function: Callable[..., Any], name: str, original: Any, edited: Any) -> None:
     """Raises if an edit breaks a constraint such as `Field(le=500)`, which frameworks enforce with Pydantic."""
     pydantic = sys.modules.get("pydantic")
-    parameter = inspect.signature(function).parameters.get(name)
+    parameter = read_signature(function).parameters.get(name)
     if pydantic is None or parameter is None:
         return
     annotation = read_annotation(function, parameter.annotation, include_extras=True)
@@ -95,9 +97,9 @@ def from_json(value: Any, annotation: Any) -> Any:
 
 def _to_record(value: Any, kind: Any) -> Any:
     """Makes a dataclass, a named tuple or a typed dictionary."""
-    declared = {
-        name: each for base in reversed(kind.__mro__) for name, each in getattr(base, "__annotations__", {}).items()
-    }
+    declared: dict[str, Any] = {}
+    for base in reversed(kind.__mro__):
+        declared |= annotationlib.get_annotations(base, format=annotationlib.Format.FORWARDREF)
     given = dict(zip(kind._fields, value, strict=False)) if hasattr(kind, "_fields") else value
     if missing := set(getattr(kind, "__required_keys__", ())) - set(given):
         raise TypeError(f"it lacks {', '.join(sorted(missing))}")

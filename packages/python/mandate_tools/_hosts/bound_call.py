@@ -10,6 +10,7 @@ from .._call import Call
 from .._due import DueCall
 from .._errors import SetupError, invalid
 from .._hints import is_plain_json, plan_rebuild
+from .._signatures import read_signature
 from .annotations import check_constraints, from_json, read_annotation, to_readable
 from .results import find_returned_error
 from .run_context import build_context, find_framework, is_run_context, read_call_id, to_runtime_hints
@@ -25,7 +26,7 @@ class BoundCall:
     ) -> None:
         self.function = function
         self.ignore = tuple(ignore)
-        self.bound = inspect.signature(function).bind(*args, **kwargs)
+        self.bound = read_signature(function).bind(*args, **kwargs)
         self.bound.apply_defaults()
         # Where each of the model's arguments is kept: in the bound arguments, or in their **kwargs.
         self.places: dict[str, Arguments] = {}
@@ -148,7 +149,7 @@ def _fill(source: str, due: DueCall) -> Any:
 
 
 def _convert(function: Callable[..., Any], sent: Arguments, unconverted: Container[str]) -> Arguments:
-    parameters = inspect.signature(function).parameters
+    parameters = read_signature(function).parameters
     rest = next((each for each in parameters.values() if each.kind is each.VAR_KEYWORD), None)
     converted: Arguments = {}
     for name, value in sent.items():
@@ -165,7 +166,7 @@ def _convert(function: Callable[..., Any], sent: Arguments, unconverted: Contain
 
 
 def _bind_by_name(function: Callable[..., Any], values: Arguments) -> inspect.BoundArguments:
-    signature = inspect.signature(function)
+    signature = read_signature(function)
     args: list[Any] = []
     kwargs = dict(values)
     for name, parameter in signature.parameters.items():

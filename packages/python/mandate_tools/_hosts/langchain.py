@@ -18,6 +18,7 @@ from .._due import RUNNER, DueCall, Runner
 from .._errors import CallError
 from .._execute import run_once, run_once_async
 from .._options import Options
+from .._signatures import read_signature
 from .._watch import watch_call, watch_call_async
 from .parsed import Parsed, find_former_call, get_judged, to_host_call
 from .results import add_note, explain_refusal, find_own_error
@@ -127,7 +128,7 @@ def _enter_due_call(tool: Any, method: Any, due: DueCall, options: Options) -> G
     raw, args, kwargs = due.parse(parse)
     if config_name := import_module("langchain_core.tools.base")._get_runnable_config_param(method):
         kwargs[config_name] = config
-    if "run_manager" in inspect.signature(method).parameters:
+    if "run_manager" in read_signature(method).parameters:
         kwargs["run_manager"] = None
     current_config = import_module("langchain_core.runnables.config").var_child_runnable_config
     call_token = _tool_call.set((raw, due.call_id))
@@ -170,7 +171,7 @@ class _LangChainCall:
         missing = self.fields.keys() - kwargs.keys()
         if not missing or self.tool.args_schema is None:
             return {}
-        parameters = inspect.signature(_get_function(self.tool) or self.tool._run).parameters
+        parameters = read_signature(_get_function(self.tool) or self.tool._run).parameters
         return {
             name: each.default
             for name, each in parameters.items()

@@ -13,6 +13,7 @@ from .._errors import CallError
 from .._hints import plan_rebuild
 from .._json import to_json
 from .._options import Options
+from .._signatures import read_signature
 from .bound_call import BoundCall
 from .results import find_returned_error
 
@@ -124,7 +125,7 @@ def find_former_call(
         return None
     # Injected values can be secrets, so they are sent only if the application says which ones it has left out.
     ignore = injected if options.ignore is None else options.ignore
-    missing = dict.fromkeys(injected & inspect.signature(function).parameters.keys())
+    missing = dict.fromkeys(injected & read_signature(function).parameters.keys())
     with contextlib.suppress(TypeError, CallError):
         return BoundCall(function, ignore, args, {**missing, **kwargs}).call
     return None

@@ -7,7 +7,7 @@ import json
 from collections.abc import Awaitable, Callable
 from importlib import import_module
 from types import SimpleNamespace
-from typing import Any, get_type_hints
+from typing import Any
 
 from .._arguments import Arguments, get_field_alias
 from .._call import Call, CallResult
@@ -15,7 +15,9 @@ from .._due import RUNNER, DueCall, Runner
 from .._errors import CallError
 from .._execute import run_once_async
 from .._options import Options
+from .._signatures import read_signature
 from .._watch import watch_call_async
+from .annotations import read_annotation
 from .parsed import Parsed, find_former_call, get_judged, read_fields, to_host_call
 from .results import add_note, explain_refusal, find_own_error
 from .run_context import build_context, to_runtime_hints
@@ -216,12 +218,13 @@ def _find_aliases(schema: Any) -> dict[str, str]:
         return {name: alias for alias, name in schema.parameter_names.items()}
     if not hasattr(schema, "function"):
         return {}
-    parameters = inspect.signature(schema.function).parameters
+    parameters = read_signature(schema.function).parameters
     if schema.json_schema.get("properties", {}).keys() <= parameters.keys():
         return {}
-    hints = get_type_hints(getattr(schema.function, "func", schema.function), include_extras=True)
+    function = getattr(schema.function, "func", schema.function)
+    hints = {name: read_annotation(function, each.annotation, include_extras=True) for name, each in parameters.items()}
     to_field = import_module("pydantic.fields").FieldInfo.from_annotated_attribute
-    fields = {name: to_field(hints.get(name, Any), each.default) for name, each in parameters.items()}
+    fields = {name: to_field(hints[name], each.default) for name, each in parameters.items()}
     return {name: get_field_alias(name, field) for name, field in fields.items()}
 
 

@@ -1,13 +1,13 @@
 """Keeps the result of a decorated function in the type that it declares, because servers of MCP check that."""
 
 import contextlib
-import inspect
 import sys
 from collections.abc import Callable
 from typing import Any
 
 from .._arguments import get_field_alias
 from .._json import to_json
+from .._signatures import read_signature
 from .annotations import from_json, read_annotation
 from .run_context import find_framework
 
@@ -40,4 +40,4 @@ def breaks_schema(function: Callable[..., Any], runtime: object, noted: Any) -> 
 
 
 def read_return_type(function: Callable[..., Any]) -> Any:
-    return read_annotation(function, inspect.signature(function).return_annotation)
+    return read_annotation(function, read_signature(function).return_annotation)

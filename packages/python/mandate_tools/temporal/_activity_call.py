@@ -22,6 +22,7 @@ from .._call import Call
 from .._hosts.results import find_returned_error
 from .._json import to_json
 from .._options import Options
+from .._signatures import read_signature
 from ._protocol import ACTION_ID_PREFIX, CALL_HEADER
 from ._timeouts import get_report_seconds
 
@@ -61,7 +62,7 @@ class ActivityCall:
         self.call_id: str = header["callId"]
         self.can_wait: bool = header["canWait"]
         self.raw_values: Sequence[RawValue] | None = None if function else args[0]
-        self.bound = inspect.signature(function).bind(*args) if function else _bind_raw_values(args[0])
+        self.bound = read_signature(function).bind(*args) if function else _bind_raw_values(args[0])
         self.bound.apply_defaults()
         fields = _read_fields(self.bound.args[0]) if len(self.bound.args) == 1 else None
         self.is_one_object = fields is not None
@@ -117,7 +118,7 @@ class ActivityCall:
 
 def _bind_raw_values(values: Sequence[RawValue]) -> inspect.BoundArguments:
     args = activity.payload_converter().from_payloads([each.payload for each in values])
-    bound = inspect.signature(lambda *args: None).bind()
+    bound = read_signature(lambda *args: None).bind()
     # An edit must keep the type of an argument, and JSON has no tuples.
     bound.arguments["args"] = args
     return bound

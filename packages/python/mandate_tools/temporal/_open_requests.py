@@ -68,7 +68,7 @@ class OpenRequests:
             for _, client, request in list(self._requests.values()):
                 await _check(client, request)
 
-        with contextlib.suppress(asyncio.TimeoutError):
+        with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(check_all(), _SHUTDOWN_SECONDS)
 
 
