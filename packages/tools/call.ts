@@ -22,7 +22,7 @@ export interface Call {
   readonly schema?: unknown;
   /** Runs the framework's checks of arguments that `schema` doesn't cover. Returns why they refuse the edits. */
   readonly validateEdits?: ((edits: Fields) => Promise<string | undefined>) | undefined;
-  /** Set if a program writes the call, and no model. It then has no remarks by default. */
+  /** Set if a program writes the call, and no model. */
   readonly isFromProgram?: boolean;
   /** Set if the host makes the call again after it throws, as Temporal does. */
   readonly isRetried?: boolean;

@@ -24,7 +24,7 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly repeatable?: boolean | 'ask' | undefined;
   /**
    * The arguments that only explain a call. A person decides about a call that differs from an earlier one only in
-   * these. `true`: the usual ones, such as `reason`. That is the default if a model writes the calls.
+   * these. Default: `true`, for the usual ones, such as `reason`.
    */
   readonly remarks?: boolean | readonly string[] | undefined;
   /**

@@ -293,20 +293,18 @@ it.each([
 
 describe('remarks', () => {
   it.each([
-    [{}, 2, 1],
-    [{ remarks: false }, 2, 0],
-    [{ remarks: true }, 1, 0],
-    [{ remarks: ['reason'] }, 1, 0],
-    [{ later: true }, 1, 0],
-    [{ later: true, repeatable: true }, 2, 0],
-  ])('with %j, a plain function runs %d of two rewordings, and warns %d times', async (options, runs, warned) => {
+    [{}, 1],
+    [{ remarks: false }, 2],
+    [{ remarks: ['reason'] }, 1],
+    [{ later: true }, 1],
+    [{ later: true, repeatable: true }, 2],
+  ])('with %j, a plain function runs %d of two rewordings', async (options, runs) => {
     const spy = aSpy();
     const ping = govern(spy, { ...chat.access, session: 'chat', name: 'ping', waitSeconds: 0, ...options });
     for (const reason of ['wet box', 'damaged items'])
       await ping({ reason }, { callId: reason }).catch(() => undefined);
 
     expect(spy.mock.calls.length).toEqual(runs);
-    expect(chat.warnings.length).toEqual(warned);
   });
 });
 

@@ -378,16 +378,14 @@ class Govern(Case):
         ping()
         self.assertEqual(self.error_of(ping).status, "waiting")
 
-    def test_a_reworded_call_asks_only_with_remarks(self):
-        def call_twice(**options):
+    def test_a_reworded_call_needs_approval_unless_remarks_are_off(self):
+        def count_runs(**options):
             self.runs.clear()
             ping = governed(raises=False, wait_seconds=0, **options)(lambda reason, why: self.tool())
-            with contextlib.redirect_stderr(io.StringIO()) as printed:
-                ping("wet", "a"), ping("damaged", "a"), ping("wet", "b")
-            return len(self.runs), printed.getvalue().count("remarks") > 0
+            ping("wet", "a"), ping("damaged", "a"), ping("wet", "b")
+            return len(self.runs)
 
-        self.assertEqual([call_twice(), call_twice(remarks=False)], [(3, True), (3, False)])
-        self.assertEqual([call_twice(remarks=True), call_twice(remarks=["why"])], [(2, False)] * 2)
+        self.assertEqual([count_runs(), count_runs(remarks=["why"]), count_runs(remarks=False)], [2, 2, 3])
 
     def test_options_that_cannot_work_are_refused(self):
         self.assertRaisesRegex(TypeError, "later and pause", governed, later=True, pause=True)

@@ -39,7 +39,7 @@ class GovernOptions(TypedDict, total=False):
     remarks: bool | Iterable[str] | None
     """The arguments that only explain a call. A person decides about a repeat that differs only in these.
 
-    True means the usual ones, such as `reason`, and is the default where a model writes the calls.
+    True means the usual ones, such as `reason`, and is the default.
     """
     nothing_happened: Callable[[Any], bool | Literal["temporary"]] | type | tuple[type, ...] | None
     """The classes of errors after which the tool has certainly had no effect, or a test of an error.

@@ -1,6 +1,5 @@
 import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
 import type { Action } from './actions.ts';
-import { splitRemarks } from './remarks.ts';
 
 // The server's advice for the developer, who should read it in a test and not in production.
 
@@ -9,13 +8,6 @@ const MAX_NAMED = 5;
 export function addAdvice(actions: readonly Action[], call: ToolCall, answer: CallAnswer): CallAnswer {
   if (call.key !== undefined || call.dueId !== undefined) return answer;
   const { tool } = call;
-  if (answer.status === 'run') {
-    const [name] = splitRemarks(call.input).paths;
-    const hasChosen = call.repeatable === true || call.remarks !== undefined || call.later === true;
-    if (name === undefined || hasChosen) return answer;
-    const warning = `${tool} runs again if a retry rewords its argument ${name}. If a model writes its calls, set the option remarks to true, or set key. Otherwise set remarks to false.`;
-    return { ...answer, warning };
-  }
   if (answer.status !== 'done' || answer.isReplay || !hasRunSince(actions, answer.id, call)) return answer;
   return {
     ...answer,

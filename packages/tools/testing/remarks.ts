@@ -54,7 +54,7 @@ export function isRecord(value: Json | undefined): value is JsonObject {
 
 /** Returns the gists of the requested and of the edited arguments, or none if the call is not compared. */
 function listGists(call: ToolCall, edited: JsonObject): string[] {
-  const { session, tool, input, key, repeatable, later, remarks = later === true || [] } = call;
+  const { session, tool, input, key, repeatable, remarks = true } = call;
   const hasRemarks = remarks === true || remarks.length > 0;
   if (key !== undefined || repeatable === true || !hasRemarks) return [];
   return [input, edited].map((each) => toSortedJson([session, tool, splitRemarks(each, remarks).gist]));

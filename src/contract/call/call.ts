@@ -63,11 +63,11 @@ export const ToolCall = z.strictObject({
   /** Executes a duplicate call again if it has a new `callId`. With `ask`, a person decides about each repetition. */
   repeatable: z.union([z.boolean(), z.literal('ask')]).default(false),
   /**
-   * The arguments that only explain the call; `true` means the usual ones, such as `reason`. A person decides about a
+   * The arguments that only explain the call; by default the usual ones, such as `reason`. A person decides about a
    * call that differs only in these from another of its session. With `key` or `repeatable: true`, none are compared.
    */
   remarks: z.union([z.literal(true), z.array(Line.min(1).max(200)).max(100)]).optional(),
-  /** If the call must wait, `POST /calls/due` lists it once it can run or has ended. Default of `remarks`: `true`. */
+  /** If the call must wait, `POST /calls/due` lists it once it can run or has ended. */
   later: z.boolean().optional(),
   /** With `later`: what the client must know to make the call again. Mandate only stores it. */
   hints: JsonObject.refine(

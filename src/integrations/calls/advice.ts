@@ -1,8 +1,6 @@
 import { isCall } from '../../policy/call/call-request.ts';
 import { getCallStatus } from '../../policy/call/call-status.ts';
 import type { CallAnswer } from '../../contract/call/call.ts';
-import { omitUndefined } from '../../values/omit-undefined.ts';
-import { adviseOnRemarks } from '../../policy/call/remarks.ts';
 import type { Store } from '../../store/open.ts';
 import type { Call } from './call.ts';
 
@@ -11,7 +9,6 @@ const MAX_CALLS = 20;
 
 /** Adds what the developer or the model should know if the tool's options may not fit it. */
 export async function addAdvice({ given }: Call, answer: CallAnswer, store: Store): Promise<CallAnswer> {
-  if (answer.status === 'run') return { ...answer, ...omitUndefined({ warning: adviseOnRemarks(given) }) };
   const isRepeat = answer.status === 'done' && !answer.isReplay && given.key === undefined;
   if (!isRepeat || given.dueId !== undefined) return answer;
   if (!(await hasRunSince(answer, given.session, store))) return answer;

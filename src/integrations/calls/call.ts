@@ -191,11 +191,13 @@ export function digestContext({ given: { context } }: Call): string | undefined 
 
 /** Returns how a call with these arguments is compared with reworded ones. It's empty if the call isn't compared. */
 export function describeGist(
-  { given, sessionId }: Call,
+  { given, sessionId, entrance }: Call,
   { retryGroup }: Ruling,
   input = given.input,
 ): Pick<CallState, 'remarks' | 'gist' | 'retryGroup'> {
-  const remarks = retryGroup === undefined ? findComparedRemarks(given) : true;
+  // A client can't always tell that a model writes its calls, as below a framework's decorator.
+  const withDefault: ToolCall = entrance.offersLater === true ? { ...given, remarks: given.remarks ?? true } : given;
+  const remarks = retryGroup === undefined ? findComparedRemarks(withDefault) : true;
   if (remarks === undefined) return {};
   return { remarks, retryGroup, gist: digestGist(retryGroup ?? sessionId, given.tool, input, remarks) };
 }

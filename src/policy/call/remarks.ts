@@ -72,11 +72,3 @@ export function findComparedRemarks({ key, repeatable, remarks, later }: ToolCal
 export function digestGist(scope: string, tool: string, input: JsonObject, remarks: Remarks): string {
   return digestOf([scope, tool, splitRemarks(input, remarks).others]);
 }
-
-/** Returns advice for the developer if a call has remarks, and the program has not said what a rewording means. */
-export function adviseOnRemarks({ tool, input, key, repeatable, remarks, later }: ToolCall): string | undefined {
-  if (key !== undefined || repeatable === true || remarks !== undefined || later === true) return undefined;
-  const [name] = Object.keys(splitRemarks(input).remarks);
-  if (name === undefined) return undefined;
-  return `${tool} runs again if a retry rewords its argument ${name}. If a model writes its calls, set the option remarks to true, or set key. Otherwise set remarks to false.`;
-}

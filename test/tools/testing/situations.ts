@@ -226,10 +226,14 @@ export const SITUATIONS: Situations = {
     { ...withdraws('withdrawn'), of: 1 },
     waits(worded('damaged')),
   ],
-  'a rewording is not compared': [
+  'a rewording is compared by default': [
     ALLOW,
     runs({ input: { amount: 1, reason: 'wet' } }),
-    runs({ input: { amount: 1, reason: 'torn' } }),
+    waits({ input: { amount: 1, reason: 'torn' } }),
+  ],
+  'a rewording is not compared': [
+    ALLOW,
+    runs(worded('dented', { remarks: [] })),
     runs(worded('wet', { remarks: [] })),
     runs(worded('torn', { repeatable: true })),
     runs(worded('late', KEY)),

@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 
 from ._actions import Fields, ToolCall
-from ._remarks import split_remarks
 from ._state import State
 
 _MAX_NAMED = 5
@@ -12,16 +11,6 @@ _MAX_NAMED = 5
 def add_advice(state: State, call: ToolCall, answer: Fields) -> Fields:
     if call.key is not None or call.due_id is not None:
         return answer
-    if answer["status"] == "run":
-        paths, _ = split_remarks(call.input)
-        has_chosen = call.repeatable is True or call.remarks is not None or call.later
-        if not paths or has_chosen:
-            return answer
-        warning = (
-            f"{call.tool} runs again if a retry rewords its argument {paths[0]}. If a model writes its calls, set the "
-            "option remarks to true, or set key. Otherwise set remarks to false."
-        )
-        return {**answer, "warning": warning}
     if answer["status"] != "done" or answer["isReplay"] or not _has_run_since(state, answer["id"], call):
         return answer
     warning = (

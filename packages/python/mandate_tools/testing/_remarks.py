@@ -38,7 +38,7 @@ def _split_words(name: str) -> list[str]:
 
 def _list_gists(call: ToolCall, edited: Fields) -> set[str]:
     """Returns the gists of the requested and of the edited arguments, or none if the call is not compared."""
-    remarks = call.later if call.remarks is None else call.remarks
+    remarks = True if call.remarks is None else call.remarks
     if call.key is not None or call.repeatable is True or not remarks:
         return set()
     return {to_sorted_json([call.session, call.tool, split_remarks(each, remarks)[1]]) for each in (call.input, edited)}
