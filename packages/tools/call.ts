@@ -63,7 +63,7 @@ export function findError(call: Call, result: unknown): Error | undefined {
 }
 
 /** Copies the arguments before it waits for anything, because a watched tool may change them. */
-export async function describe(options: GovernOptions, call: Call): Promise<Fields> {
+export async function describe(options: GovernOptions, call: Call, defaultId?: string): Promise<Fields> {
   const { tool, alias, input, thread, runtime } = call;
   const { store, timeoutSeconds } = options;
   const key = findKey(options, tool, input);
@@ -72,7 +72,7 @@ export async function describe(options: GovernOptions, call: Call): Promise<Fiel
     // A tool that the application has named has no other name in the rules.
     alias: typeof alias === 'string' && alias !== tool && options.name === undefined ? alias : undefined,
     input: toArguments(input),
-    callId: readCallId(call),
+    callId: readCallId(call) ?? defaultId,
     key,
     repeatable: chooseRepeatable(options, call),
     ...(options.watch !== true && {

@@ -35,7 +35,7 @@ const SLOW_VALIDATION = `validating an approver's changes took too long. ${CALL_
 export async function begin(options: GovernOptions, given: Call): Promise<Claim | Finished> {
   const attempt = crypto.randomUUID();
   const call = { ...given, input: copyArguments(given.input) };
-  const described = await describe(options, { ...call, callId: call.callId ?? attempt });
+  const described = await describe(options, call, attempt);
   // A call stays with its server. A test that ends restores the variables, which may name a real one.
   const asking: Asking = { options: { ...options, ...readAccess(options) }, call, described, attempt };
   const answer = await ask(asking);
