@@ -256,6 +256,14 @@ class EachHost:
         await self.host.call(self.make(refund), {"is_forced": True})
         self.assertEqual(self.runs, [])
 
+    async def test_a_repeatable_call_runs_again_without_approval(self):
+        def refund():
+            return self.pay()
+
+        for _ in range(2):
+            await self.host.call(self.make(refund, repeatable=True, wait_seconds=0), {})
+        self.assertEqual(len(self.runs), 2)
+
     async def test_a_retry_after_an_error_does_not_run(self):
         def refund():
             self.pay()
@@ -913,6 +921,11 @@ class InClaude(Case):
         ]
         self.assertEqual((first, second["content"][1:], len(self.runs)), ({"content": [part]}, [part], 1))
         self.assertEqual((denial["is_error"], "it is forbidden" in denial["content"][0]["text"]), (True, True))
+
+    async def test_a_repeatable_call_runs_again_without_approval(self):
+        for _ in range(2):
+            await self.make({"content": []}, repeatable=True, wait_seconds=0)({})
+        self.assertEqual(len(self.runs), 2)
 
     async def test_a_returned_error_is_an_error(self):
         error = {"content": [{"type": "text", "text": "card declined"}], "is_error": True}

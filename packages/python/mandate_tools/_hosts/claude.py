@@ -1,6 +1,7 @@
 """Governs a tool of the Claude Agent SDK."""
 
 import dataclasses
+import uuid
 from importlib import import_module
 from typing import Any
 
@@ -32,6 +33,8 @@ def adapt_claude(tool: Any, options: Options) -> Any:
         return Call(
             tool.name,
             arguments,
+            # The SDK passes no ID. It never retries or resumes a call, so each one is a new call of the model.
+            call_id=uuid.uuid4().hex,
             alias=alias,
             former=former,
             edit=lambda given, edits: check_schema(apply_edits(given, edits)),
