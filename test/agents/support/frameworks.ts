@@ -38,7 +38,8 @@ const OLDEST_PACKAGES = {
   '@types/node': '20.19.43',
   [nodePackage()]: '26.15.1',
 };
-const OLDER_LANGGRAPH = ['langgraph==1.1.3', 'langchain-openai==1.1.11'];
+// pip would pick a newer `langgraph-prebuilt`, which this LangGraph allows but can't import.
+const OLDER_LANGGRAPH = ['langgraph==1.1.3', 'langgraph-prebuilt==1.0.8', 'langchain-openai==1.1.11'];
 
 export const FRAMEWORKS = ['ai7', 'ai6', 'openai', 'langgraph', 'mastra', 'claude', 'python'] as const;
 export type Framework = (typeof FRAMEWORKS)[number];
