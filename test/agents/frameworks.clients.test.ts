@@ -123,13 +123,11 @@ describeOnSharedDatabases('frameworks', (useDatabase) => {
       context,
     ));
 
-  it('mastra pays nothing for an unregistered supervisor without memory, and says what to do', (context) =>
+  it('mastra pays nothing for an unregistered supervisor without memory', (context) =>
     frameworks.check(
       'mastra',
       async (agent) => {
-        const { told } = await agent.run({ variant: 'no-memory', amounts: [5] });
-
-        expect(told).toContain('new Mastra({ agents })');
+        expect(await agent.run({ variant: 'no-memory', amounts: [5] })).toMatchObject({ isPaused: false });
         expect(amountsOf(agent)).toEqual([]);
       },
       context,

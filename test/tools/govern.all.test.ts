@@ -269,6 +269,26 @@ it('refuses the call of a Mastra sub-agent whose conversation is not known', asy
   expect(execute).toHaveBeenCalledOnce();
 });
 
+describe('a Mastra agent that may have an unregistered supervisor', () => {
+  function delegate(options: GovernOptions<Input, string>): Promise<unknown> {
+    const execute = async (_input: Input, _context: object): Promise<string> => 'ok';
+    const tool = govern({ id: 'ping', requireApproval: false, execute }, { ...access(), ...options });
+    const agent = { agentId: 'clerk', threadId: `chat-${randomUUID()}`, resourceId: 'kim-helper' };
+    return tool.execute({}, { agent });
+  }
+
+  it('is refused, and told how to name its conversation', async () => {
+    expect((await errorOf(delegate({ session: undefined }))).message).toContain('new Mastra({ agents })');
+  });
+
+  it.each([
+    ['a session', {}],
+    ['watch', { session: undefined, watch: true }],
+  ])('runs with %s', async (_, options) => {
+    expect(await delegate(options)).toBe('ok');
+  });
+});
+
 describe('errors of the tool', () => {
   const hangUp = (): never => {
     throw new Error('socket hang up');
