@@ -1,6 +1,6 @@
 import type { ActivityKind } from '../contract/dispatch/activity-kind.ts';
 import type { ErrorCause } from '../contract/dispatch/error-cause.ts';
-import { refusalReportsLostAnswer, reportsLostAnswer } from '../values/lost-answer.ts';
+import { refusalReportsLostAnswer, reportsLostAnswer } from '../../packages/tools/shared/lost-answer.ts';
 import { ensureEndPunctuation } from '../values/plain-text.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
 import { MissingWorker, type FoundOutcome } from '../kinds/kind.ts';

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../contract/json.ts';
 import { errorMessage } from '../contract/text.ts';
 import { hasErrorShape, looksLikeFailedAction } from '../../packages/tools/shared/guessed-error.ts';
-import { refusalReportsLostAnswer } from '../values/lost-answer.ts';
+import { refusalReportsLostAnswer } from '../../packages/tools/shared/lost-answer.ts';
 import { describeReturnedError, readReturnedError } from '../values/returned-error.ts';
 import { createCredentialRedactor } from './credential-redactor.ts';
 import type { ExecutionContext, KindCalls } from './kind.ts';

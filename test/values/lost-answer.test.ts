@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { refusalReportsLostAnswer, reportsLostAnswer } from '../../src/values/lost-answer.ts';
+import { refusalReportsLostAnswer, reportsLostAnswer } from '../../packages/tools/shared/lost-answer.ts';
 
 it.each([
   'EOF',

@@ -1,5 +1,5 @@
 import type { Json } from '../../contract/json.ts';
-import { refusalReportsLostAnswer, reportsLostAnswer } from '../../values/lost-answer.ts';
+import { refusalReportsLostAnswer, reportsLostAnswer } from '../../../packages/tools/shared/lost-answer.ts';
 import { isNestedTooDeeply } from '../../values/recordable-json.ts';
 import type { RunOutcome } from './gate.ts';
 import { parseExactly } from './json.ts';

@@ -1,6 +1,6 @@
 import type { CalledRead } from '../../contract/agent/reads.ts';
 import { looksLikeError } from '../../../packages/tools/shared/guessed-error.ts';
-import { reportsLostAnswer } from '../../values/lost-answer.ts';
+import { reportsLostAnswer } from '../../../packages/tools/shared/lost-answer.ts';
 
 const MAX_ERROR = 2_000;
 
