@@ -6,7 +6,7 @@ import { JsonObject } from '../contract/json.ts';
 import { omitRoundedIntegers } from '../contract/large-integer.ts';
 import { errorMessage, truncate } from '../contract/text.ts';
 import type { ArtifactStore } from '../store/artifact-store.ts';
-import { looksLikeError } from '../../packages/tools/shared/guessed-error.ts';
+import { looksLikeFailedAction } from '../../packages/tools/shared/guessed-error.ts';
 import { isRecord } from '../values/own-value.ts';
 import { isNestedTooDeeply, toWellFormedJson } from '../values/recordable-json.ts';
 import { readReturnedError } from '../values/returned-error.ts';
@@ -63,14 +63,19 @@ function toRecordableReceipt(value: unknown): JsonObject {
     // Other values are handled below.
   }
   // A note in its place would hide an error, as in `{ happened: await answer.text() }`.
-  if (typeof value === 'string' && looksLikeError(value)) return { text: value.toWellFormed() };
+  if (typeof value === 'string' && mayReportFailure(value)) return { text: value.toWellFormed() };
   if (isRecord(value) && isNestedTooDeeply(value)) {
     const shallow = Object.fromEntries(Object.entries(value).filter(([, each]) => !isNestedTooDeeply([each])));
-    if (looksLikeError(shallow) || readReturnedError(shallow) !== undefined) return toRecordableReceipt(shallow);
+    if (mayReportFailure(shallow)) return toRecordableReceipt(shallow);
   }
   return {
     note: 'The action happened, but its receipt was not recorded, because the module of its kind returned a value that is not a JSON object.',
   };
+}
+
+/** The receipt is tested again with its action's name and values, which can only clear it. */
+function mayReportFailure(value: unknown): boolean {
+  return looksLikeFailedAction(value, { kind: '' });
 }
 
 /** Stores a large receipt as an artifact, and returns its digest instead. */

@@ -1,7 +1,9 @@
 import { mentionsFailure } from './failure-words.ts';
+import { isEmptyError, isReturnedError } from './is-returned-error.ts';
 import { listStrings } from './list-strings.ts';
+import { isResultObject, listAnswers, unwrapText, type ResultObject } from './result-answers.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
+// The Python library has a port of this folder. test/values/result-vectors.json keeps the two equal.
 
 // Up to two words that say what has failed. In "Resolved error: …" or "Marked as failed", nothing has.
 const SUBJECT = String.raw`(?:(?!(?:no|none|nothing|not|without|set|sent|as)\b|(?!un)[a-z]+[a-df-z]ed\b)[a-z]+ ){0,2}`;
@@ -25,12 +27,13 @@ const EXPLANATIONS = ['message', 'error', 'errors', 'detail', 'code'];
 const REPORT = /^(?:message|status|result|outcome|output|detail|text|reason)$/i;
 // A payment that didn't go through has an ID too. A status such as `rejected` may describe a ticket that was updated.
 const FAILED_ATTEMPT = /fail|declin|error|insufficient/i;
+const ERROR_STATUS = /^(?:[45]\d\d|error)$/i;
 const OWN_ID = /^id$|(?<!request|trace|correlation|error)(?:_id|Id)$/;
 
 /** Returns whether a result looks like an error, although nothing marks it. A guess never shows that nothing happened. */
 export function looksLikeError(result: unknown): boolean {
   if (typeof result === 'string') return ANNOUNCED_ERROR.test(result.trim().slice(0, ANNOUNCEMENT_LENGTH));
-  if (!isRecord(result)) return false;
+  if (!isResultObject(result)) return false;
   return hasErrorShape(result) || looksLikeError(unwrapText(result));
 }
 
@@ -43,27 +46,45 @@ export interface AskedAction {
 }
 
 /**
- * Returns whether the new result of an action may report a failure. This suspects more than `looksLikeError`, which is
+ * Returns whether the new result of an action or a tool may report a failure, and so doesn't count as done. This suspects more than `looksLikeError`, which is
  * for facts, reads and stored receipts: those often describe something else that has failed.
  */
-export function looksLikeFailedAction(result: unknown, { kind, target, payload, adjustments }: AskedAction): boolean {
-  if (looksLikeError(result) || isPlainFalse(result)) return true;
+export function looksLikeFailedAction(result: unknown, action: AskedAction): boolean {
+  return findFailedAnswer(result, action) !== undefined;
+}
+
+/** Returns the part of a result that may report a failure. */
+export function findFailedAnswer(result: unknown, { kind, target, payload, adjustments }: AskedAction): unknown {
+  if (isResultObject(result) && isReturnedError(result)) return result;
   const listValues = (): string[] => listStrings([target, payload, adjustments?.inputs]);
-  return listReports(result).some((text) => mentionsFailure(text.trim(), kind, listValues));
+  return listAnswers(result).find((answer) => {
+    if (looksLikeError(answer) || isPlainFalse(answer)) return true;
+    if (isResultObject(answer) && (isReturnedError(answer) || hasErrorWithoutId(answer, listValues))) return true;
+    return listReports(answer).some((text) => mentionsFailure(text.trim(), kind, listValues));
+  });
+}
+
+/** Recognizes `{ data: null, error }`. An ID that's empty, or that repeats an argument, is no sign of an effect. */
+function hasErrorWithoutId(result: ResultObject, listValues: () => readonly unknown[]): boolean {
+  if (isEmptyError(result['error']) || claimsSuccess(result)) return false;
+  const values = listValues();
+  if (values.includes(result['error'])) return false;
+  return !Object.entries(result).some(([name, value]) => OWN_ID.test(name) && value && !values.includes(value));
+}
+
+function claimsSuccess(result: ResultObject): boolean {
+  return result['success'] === true || result['ok'] === true;
 }
 
 /** A receipt has a plain value as `{ result }`. */
 function isPlainFalse(result: unknown): boolean {
-  return result === false || (isRecord(result) && result['result'] === false && Object.keys(result).length === 1);
+  return result === false || (isResultObject(result) && result['result'] === false && Object.keys(result).length === 1);
 }
 
 /** Returns the texts in which a result says how the call went. */
 function listReports(result: unknown): string[] {
   if (typeof result === 'string') return [result];
-  if (!isRecord(result)) return [];
-  const text = unwrapText(result);
-  if (text !== undefined) return [text];
-  if (result['success'] === true || result['ok'] === true) return [];
+  if (!isResultObject(result) || claimsSuccess(result)) return [];
   const hasId = hasOwnId(result);
   return Object.entries(result).flatMap(([name, value]) => {
     if (typeof value !== 'string') return [];
@@ -72,28 +93,16 @@ function listReports(result: unknown): string[] {
   });
 }
 
-function hasOwnId(result: Fields): boolean {
+function hasOwnId(result: ResultObject): boolean {
   return Object.keys(result).some((name) => OWN_ID.test(name));
 }
 
 /** Recognizes the body of an API's error. With an ID, a status may describe a record that was written. */
-export function hasErrorShape(result: Fields): boolean {
+export function hasErrorShape(result: ResultObject): boolean {
   if (result['object'] === 'error' || result['success'] === false || result['ok'] === false) return true;
   if (hasOwnId(result)) return false;
   const status = result['status'] ?? result['statusCode'] ?? result['status_code'];
-  const hasErrorStatus = /^"?(?:[45]\d\d|error)"?$/i.test(JSON.stringify(status ?? null));
+  const hasErrorStatus =
+    (typeof status === 'string' || typeof status === 'number') && ERROR_STATUS.test(String(status));
   return hasErrorStatus && EXPLANATIONS.some((name) => Boolean(result[name]));
-}
-
-/** A receipt has a plain text as `{ text }` or `{ result }`, and FastMCP returns `{ result: [{ type: 'text', text }] }`. */
-function unwrapText(result: Fields): string | undefined {
-  if (Object.keys(result).length !== 1) return undefined;
-  const value = result['text'] ?? result['result'] ?? result['content'];
-  const part: unknown = Array.isArray(value) ? value[0] : undefined;
-  const text = isRecord(part) && part['type'] === 'text' ? part['text'] : value;
-  return typeof text === 'string' ? text : undefined;
-}
-
-function isRecord(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
