@@ -4,7 +4,6 @@ import { toJson } from './json.ts';
 import { findHints, type Hints } from './later/hints.ts';
 import type { ContextMembers } from './later/run-context.ts';
 import type { GovernOptions } from './options.ts';
-import { findReturnedError } from './returned-error.ts';
 import { evaluate, field, isObject, typeOf, type Fields } from './values.ts';
 
 export interface Call {
@@ -30,6 +29,10 @@ export interface Call {
   readonly getReportMs?: () => number | undefined;
   /** Finds an error that a tool returns in a form of its framework. */
   readonly findError?: ((result: unknown) => Error | undefined) | undefined;
+  /** Takes the tool's answer out of a result in a form of its framework. */
+  readonly readAnswer?: ((result: unknown) => unknown) | undefined;
+  /** Set if the tool's definition says that it changes nothing. */
+  readonly isRead?: boolean | undefined;
   /** With `later`: returns what the application has put into the run's context. */
   readonly listContext?: () => ContextMembers | undefined;
   /** False if the tool is known to take no parameter for the run's context. */
@@ -55,11 +58,6 @@ const MAX_CALL_BYTES = 250_000;
 
 export function isAborted({ signal }: Call): boolean {
   return field(signal, 'aborted') === true;
-}
-
-/** Returns the error in a result. It is recorded like a thrown one, and the caller gets the result as it is. */
-export function findError(call: Call, result: unknown): Error | undefined {
-  return call.findError?.(result) ?? findReturnedError(result);
 }
 
 /** Copies the arguments before it waits for anything, because a watched tool may change them. */

@@ -1,9 +1,11 @@
-import { findError, type Call } from './call.ts';
+import type { Call } from './call.ts';
 import { begin, type Claim } from './claim.ts';
-import { LaterError, TemporaryError } from './errors.ts';
+import { CallError, LaterError, TemporaryError } from './errors.ts';
 import { ABANDONED, isLazy, observe } from './lazy-result.ts';
 import type { GovernOptions } from './options.ts';
 import type { Finished } from './outcome.ts';
+import { findError, GuessedError } from './returned-error.ts';
+import { warnOfUnknownResult } from './tool-errors.ts';
 import { isStream, type Fields } from './values.ts';
 
 export type Execute = (input: unknown, actionId: string) => unknown;
@@ -21,24 +23,27 @@ export async function runOnce(options: GovernOptions, call: Call, execute: Execu
 }
 
 async function conclude(claim: Claim, call: Call, result: unknown): Promise<Finished> {
-  if (isLazy(result)) return { result: reportAtEnd(claim, result), note: claim.note };
-  const error = findError(call, result);
+  if (isLazy(result)) return { result: reportAtEnd(claim, call, result), note: claim.note };
+  const error = findError({ ...call, input: claim.input }, result);
   if (error === undefined) return claim.finish(result);
   return claim.fail(error).catch((failure: unknown) => {
     // The returned error would tell the caller that the call is over, although it gets another attempt.
     const isRetried = failure instanceof LaterError || (failure instanceof TemporaryError && call.isRetried === true);
     if (isRetried) throw failure;
-    return { result, note: undefined };
+    if (failure instanceof CallError && failure.status === 'unknown') warnOfUnknownResult(call.tool);
+    // A note would change the shape by which a framework recognizes a marked error.
+    return { result, note: error instanceof GuessedError ? claim.note : undefined };
   });
 }
 
 /** The reader gets the errors of a lazy result as they are. */
-function reportAtEnd(claim: Claim, result: Fields): unknown {
-  return observe(result, {
-    onEnd: () => claim.finishUnstored(),
-    onError: (cause) => claim.fail(cause, { isPassedOn: true }).catch(() => undefined),
-    onAbandon: () => abandon(claim),
-  });
+function reportAtEnd(claim: Claim, call: Call, result: Fields): unknown {
+  const onError = (cause: unknown): unknown => claim.fail(cause, { isPassedOn: true }).catch(() => undefined);
+  const onEnd = (last: unknown): unknown => {
+    const error = findError({ ...call, input: claim.input }, last);
+    return error === undefined ? claim.finishUnstored() : onError(error);
+  };
+  return observe(result, { onEnd, onError, onAbandon: () => abandon(claim) });
 }
 
 async function abandon(claim: Claim): Promise<void> {

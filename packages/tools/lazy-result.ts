@@ -6,7 +6,8 @@ import { field, invoke, isObject, isStream, type AnyFunction, type Fields } from
 export const ABANDONED = 'its stream was not read to the end';
 
 export interface Observer {
-  onEnd(): unknown;
+  /** Gets the last part of an iterator. The chunks of a web or Node stream are only fragments. */
+  onEnd(last?: unknown): unknown;
   onError(error: unknown): unknown;
   onAbandon(): unknown;
 }
@@ -48,7 +49,7 @@ function onlyOnce(observer: Observer): Observer {
     return notify();
   };
   return {
-    onEnd: () => tell(() => observer.onEnd()),
+    onEnd: (last) => tell(() => observer.onEnd(last)),
     onError: (error) => tell(() => observer.onError(error)),
     onAbandon: () => tell(() => observer.onAbandon()),
   };
@@ -74,12 +75,14 @@ function observeNodeStream(stream: Fields, observer: Observer): Fields {
 
 /** Changes the iterator in place, so that it keeps its other members. */
 function observeIterator(iterator: Fields, observer: Observer): Fields {
+  let last: unknown;
   for (const name of ['next', 'throw', 'return']) {
     const method = iterator[name] as AnyFunction | undefined;
     if (method === undefined) continue;
     const onStep = (step: unknown): unknown => {
+      last = field(step, 'value') ?? last;
       if (field(step, 'done') !== true) return undefined;
-      return name === 'return' ? observer.onAbandon() : observer.onEnd();
+      return name === 'return' ? observer.onAbandon() : observer.onEnd(last);
     };
     replaceMethod(iterator, name, (...values) =>
       observeStep(() => Reflect.apply(method, iterator, values), onStep, observer),

@@ -1,9 +1,10 @@
-import { describe, findError, type Call } from './call.ts';
+import { describe, type Call } from './call.ts';
 import { findContext, type Found } from './context.ts';
-import { classifyFailure } from './errors.ts';
 import { ABANDONED, isLazy, observe } from './lazy-result.ts';
 import type { GovernOptions } from './options.ts';
 import { reportWatched, warnUnrecorded } from './reports.ts';
+import { findError } from './returned-error.ts';
+import { classifyToolError, toReportedText } from './tool-errors.ts';
 import { field, isThenable, sleep, toText, type Fields } from './values.ts';
 import { warnOnce } from './warnings.ts';
 
@@ -38,8 +39,11 @@ function startWatching(options: GovernOptions, call: Call): { found: Promise<Fou
     });
     reportWatched(options, body);
   };
-  const endWith = (error: unknown): void =>
-    end({ outcome: classifyFailure(options, error) === undefined ? 'unknown' : 'failed', error: toText(error) });
+  const endWith = (error: unknown): void => {
+    const hadNoEffect = classifyToolError(options, call.tool, error) !== undefined;
+    // The results of watched calls aren't stored.
+    end({ outcome: hadNoEffect ? 'failed' : 'unknown', error: toReportedText({ store: false }, error) });
+  };
   const onError = (error: unknown): void => {
     // A tool that LangGraph interrupts runs again, and is reported then.
     if (field(error, 'name') !== 'GraphInterrupt') endWith(error);
@@ -48,14 +52,16 @@ function startWatching(options: GovernOptions, call: Call): { found: Promise<Fou
     onError(error);
     throw error;
   };
-  const onEnd = (): void => end({ outcome: 'happened' });
+  const onEnd = (result: unknown): void => {
+    const error = findError(call, result);
+    if (error === undefined) end({ outcome: 'happened' });
+    else endWith(error);
+  };
   const onAbandon = (): void => end({ outcome: 'unknown', error: ABANDONED });
   const follow = (result: unknown): unknown => {
     if (isThenable(result)) return Promise.resolve(result).then(follow, fail);
     if (isLazy(result)) return observe(result, { onEnd, onError, onAbandon });
-    const error = findError(call, result);
-    if (error === undefined) onEnd();
-    else endWith(error);
+    onEnd(result);
     return result;
   };
   const execute = (run: Run): unknown => {

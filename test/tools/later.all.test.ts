@@ -44,13 +44,13 @@ describe('runApproved', () => {
   });
 
   it('quotes an object in the message, also in a pass that did not run the tool', async () => {
-    const refund = govern((_input: Input) => ({ status: 'rejected' }), optionsOf());
+    const refund = govern((_input: Input) => ({ status: 'queued' }), optionsOf());
     await approve(await idOf(refund({ amount: 250 })));
     const onOutcome = vi.fn<RunApprovedOptions['onOutcome']>().mockRejectedValueOnce(new Error('no such chat'));
     await runPass(refund, { onOutcome });
     const { delivered } = await runPass(refund, { onOutcome });
 
-    expect(delivered).toMatchObject([{ message: expect.stringMatching(/ Result: \{"status":"rejected"\}$/) }]);
+    expect(delivered).toMatchObject([{ message: expect.stringMatching(/ Result: \{"status":"queued"\}$/) }]);
     expect(delivered[0]).not.toHaveProperty('summary');
     expect(onOutcome.mock.calls).toEqual([delivered, delivered]);
   });

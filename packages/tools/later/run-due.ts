@@ -39,7 +39,7 @@ export async function runDue(given: RunApprovedOptions, due: ApprovedCall, lease
   // With `later`, a call only waits for other calls that are running.
   const waitSeconds = leaseSeconds / 2;
   const options = { ...runner.options, ...access, session, later: true, pause: false, waitSeconds };
-  const { schema, findError } = runner;
+  const { schema, findError, readAnswer, isRead } = runner;
   const call = {
     tool,
     alias: hints.alias,
@@ -48,6 +48,8 @@ export async function runDue(given: RunApprovedOptions, due: ApprovedCall, lease
     runtime,
     schema,
     findError,
+    readAnswer,
+    isRead,
     validateEdits,
     due: { id: dueId, hints },
   };

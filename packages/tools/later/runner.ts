@@ -7,7 +7,7 @@ import { evaluate, field, isObject, type Fields } from '../values.ts';
 export const RUNNER = Symbol.for('mandate-tools.runner');
 
 /** Executes a tool without a run of its framework, which would parse the arguments again and hide errors. */
-export interface Runner extends Pick<Call, 'tool' | 'schema' | 'findError'> {
+export interface Runner extends Pick<Call, 'tool' | 'schema' | 'findError' | 'readAnswer' | 'isRead'> {
   readonly options: GovernOptions;
   /** A member of the run's context that the framework itself reads before it calls the tool. */
   readonly requiredMember?: string | undefined;

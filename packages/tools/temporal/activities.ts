@@ -1,12 +1,11 @@
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { HELD, isFinal } from '../activity.ts';
-import { applyEdits } from '../arguments.ts';
 import { askOnce, withdrawQuietly } from '../ask.ts';
 import { AccessError, CallError, classifyFailure } from '../errors.ts';
 import { addNote } from '../hosts/results.ts';
 import { explain, OutageError } from '../outage.ts';
-import { isFound } from '../outcome.ts';
+import { findEffect } from '../outcome.ts';
 import { runCall, type ModelCall } from '../own-host.ts';
 import { abortAfter, evaluate } from '../values.ts';
 import { setActivityActionId } from './action-id.ts';
@@ -150,10 +149,7 @@ async function pollRequest(activityCall: PluginCall, requests: OpenRequests): Pr
   if (answer === undefined) return;
   const { status, id = '', message = '', cause, edits } = answer;
   if (status === 'waiting' || status === 'ready') requests.add(activityCall, id);
-  if (status === 'unknown') {
-    const found = await (async () => options.lookUp?.(applyEdits(call.input, edits), id))().catch(() => undefined);
-    if (isFound(found)) return;
-  }
+  if (status === 'unknown' && (await findEffect(options, call, { id, edits })) !== undefined) return;
   const lacksFacts = status === 'failed' && cause !== undefined && classifyFailure(options, cause) !== 'final';
   if (HELD.includes(status) || lacksFacts) keepWaiting(message);
 }
