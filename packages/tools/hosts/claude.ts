@@ -7,7 +7,7 @@ import { findReturnedError } from '../returned-error.ts';
 import { evaluate, field, invoke, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
 import { showParts, showValue } from './model-text.ts';
-import { errorText, textPart } from './results.ts';
+import { errorText, isDeclaredRead, textPart } from './results.ts';
 
 const MUST_WAIT = Symbol.for('mandate-tools.mustWait');
 
@@ -29,6 +29,7 @@ export function pauseHook(tools: readonly { readonly name: string }[]): (event: 
 
 export function adaptClaude(tool: Fields, name: string, options: GovernOptions): unknown {
   const schema = tool['inputSchema'];
+  const isRead = isDeclaredRead(tool);
   const runWith =
     (extra: unknown): Execute =>
     (input, actionId) =>
@@ -38,6 +39,7 @@ export function adaptClaude(tool: Fields, name: string, options: GovernOptions):
     schema,
     options,
     findError: findClaudeError,
+    isRead,
     showResult: (_tool, { result }) => showContent(result),
     prepare: (_due, runtime = {}) => ({ runtime, execute: runWith(runtime) }),
   };
@@ -52,7 +54,7 @@ export function adaptClaude(tool: Fields, name: string, options: GovernOptions):
     },
     handler(input: unknown, extra: Fields = {}): Promise<unknown> {
       const callId = field(extra['_meta'], 'claudecode/toolUseId');
-      const call = { tool: name, input, callId, signal: extra['signal'], runtime: extra, schema };
+      const call = { tool: name, input, callId, signal: extra['signal'], runtime: extra, schema, isRead };
       const run = runWith(extra);
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
       const runOrThrow: Execute = async (edited, actionId) => {

@@ -5,8 +5,23 @@ import { showParts, showValue } from './model-text.ts';
 // Besides plain values, a tool of LangChain can return a message, a command, or a pair of content and artifact.
 
 export function findErrorMessage(result: unknown): Error | undefined {
-  const isError = field(result, 'lc_direct_tool_output') === true && field(result, 'status') === 'error';
-  return isError ? new Error(toText(field(result, 'content')), { cause: result }) : undefined;
+  const message = findToolMessage(result);
+  if (field(message, 'status') !== 'error') return undefined;
+  return new Error(toText(field(message, 'content')), { cause: result });
+}
+
+/** Returns what a tool has answered, without its artifact or the state that it updates. */
+export function readLangChainAnswer(tool: Fields, result: unknown): unknown {
+  const output: unknown = returnsPair(tool) && Array.isArray(result) ? result[0] : result;
+  const isWrapped = field(output, 'lc_direct_tool_output') === true;
+  return isWrapped ? field(findToolMessage(output), 'content') : output;
+}
+
+/** A command may also repeat the conversation's earlier messages, so its answer is the last. */
+function findToolMessage(output: unknown): unknown {
+  if (field(output, 'lc_direct_tool_output') !== true) return undefined;
+  if (field(output, 'lg_name') !== 'Command') return output;
+  return listMessages(field(output, 'update')).findLast((each) => field(each, 'tool_call_id') !== undefined);
 }
 
 export function returnsPair(tool: Fields): boolean {
@@ -49,8 +64,11 @@ function readContent(output: unknown, callId: string): unknown {
 
 /** Returns the content of the message with which a command's update answers a call. */
 function findAnswer(update: unknown, callId: string): unknown {
-  const channels: unknown = Array.isArray(update) ? Object.fromEntries(update as [string, unknown][]) : update;
-  const messages = [field(channels, 'messages')].flat().map((each) => readStoredMessage(each) ?? each);
-  const answer = messages.find((each) => field(each, 'tool_call_id') === callId);
+  const answer = listMessages(update).find((each) => field(each, 'tool_call_id') === callId);
   return field(answer, 'content');
+}
+
+function listMessages(update: unknown): unknown[] {
+  const channels: unknown = Array.isArray(update) ? Object.fromEntries(update as [string, unknown][]) : update;
+  return [field(channels, 'messages')].flat().map((each) => readStoredMessage(each) ?? each);
 }

@@ -19,6 +19,7 @@ import {
 import { watchAsync } from '../watch.ts';
 import {
   findErrorMessage,
+  readLangChainAnswer,
   readStoredMessage,
   returnsPair,
   reviveOutput,
@@ -57,6 +58,7 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
         runtime: config,
         schema: tool['schema'],
         findError: findErrorMessage,
+        readAnswer: (result: unknown) => readLangChainAnswer(tool, result),
         validateEdits: (edits: Fields) => checkJsonSchema(tool, applyEdits(input, edits)),
         listContext: () => listLangChainContext(config),
       };
@@ -95,6 +97,7 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
     tool: name,
     schema: tool['schema'],
     findError: findErrorMessage,
+    readAnswer: (result: unknown) => readLangChainAnswer(tool, result),
     showResult: showLangChainResult,
     options,
     prepare({ session, callId, input }, given) {

@@ -1,5 +1,5 @@
 import { validate } from '../schema.ts';
-import { CallError, invalid, NothingHappened } from '../errors.ts';
+import { CallError, invalid, NotStarted } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
 import { listContextMembers, type ContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
@@ -8,7 +8,7 @@ import type { Finished } from '../outcome.ts';
 import { copyWith, field, invoke, toText, tryTo, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
 import { showMastraResult } from './model-text.ts';
-import { addNote, textPart } from './results.ts';
+import { addNote, isDeclaredRead, textPart } from './results.ts';
 
 export function adaptMastra(tool: Fields, name: string, options: GovernOptions): unknown {
   if (tool['suspendSchema'] !== undefined && options.watch !== true) {
@@ -35,6 +35,7 @@ export function adaptMastra(tool: Fields, name: string, options: GovernOptions):
         runtime: context,
         schema,
         findError: findMastraError,
+        isRead: isDeclaredRead(tool),
         listContext: () => listMastraContext(context),
       };
       if (options.watch === true) {
@@ -73,6 +74,7 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
     tool: name,
     schema: tool['inputSchema'],
     findError: findMastraError,
+    isRead: isDeclaredRead(tool),
     showResult: showMastraResult,
     options,
     requiredMember: tool['requestContextSchema'] === undefined ? undefined : 'requestContext',
@@ -106,7 +108,7 @@ function findMastraError(result: unknown): Error | undefined {
   // The further lines can quote the request context.
   const [message = ''] = toText(result).split('\n');
   const isUnstarted = /^(?:Tool input|Request context) validation failed/.test(message);
-  return new (isUnstarted ? NothingHappened : Error)(message, { cause: result });
+  return new (isUnstarted ? NotStarted : Error)(message, { cause: result });
 }
 
 const SUB_AGENT_MEMORY = JSON.stringify({ lastMessages: false, generateTitle: false });

@@ -22,6 +22,11 @@ export function addNoteToParts(finished: Finished, parts: unknown, isPart: (type
   return isContent && finished.note !== undefined ? [textPart(finished.note), ...parts] : addNote(finished);
 }
 
+/** Reads MCP's annotations, which a tool of Mastra has under `mcp`. */
+export function isDeclaredRead(tool: Fields): boolean {
+  return field(field(tool['mcp'] ?? tool, 'annotations'), 'readOnlyHint') === true;
+}
+
 export function errorText(error: unknown): string {
   if (error instanceof CallError) return error.message;
   throw error;
