@@ -98,6 +98,10 @@ class Case(unittest.TestCase):
         self.runs.append(get_action_id())
         raise ConnectionError("socket hang up")
 
+    def turn_away(self):
+        self.runs.append(get_action_id())
+        raise ConnectionError("the bank is closed")
+
     def error_of(self, call, *args):
         with self.assertRaises(CallError) as raised:
             call(*args)
@@ -132,7 +136,7 @@ class Govern(Case):
         self.assertIn("Already ran", ping()["note"])
 
     def test_the_note_on_a_duplicate_defers_to_the_earlier_result(self):
-        ping = governed(raises=False)(lambda: {"status": "rejected"})
+        ping = governed(raises=False)(lambda: {"status": "queued"})
         ping()
         self.assertIn("Tell the user what that result says.", ping()["note"])
 
@@ -339,21 +343,21 @@ class Govern(Case):
         self.assertEqual(len(self.runs), 4)
 
     def test_an_accepted_error_or_that_of_a_reversible_tool_permits_another_call(self):
-        tests = [ConnectionError, (KeyError, OSError), lambda error: "hang up" in str(error)]
+        tests = [ConnectionError, (KeyError, OSError), lambda error: "closed" in str(error)]
         for options in [{"name": "note"}, *({"nothing_happened": each} for each in tests)]:
-            ping = governed(**options)(self.hang_up)
+            ping = governed(**options)(self.turn_away)
             self.assertEqual([self.error_of(ping).status for _ in range(2)], ["failed"] * 2)
         self.assertEqual(len(self.runs), 8)
 
     def test_an_exception_reaches_the_log_and_not_the_model(self):
         for options, start in [({}, "Outcome unknown"), ({"nothing_happened": ConnectionError}, "Not done")]:
-            ping = governed(raises=False, **options)(self.hang_up)
+            ping = governed(raises=False, **options)(self.turn_away)
             with contextlib.redirect_stderr(io.StringIO()) as printed:
                 messages = [ping(), ping()]
             for message in messages:
                 self.assertRegex(message, f"^{start}")
-                self.assertNotIn("hang up", message)
-            self.assertRegex(printed.getvalue(), "hang_up raised ConnectionError: socket hang up.*raises=True")
+                self.assertNotIn("closed", message)
+            self.assertRegex(printed.getvalue(), "turn_away raised ConnectionError: the bank is closed.*raises=True")
 
     def test_a_model_reads_why_nothing_happened(self):
         def ping():
@@ -363,9 +367,9 @@ class Govern(Case):
 
     def test_other_errors_stay_unknown_and_are_quoted(self):
         for test in [KeyError, lambda error: "yes", lambda error: 1 / 0]:
-            ping = governed(nothing_happened=test)(self.hang_up)
+            ping = governed(nothing_happened=test)(self.turn_away)
             for error in [self.error_of(ping), self.error_of(ping)]:
-                self.assertEqual((error.status, "socket hang up" in error.message), ("unknown", True))
+                self.assertEqual((error.status, "the bank is closed" in error.message), ("unknown", True))
         self.assertEqual(len(self.runs), 3)
 
     def test_a_repeatable_call_has_the_id_of_the_frameworks_context(self):

@@ -63,8 +63,8 @@ class Call(ModelCall):
     """Returns the arguments with the approvers' edits, and raises if the tool would refuse them."""
     validate_edit: Callable[[Arguments], Awaitable[None]] | None = None
     """Runs the tool's own validators, which may be async, on the edited arguments. Raises if they refuse them."""
-    find_error: Callable[[Any], Exception | None] | None = None
-    """Finds an error that the tool returns. It is recorded like a raised one, and the caller gets it as it is."""
+    is_read: bool = False
+    """Whether the tool's definition says that it changes nothing."""
     hides_errors: bool = False
     """Whether messages leave out the text of an exception, because no handler of the application can filter them."""
     is_from_model: bool = False

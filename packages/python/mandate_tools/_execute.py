@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import dataclasses
 import inspect
 import json
 from collections.abc import Awaitable, Callable
@@ -16,10 +17,11 @@ from ._errors import CallError, LaterError, TemporaryError, to_text
 from ._options import Options
 from ._outcome_report import report_outcome
 from ._pending import follow, is_pending
+from ._results.returned_error import find_error
 from ._stored import from_stored
 from ._texts import DONE_WITHOUT_RESULT, NOT_DONE, TELL_NOT_DONE, describe_duplicate, describe_failure
 from ._threads import in_thread, start_thread
-from ._tool_errors import report_tool_error
+from ._tool_errors import report_tool_error, warn_of_unknown_result
 from ._warnings import warn_once
 
 _CALL_AGAIN = "Make the same call again."
@@ -37,7 +39,7 @@ def run_once(options: Options, call: Call, execute: Callable[[Arguments], Any]) 
             if is_pending(result):
                 return execution.follow(result)
             execution.end(result)
-    if execution.doubt and options.look_up:
+    if execution.is_unknown and options.look_up:
         # A search that fails has found nothing.
         with contextlib.suppress(Exception):
             found = options.look_up(copy_arguments(execution.arguments), execution.action_id)
@@ -62,7 +64,7 @@ async def run_once_async(options: Options, call: Call, execute: Callable[[Argume
             if is_pending(result):
                 return execution.follow(result)
             await execution.report_async(execution.end, result)
-    if execution.doubt and options.look_up:
+    if execution.is_unknown and options.look_up:
         with contextlib.suppress(Exception):
             found = options.look_up(copy_arguments(execution.arguments), execution.action_id)
             await in_thread(execution.settle, await found if inspect.isawaitable(found) else found)
@@ -92,8 +94,17 @@ class _Execution:
         self.start_within_seconds = 0.0
         self.result: Any = None
         self.notes: list[str] = []
-        # Set while the outcome is unknown.
+        self.has_unknown_result = False
+        # Set while the outcome is unknown, and there's no result for the caller.
         self.doubt: CallError | None = None
+
+    @property
+    def is_unknown(self) -> bool:
+        return self.doubt is not None or self.has_unknown_result
+
+    @property
+    def judged_input(self) -> Arguments:
+        return {**self.attempt.body["input"], **(self.edits or {})}
 
     def begin(self) -> bool:
         """Returns whether the tool must be executed."""
@@ -231,8 +242,7 @@ class _Execution:
         await reporting
 
     def end(self, result: Any, can_delay: bool = True) -> None:
-        find_error = self.attempt.call.find_error
-        error = find_error(result) if find_error else None
+        error = find_error(self.attempt.call, self.judged_input, result)
         if error is None:
             self._finish(result)
             return
@@ -242,6 +252,9 @@ class _Execution:
         if is_retried or isinstance(failure, LaterError):
             # The returned error would tell the caller that the call is over, although it gets another attempt.
             raise failure
+        if failure.status == "unknown":
+            self.has_unknown_result = True
+            warn_of_unknown_result(self.attempt.tool)
 
     def follow(self, work: Any) -> CallResult:
         """Reports the outcome only when the work has ended. Its errors reach the caller as they are."""
@@ -255,7 +268,7 @@ class _Execution:
         return CallResult(follow(work, self.action_id, on_end))
 
     def settle(self, found: Any) -> None:
-        if is_found(found):
+        if is_found(self.attempt.call, self.judged_input, found):
             self._finish(found)
 
     def _finish(self, result: Any) -> None:
@@ -285,6 +298,8 @@ class _Execution:
         report_outcome(self.attempt, self.action_id, **report)
 
 
-def is_found(found: Any) -> bool:
-    """A search may also say "nothing" with `False` or an empty list."""
-    return len(found) > 0 if isinstance(found, list) else found is not None and found is not False
+def is_found(call: Call, arguments: Arguments, found: Any) -> bool:
+    """A search may also say "nothing" with `False`, an empty list or an error."""
+    if found is None or (isinstance(found, list) and len(found) == 0):
+        return False
+    return find_error(dataclasses.replace(call, is_read=False), arguments, found) is None

@@ -11,7 +11,6 @@ from ._call import Attempt, Call, CallResult, ModelCall
 from ._errors import CallError
 from ._execute import run_once, run_once_async
 from ._hints import plan_rebuild
-from ._hosts.results import find_returned_error
 from ._options import GovernOptions, Options, read_options
 from ._threads import in_thread
 from ._watch import watch_call, watch_call_async
@@ -70,4 +69,4 @@ def _to_call(call: ModelCall) -> Call:
         arguments = dict(call.input)
         return plan_rebuild(arguments, arguments, dict)
 
-    return Call(**vars(call), find_error=find_returned_error, is_from_model=True, to_hints=to_hints)
+    return Call(**vars(call), is_from_model=True, to_hints=to_hints)

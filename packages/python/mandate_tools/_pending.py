@@ -15,6 +15,35 @@ OnEnd = Callable[[Any, "BaseException | None"], None]
 _LAZY = (Generator, map, filter)
 
 
+class Streamed:
+    """The result of a generator. It's no JSON, so it isn't stored."""
+
+    def __init__(self, last: Any) -> None:
+        self.last = last
+
+
+class _TrackedGenerator:
+    """Remembers the last item, while `yield from` passes on `send`, `throw` and `close`."""
+
+    def __init__(self, work: Any) -> None:
+        self.work = work
+        self.last: Any = None
+
+    def __iter__(self) -> _TrackedGenerator:
+        return self
+
+    def __next__(self) -> Any:
+        self.last = next(self.work)
+        return self.last
+
+    def send(self, value: Any) -> Any:
+        self.last = self.work.send(value)
+        return self.last
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.work, name)
+
+
 def is_pending(result: object) -> bool:
     return isinstance(result, (Coroutine, AsyncGenerator, asyncio.Future, concurrent.futures.Future, *_LAZY))
 
@@ -50,25 +79,26 @@ async def _follow_awaitable(work: Awaitable[Any], action_id: str, on_end: OnEnd)
 
 
 def _follow_generator(work: Any, on_end: OnEnd) -> Generator[Any, Any, Any]:
+    tracked = _TrackedGenerator(work)
     try:
-        result = yield from work
+        result = yield from tracked
     except BaseException as error:
         on_end(None, error)
         raise
-    # A generator is no JSON, so no result is stored.
-    on_end(work, None)
+    on_end(Streamed(tracked.last if result is None else result), None)
     return result
 
 
 async def _follow_stream(work: AsyncGenerator[Any, Any], on_end: OnEnd) -> AsyncGenerator[Any]:
+    last = None
     try:
-        async for each in work:
-            yield each
+        async for last in work:
+            yield last
     except BaseException as error:
         await work.aclose()
         await in_thread(on_end, None, error)
         raise
-    await in_thread(on_end, work, None)
+    await in_thread(on_end, Streamed(last), None)
 
 
 async def finish_work(work: Any) -> Any:

@@ -9,10 +9,11 @@ from typing import Any
 from ._action_id import running_action
 from ._call import Attempt, Call
 from ._context import LookUp
-from ._errors import to_text
 from ._options import Options
 from ._pending import follow, is_pending
 from ._reports import report_watched, warn_unrecorded
+from ._results.returned_error import find_error
+from ._tool_errors import classify_tool_error, to_reported_text
 
 # Facts that are at hand are read before the tool changes them. A slower look-up runs beside the tool.
 _HEAD_START_SECONDS = 0.005
@@ -65,9 +66,11 @@ class _Watch:
         if self.look_up is None or type(error).__name__ in _PAUSES:
             return
         attempt, outcome = self.look_up.attempt, {"outcome": "happened"}
-        if error is None and attempt.call.find_error:
-            error = attempt.call.find_error(result)
+        if error is None:
+            error = find_error(attempt.call, attempt.body["input"], result)
         if error is not None:
-            had_no_effect = attempt.options.classify_error(error) is not None
-            outcome = {"outcome": "failed" if had_no_effect else "unknown", "error": to_text(error)}
+            had_no_effect = classify_tool_error(attempt, error) is not None
+            # The results of watched calls aren't stored.
+            text = to_reported_text(error, stores_results=False)
+            outcome = {"outcome": "failed" if had_no_effect else "unknown", "error": text}
         report_watched(attempt.connection, {**attempt.body, "attempt": attempt.id, **outcome}, self.look_up)

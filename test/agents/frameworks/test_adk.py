@@ -152,14 +152,14 @@ class InAdk(unittest.IsolatedAsyncioTestCase):
         def refund():
             if not self.statuses:
                 raise NothingHappened("The bank is down.", temporary=True)
-            return {"status": "rejected", "message": "discount too large"}
+            return {"status": "reduced", "message": "discount too large"}
 
         governed = self.govern(refund, later=True)
         told = await self.call(governed)
         self.assertEqual((told["status"], told["message"][:8]), ("waiting", "Delayed."))
         while not (delivered := (await run_approved_async(FunctionTool(governed), id)).delivered):  # noqa: ASYNC110
             await asyncio.sleep(0.05)
-        self.assertIn('Result: {"status": "rejected", "message": "discount too large"}', delivered[0].message)
+        self.assertIn('Result: {"status": "reduced", "message": "discount too large"}', delivered[0].message)
 
 
 unittest.main()

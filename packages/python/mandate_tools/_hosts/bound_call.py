@@ -12,7 +12,6 @@ from .._errors import SetupError, invalid
 from .._hints import is_plain_json, plan_rebuild
 from .._signatures import read_signature
 from .annotations import check_constraints, from_json, read_annotation, to_readable
-from .results import find_returned_error
 from .run_context import build_context, find_framework, is_run_context, read_call_id, to_runtime_hints
 
 _RECEIVERS = ("self", "cls")
@@ -64,7 +63,6 @@ class BoundCall:
             call_id,
             runtime,
             edit=self._edit,
-            find_error=find_returned_error,
             is_from_model=runtime is not None or call_id is not None,
             to_hints=self._to_hints,
         )

@@ -14,7 +14,7 @@ from .._hints import plan_rebuild
 from .._options import Options
 from .._watch import watch_call_async
 from .parsed import find_former_call
-from .results import add_note, explain_refusal, find_own_error, find_returned_error, to_text_part
+from .results import add_note, explain_refusal, find_own_error, to_text_part
 from .support import CLAUDE_SDK, require_session, require_undecorated
 
 
@@ -38,7 +38,7 @@ def adapt_claude(tool: Any, options: Options) -> Any:
             alias=alias,
             former=former,
             edit=lambda given, edits: check_schema(apply_edits(given, edits)),
-            find_error=find_returned_error,
+            is_read=_is_declared_read(tool),
             is_from_model=True,
             to_hints=lambda: plan_rebuild(arguments, arguments, dict),
             due=due,
@@ -67,3 +67,9 @@ def adapt_claude(tool: Any, options: Options) -> Any:
 
     setattr(handler, RUNNER, Runner(tool, options, run_async=run_due))
     return dataclasses.replace(tool, handler=handler)
+
+
+def _is_declared_read(tool: Any) -> bool:
+    """Version 2 of MCP's SDK has the name in snake case."""
+    annotations = getattr(tool, "annotations", None)
+    return any(getattr(annotations, name, None) is True for name in ("read_only_hint", "readOnlyHint"))

@@ -15,7 +15,6 @@ from .._json import to_json
 from .._options import Options
 from .._signatures import read_signature
 from .bound_call import BoundCall
-from .results import find_returned_error
 
 
 @dataclasses.dataclass(frozen=True)
@@ -76,7 +75,6 @@ def to_host_call(
         _to_input(first),
         edit=edit,
         to_json=_to_model_json,
-        find_error=find_returned_error,
         is_from_model=True,
         to_hints=to_hints,
         **more,

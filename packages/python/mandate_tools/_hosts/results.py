@@ -1,10 +1,9 @@
 """Gives notes, refusals and errors a shape that frameworks accept."""
 
-import contextlib
-import dataclasses
 from typing import Any
 
-from .._errors import CallError, NothingHappened, SetupError, to_reason, to_text
+from .._errors import CallError, NothingHappened, SetupError, to_reason
+from .._results.returned_error import has_error_member
 from .._stored import is_output
 from .._texts import EARLIER_FAILURE, NOT_SET_UP, describe_earlier_unknown
 from .._warnings import warn_once
@@ -12,7 +11,7 @@ from .._warnings import warn_once
 
 def add_note(result: Any, note: str | None) -> Any:
     """Puts a note before content such as an image, which a wrapping object would turn into JSON for the model."""
-    if not note or _find_error_member(result):
+    if not note or has_error_member(result):
         return result
     if isinstance(result, str):
         return f"{note}\n\n{result}"
@@ -42,41 +41,6 @@ def is_part(value: Any) -> bool:
 
 def to_text_part(text: str) -> dict[str, str]:
     return {"type": "text", "text": text}
-
-
-def find_returned_error(result: Any) -> Exception | None:
-    """Finds the error in `{"error": …}`, in a result of MCP's shape, or in a message of LangChain."""
-    if error := _find_error_member(result):
-        return Exception(to_text(error.get("message", error) if isinstance(error, dict) else error))
-    if isinstance(result, dict):
-        if not isinstance(result.get("content"), list) or result.get("is_error", result.get("isError")) is not True:
-            return None
-        texts = [to_text(each.get("text", each) if isinstance(each, dict) else each) for each in result["content"]]
-        return Exception("\n".join(texts) or "the tool returned an error")
-    # The message can also be in a command, or the content of a pair.
-    update = getattr(result, "update", None) if is_output(result) else None
-    messages = update.get("messages") if isinstance(update, dict) else result
-    for each in messages if isinstance(messages, (list, tuple)) else [messages]:
-        if is_output(each) and getattr(each, "status", None) == "error":
-            return Exception(to_text(getattr(each, "content", "")))
-    return None
-
-
-def _find_error_member(result: Any) -> Any:
-    """Returns `error` only if nothing in the result suggests an effect, as the id in `{"id": 7, "error": …}` does."""
-    # Pydantic AI's ToolReturn wraps the value that the model reads.
-    members = getattr(result, "return_value", result) if is_output(result) else result
-    if dataclasses.is_dataclass(members) or hasattr(members, "model_dump"):
-        members = getattr(members, "__dict__", None)
-    if not isinstance(members, dict):
-        return None
-    says_failure = members.get("ok") is False or members.get("success") is False
-    if not says_failure and len(members) != 1:
-        return None
-    # An array of NumPy, for example, is neither true nor false.
-    with contextlib.suppress(ValueError):
-        return members.get("error") or None
-    return None
 
 
 def find_own_error(error: CallError) -> BaseException | None:

@@ -243,8 +243,10 @@ async def _finds_effect(call: ActivityCall, arguments: Arguments, answer: Unknow
     # A search that fails has found nothing.
     with contextlib.suppress(Exception):
         if call.options.look_up:
-            found = call.options.look_up(call.call.edit(arguments, answer.get("edits", {})), answer["id"])
-            return is_found(await found if inspect.isawaitable(found) else found)
+            edited = call.call.edit(arguments, answer.get("edits", {}))
+            found = call.options.look_up(edited, answer["id"])
+            found = await found if inspect.isawaitable(found) else found
+            return is_found(call.call, edited, found)
     return False
 
 

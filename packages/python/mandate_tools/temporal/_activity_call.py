@@ -19,7 +19,6 @@ from temporalio.converter import PayloadConverter
 
 from .._arguments import Arguments, apply_edits, copy_arguments
 from .._call import Call
-from .._hosts.results import find_returned_error
 from .._json import to_json
 from .._options import Options
 from .._signatures import read_signature
@@ -77,7 +76,6 @@ class ActivityCall:
             info,
             thread=session,
             edit=self._edit,
-            find_error=find_returned_error,
             is_from_model=plugin.for_model,
             is_retried=True,
             get_report_seconds=functools.partial(get_report_seconds, info, time.time()),

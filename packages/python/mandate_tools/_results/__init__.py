@@ -1,0 +1,1 @@
+"""What a result or an error says about the effect of a tool."""
