@@ -29,7 +29,8 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly remarks?: boolean | readonly string[] | undefined;
   /**
    * Returns true for an error after which the tool has certainly had no effect, as after `NothingHappened`. Returns
-   * `temporary` if the same call may also succeed later, which keeps its approval valid.
+   * `temporary` if the same call may also succeed later, which keeps its approval valid. It also gets a result that
+   * looks like an error, with its text as `message` and the result itself as `cause`.
    */
   readonly nothingHappened?: ((error: Error & Readonly<Record<string, unknown>>) => boolean | 'temporary') | undefined;
   /** Returns the result of a call whose outcome is unknown, or undefined if it finds no effect. */

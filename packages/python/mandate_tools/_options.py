@@ -45,6 +45,7 @@ class GovernOptions(TypedDict, total=False):
     """The classes of errors after which the tool has certainly had no effect, or a test of an error.
 
     If the test returns "temporary" instead of True, the call keeps its approval for another attempt.
+    The test also gets a result that looks like an error: `str(error)` is its text, and `error.result` the result.
     """
     look_up: Callable[[dict[str, Any], str], Any] | None
     """Returns the result of a call whose outcome is unknown, or None if it finds no effect."""
