@@ -2,12 +2,12 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import {
-  CallError,
   flushReports,
   govern,
   NothingHappened,
   runApproved,
   runCall,
+  type CallError,
   type GovernOptions,
   type LaterOutcome,
 } from '../../packages/tools/index.ts';
@@ -222,5 +222,5 @@ it('passes the tests of the Python file', async () => {
   const env = { PYTHONPATH: PYTHON_SOURCE, MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key };
   const { exitCode, stderr } = await execa('python3', ['-B', file], { env, reject: false });
 
-  expect(exitCode, stderr).toBe(0);
+  expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: expect.stringMatching(/\nOK$/) });
 });
