@@ -95,6 +95,7 @@ export function isApprovedBy({ answer, decisions }: RequestRow, person: string):
 /** Returns whether an approved action has not run, and either still can or has ended since `since`. */
 export function isStillNews({ time, outcome }: RequestRow, { draft }: RequestState, since: string): boolean {
   if (draft === undefined || outcome === 'done' || outcome === 'running') return false;
+  if (draft.hasErred === true) return false;
   if (outcome === 'waiting' || outcome === 'unknown') return true;
   // No end is stored. An action that never started has ended with its approval at the latest.
   const endedAtMs = outcome === 'not_run' ? draft.expiresAtMs : (draft.begunAtMs ?? Date.parse(time));

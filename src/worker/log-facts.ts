@@ -33,6 +33,7 @@ function describeFact({ type, body }: LedgerEntry): string | undefined {
     case 'effect.corrected':
       return 'completed effect corrected by an operator';
     case 'effect.unknown':
+      if (body['hasErred'] === true) return 'tool returned an error';
       return 'outcome of an effect is unknown; list unknown outcomes with: mandate inbox --unknown';
     default:
       return undefined;

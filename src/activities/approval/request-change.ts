@@ -7,7 +7,7 @@ import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { describeWaitReason } from '../../policy/approval/waiting.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
-import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
+import { hasDraftEnded } from '../../policy/dispatch/draft-state.ts';
 import type { RequestUpdate } from '../../store/approval/requests.ts';
 
 /**
@@ -66,6 +66,6 @@ export function cancelUnstartedParts(
 }
 
 export function isRequestClosed({ question, draft }: RequestState): boolean {
-  if (draft !== undefined) return isFinalStatus(draft.status);
+  if (draft !== undefined) return hasDraftEnded(draft);
   return question === undefined || isEnded(question.approval);
 }

@@ -8,7 +8,8 @@ import { restoreDraftEnd, restoreDraftStart } from '../../policy/dispatch/draft-
 import {
   createDraft,
   isEndedAfterExecution,
-  isFinalStatus,
+  hasDraftEnded,
+  isLeftUnknown,
   type DraftState,
 } from '../../policy/dispatch/draft-state.ts';
 import { digestDispatchInput } from '../../policy/dispatch/ttl.ts';
@@ -34,6 +35,8 @@ interface LostStep {
 
 const EFFECTS: Partial<Record<DraftState['status'], PastEffect['outcome']>> = {
   executing: 'unknown',
+  // A workflow only ends with this status if its tool has answered.
+  needs_reconciliation: 'success',
   completed: 'success',
   completed_with_error: 'failure',
 };
@@ -41,17 +44,17 @@ const EFFECTS: Partial<Record<DraftState['status'], PastEffect['outcome']>> = {
 /** Returns false if the action is still open, because its workflow ended without knowing of a lost claim. */
 export async function tryRecordingActionEnd(workflow: CompletedWorkflow, deps: RecoveryDeps): Promise<boolean> {
   const outcome = addErrorCause(RecoverableOutcome.parse(workflow.result));
-  const knowsOfClaim = isEndedAfterExecution(outcome.status);
+  const knowsOfClaim = isEndedAfterExecution(outcome.status) || isLeftUnknown(outcome);
   const step: LostStep = {
     call: `restore/${workflow.execution}`,
     outcome,
     atMs: workflow.endedMs,
-    isNeeded: ({ status }) => !isFinalStatus(status) && (knowsOfClaim || !STARTED_STATUSES.includes(status)),
+    isNeeded: (draft) => !hasDraftEnded(draft) && (knowsOfClaim || !STARTED_STATUSES.includes(draft.status)),
     apply: (draft) => restoreDraftEnd(draft, outcome),
   };
   await recordStep(step, workflow, deps);
   const stored = (await deps.store.requests.get(outcome.draftId))?.state.draft;
-  return stored === undefined || isFinalStatus(stored.status);
+  return stored === undefined || hasDraftEnded(stored);
 }
 
 /** Records a lost claim, unless the database knows of it. `workflow` is missing if Temporal no longer has it. */

@@ -18,9 +18,13 @@ export interface ClaimCopyInput {
 // Reports that are this late still reach the copy.
 const LATE_SECONDS = 600;
 
-const OUTCOMES = ['happened', 'failed'] as const;
-type KnownOutcome = (typeof OUTCOMES)[number];
-const REASONS = { happened: 'The call took effect.', failed: 'The call did not take effect.' } as const;
+const OUTCOMES = ['happened', 'failed', 'erred'] as const;
+type ReportedOutcome = (typeof OUTCOMES)[number];
+const REASONS = {
+  happened: 'The call took effect.',
+  failed: 'The call did not take effect.',
+  erred: 'The tool returned an error.',
+} as const;
 
 /** Stores the copy of a claim. Returns false if Temporal has the copy of another claim of the same action. */
 export async function storeCopy(copy: ClaimCopyInput, { client, store }: OutcomeDeps): Promise<boolean> {
@@ -32,7 +36,7 @@ export async function storeCopy(copy: ClaimCopyInput, { client, store }: Outcome
 }
 
 /** Ends a copy with the outcome as the reason. Temporal cannot complete an activity that no worker has started. */
-export async function endCopy(id: string, outcome: KnownOutcome, { client, store }: OutcomeDeps): Promise<void> {
+export async function endCopy(id: string, outcome: ReportedOutcome, { client, store }: OutcomeDeps): Promise<void> {
   const handle = client.activity.getHandle(await getCopyId(id, store));
   await withinTime(client, () => handle.terminate(REASONS[outcome]));
 }
@@ -40,7 +44,7 @@ export async function endCopy(id: string, outcome: KnownOutcome, { client, store
 export async function readCopy(
   client: Client,
   activityId: string,
-): Promise<{ readonly copy: ClaimCopyInput | ActionCopy | undefined; readonly outcome: KnownOutcome | undefined }> {
+): Promise<{ readonly copy: ClaimCopyInput | ActionCopy | undefined; readonly outcome: ReportedOutcome | undefined }> {
   const description = await withinTime(client, () =>
     client.activity.getHandle(activityId).describe({ includeInput: true, includeOutcome: true }),
   );

@@ -48,6 +48,7 @@ import { findCall, markOverdue, markUnknown, reportOutcome, readCallAnswer } fro
 import { findSavedActionId, prepareForPollers } from './save-later.ts';
 import type { CallStep } from './step.ts';
 import { Turn } from './turn.ts';
+import { reportToolError, type ToolError } from './tool-error.ts';
 import { Wait } from './wait.ts';
 import { listWaiting } from './waiting.ts';
 import { watchCall } from './watch.ts';
@@ -61,6 +62,7 @@ export interface Calls {
    */
   govern(agent: string, call: ToolCall, connection?: CallerLink, entrance?: Entrance): Promise<CallAnswer>;
   report(agent: string, id: string, outcome: CallOutcome, connection?: CallerLink): Promise<OutcomeAnswer>;
+  reportToolError(agent: string, id: string, error: ToolError): Promise<void>;
   readonly due: DueCalls;
   /** Marks the outcome of a running call as unknown, if the attempt with the digest `holder` has its claim. */
   markAbandoned(agent: string, claim: { readonly id: string; readonly holder: string }, error: string): Promise<void>;
@@ -127,6 +129,8 @@ export function createCalls(deps: CallDeps): Calls {
     due: createDueCalls(deps.store),
 
     report: (agent, id, outcome, connection = {}) => reportOutcome({ agent, id, connection }, outcome, deps),
+
+    reportToolError: (agent, id, error) => reportToolError({ agent, id }, error, deps),
 
     async markAbandoned(agent, { id, holder }, error) {
       const { state } = (await findCall(agent, id, deps.store)) ?? {};

@@ -24,6 +24,8 @@ const RESTORED = {
   failed: toActionError('other', 'The agent reported that nothing happened.'),
 } as const;
 
+const ERRED = toActionError('restored', 'The tool returned an error, whose text was lost in a restore.');
+
 const UNKNOWN =
   'The database was restored to a time before this call was claimed, and Temporal does not have its outcome.';
 
@@ -50,12 +52,15 @@ export async function restoreCall(activityId: string, deps: RecoveryDeps): Promi
   const caller = createCaller(draftId);
   // A copy that was made after the end of its call belongs to a claim that no caller received.
   const wasRunning = getCallStatus(state) === 'running';
-  const ended = wasRunning ? outcome && RESTORED[outcome] : toActionError('unstarted', UNSTARTED);
+  const settled = outcome === undefined || outcome === 'erred' ? undefined : RESTORED[outcome];
+  const hasErred = (wasRunning && outcome === 'erred') || undefined;
+  const ended = wasRunning ? settled : toActionError('unstarted', UNSTARTED);
   const status = ended === undefined ? 'unknown' : 'receipt' in ended ? 'completed' : 'completed_with_error';
   const update = buildCallUpdate(state, (changing) => {
     if (existing === undefined) changing.recordCreation(state.createdAtMs);
     if (!wasRunning) return;
-    if (ended === undefined) changing.markUnknown(toActionError('restored', UNKNOWN), caller.nowMs);
+    if (hasErred) changing.leaveUnknown(ERRED);
+    else if (ended === undefined) changing.markUnknown(toActionError('restored', UNKNOWN), caller.nowMs);
     else changing.recordOutcome(ended, { source: 'witness', by: 'temporal' });
   });
   await store.requests.settleRequestEffect(
@@ -65,6 +70,7 @@ export async function restoreCall(activityId: string, deps: RecoveryDeps): Promi
       outcome: status,
       by: 'temporal',
       time: new Date(caller.nowMs).toISOString(),
+      hasErred,
       ...(ended && toSettled(ended)),
     },
     limits,
@@ -75,7 +81,7 @@ export async function restoreCall(activityId: string, deps: RecoveryDeps): Promi
       request: { version, execution: NO_WORKFLOW, given: draft.call.identity, lastCall: '', state },
     },
   );
-  if (ended === undefined) await wakeWorkflow(client, state);
+  if (ended === undefined && !hasErred) await wakeWorkflow(client, state);
   return true;
 }
 

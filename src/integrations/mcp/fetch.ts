@@ -9,7 +9,8 @@ import { parseExactly, parseMarked } from './json.ts';
 import { isReadingTool, pickDefinition } from './judgement.ts';
 import { TOO_LARGE, type NoAnswer } from './link.ts';
 import { changePacket, copyEnvelope, createOwnRequest, type Packet, type Rpc } from './message.ts';
-import { needsInput, readError } from './outcome.ts';
+import { readError } from './error.ts';
+import { needsInput } from './outcome.ts';
 import { describeUnreadable, explainUnparsable } from './tool-result.ts';
 
 const MAX_RESULT_MB = 4;

@@ -118,8 +118,10 @@ export type RunOutcome =
   | {
       readonly outcome: 'failed' | 'unknown' | 'unsent';
       readonly error: string;
-      /** Set if the server has answered with this error, so that no later answer will settle an unknown outcome. */
+      /** Set if the server has reported a timeout of its own, so that no later answer will settle the outcome. */
       readonly hasEnded?: true;
+      /** Set if the tool has run and returned an ordinary error, which its client deals with. */
+      readonly hasErred?: true;
     };
 
 export type PermitReport = RunOutcome & {

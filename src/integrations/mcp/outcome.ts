@@ -1,104 +1,46 @@
+import type { AskedAction } from '../../../packages/tools/shared/guessed-error.ts';
 import type { Json } from '../../contract/json.ts';
-import { refusalReportsLostAnswer, reportsLostAnswer } from '../../../packages/tools/shared/lost-answer.ts';
 import { isNestedTooDeeply } from '../../values/recordable-json.ts';
 import type { RunOutcome } from './gate.ts';
 import { parseExactly } from './json.ts';
-import { RPC_CODES, type Packet, type Rpc } from './message.ts';
-import { refuse } from './results.ts';
-import { describeUnreadable, explainTooDeep } from './tool-result.ts';
-import { guessError, readErrorResult } from './unmarked-error.ts';
+import { findAnyError, findReportedError, interpretAnswer } from './meaning.ts';
+import type { Packet, Rpc } from './message.ts';
 
 // The limit of a report, less its other fields.
 const MAX_RESULT_BYTES = 16 * 1_024 * 1_024 - 4_096;
-// With these errors, a server refuses a call before it runs the tool. The last three are about its envelope.
-const REFUSALS: readonly unknown[] = [
-  RPC_CODES.parse,
-  RPC_CODES.request,
-  RPC_CODES.method,
-  RPC_CODES.params,
-  -32_020,
-  -32_021,
-  -32_022,
-];
-// With others, such as 303, 424 or 499, a gateway may speak for a server that has run the tool.
-const REFUSING_STATUSES = [301, 302, 307, 308, 400, 401, 402, 403, 404, 405, 406, 407, 410, 413, 415, 422, 429, 431];
-// With these, a timeout is that of a login or a rate limit.
-const CERTAIN_STATUSES = [401, 429];
-// Some servers send these refusals as the result of the tool.
-const REFUSING_TEXT =
-  /^(?:Error: )?(?:MCP error -3260[12]: )?(?:unknown tool|tool \S+ not found|input validation error|invalid arguments for )/i;
-// Servers check a result after the tool has run, but report it with the code for invalid arguments.
-const INVALID_OUTPUT = /output validation|output schema|structured content|invalid (?:tools\/call )?result/i;
-// A browser that has waited in vain for an element has not touched it.
-const AWAITED_ELEMENT = /waiting for (?:element|locator|selector|getBy)/i;
-const TOUCHED_ELEMENT = /performing \w+ action|action done/i;
 
-/** Returns whether an HTTP status shows that a request was not executed. */
-export function isRefusingStatus(status: number): boolean {
-  return REFUSING_STATUSES.includes(status);
-}
-
-/** Returns whether a refusal can't be believed. Some servers send every error with one code, even a timeout. */
-export function contradictsRefusal(error: string, status: number): boolean {
-  return !CERTAIN_STATUSES.includes(status) && refusalReportsLostAnswer(error) && !isUntouched(error);
-}
-
-function isUntouched(error: string): boolean {
-  return AWAITED_ELEMENT.test(error) && !TOUCHED_ELEMENT.test(error);
-}
-
-/** Returns what the answer of a server says about the effect of a call. */
-export function readOutcome(answer: Packet, isReversible: boolean): RunOutcome {
-  const { text, rpc, status = 200 } = answer;
-  const unreadable = isReversible ? undefined : explainTooDeep(answer);
-  if (unreadable !== undefined) return { outcome: 'unknown', error: describeUnreadable(unreadable), hasEnded: true };
-  const error = readError(rpc);
-  if (error !== undefined) {
-    const meaning = classifyError(error, rpc, status);
-    if (meaning === 'refused' || (meaning === 'lost' && isReversible)) return { outcome: 'failed', error };
-    if (meaning === 'lost') return { outcome: 'unknown', error, hasEnded: true };
-  } else if (!isReversible) {
-    const unmarked = findApparentError(answer);
-    if (unmarked !== undefined && contradictsRefusal(unmarked, status))
-      return { outcome: 'unknown', error: unmarked, hasEnded: true };
+/** Returns what the relay reports about an answer. `isHarmless`: the tool only reads, or its rule lets it run twice. */
+export function readOutcome(answer: Packet, asked: AskedAction, isHarmless: boolean): RunOutcome {
+  // A suspicion only serves to hold back a retry. A log that was read may well begin with "Error:".
+  if (isHarmless && findReportedError({}, answer) === undefined) return toSuccess(answer);
+  const meaning = interpretAnswer(answer, asked);
+  switch (meaning.is) {
+    case 'done':
+      return toSuccess(answer);
+    case 'failed':
+      return { outcome: 'failed', error: meaning.error };
+    case 'reported_loss':
+      if (isHarmless) return { outcome: 'failed', error: meaning.error };
+      // "Closed the session that timed out" is too weak a sign to alert an operator.
+      if (findAnyError({}, answer) === undefined) return toErred(meaning.error, isHarmless);
+      return { outcome: 'unknown', error: meaning.error, hasEnded: true };
+    case 'returned_error':
+    case 'guessed_error':
+    case 'unreadable':
+      return toErred(meaning.error, isHarmless);
   }
-  // After another error, the tool has run, and only its server knows how far it got.
-  if (Buffer.byteLength(text) > MAX_RESULT_BYTES || isNestedTooDeeply(rpc.result)) return { outcome: 'happened' };
-  const result = rpc.result === undefined ? refuse(error ?? '') : (parseExactly(text) as Rpc).result;
-  return { outcome: 'happened', result: result as Json };
 }
 
-function classifyError(error: string, rpc: Rpc, status: number): 'refused' | 'lost' | 'ordinary' {
-  const isInvalid = INVALID_OUTPUT.test(error);
-  const hasRefusingCode = isRefusingStatus(status) || REFUSALS.includes(rpc.error?.code);
-  // A timeout may only show in the details, as in `{ message: 'Internal error', data: 'ETIMEDOUT' }`.
-  if (contradictsRefusal(`${error}\n${readDetails(rpc, error)}`.trim(), status)) return 'lost';
-  if (REFUSING_TEXT.test(error) || (hasRefusingCode && !isInvalid)) return 'refused';
-  if (isInvalid || (status !== 200 && status !== 500)) return 'lost';
-  return reportsLostAnswer(error) && !isUntouched(error) ? 'lost' : 'ordinary';
-}
-
-function readDetails({ error, result }: Rpc, message: string): string {
-  const details = error?.data ?? result?.['structuredContent'] ?? '';
-  if (typeof details === 'string') return details;
-  if (isNestedTooDeeply(details)) return '';
-  // In an escaped copy of the message, `column "timeout" does not exist` would no longer be recognized.
-  return JSON.stringify(details, (_, value: unknown) => (value === message ? '' : value));
+/** Returns the report of a tool that has run, and whose error doesn't say how far it got. */
+export function toErred(error: string, isHarmless: boolean): RunOutcome {
+  return { outcome: isHarmless ? 'failed' : 'unknown', error, hasErred: true };
 }
 
 export function needsInput({ rpc }: Packet): boolean {
   return rpc.result?.['resultType'] === 'input_required';
 }
 
-/** Returns the text of an answer that looks like an error, whether or not the server has marked it. */
-function findApparentError(answer: Packet): string | undefined {
-  return readError(answer.rpc) ?? readErrorResult(answer) ?? guessError(answer);
-}
-
-export function readError({ error, result }: Rpc): string | undefined {
-  if (typeof error?.message === 'string') return error.message;
-  if (error) return isNestedTooDeeply(error) ? 'an error without a text' : JSON.stringify(error);
-  if (result?.['isError'] !== true) return undefined;
-  const parts = [result['content']].flat() as ({ readonly text?: unknown } | undefined)[];
-  return parts.flatMap((part) => (typeof part?.text === 'string' ? [part.text] : [])).join('\n');
+function toSuccess({ text, rpc }: Packet): RunOutcome {
+  if (Buffer.byteLength(text) > MAX_RESULT_BYTES || isNestedTooDeeply(rpc.result)) return { outcome: 'happened' };
+  return { outcome: 'happened', result: (parseExactly(text) as Rpc).result as Json };
 }

@@ -8,7 +8,7 @@ import { mirrorHeaders } from './headers.ts';
 import { reportsIdleSession } from './idle-session.ts';
 import { RenewalFailed, Unanswered, type LinkEvents, type NoAnswer, type ServerLink } from './link.ts';
 import { answerWith, CANCELLED, getStatedVersion, isRequest, parsePacket, type Packet } from './message.ts';
-import { contradictsRefusal, isRefusingStatus } from './outcome.ts';
+import { contradictsRefusal, isRefusingStatus } from './error.ts';
 import { readEvents, readJsonMessages, readText, type Position } from './response-body.ts';
 
 const EVENTS = 'text/event-stream';

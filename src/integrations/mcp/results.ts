@@ -37,6 +37,11 @@ export function explainUnknown(id: string, checkTool: string, cause?: string): s
   return `${state} Tell the user only that a person will check, and do not try to do the same in another way. ${offerCheck(id, checkTool)}`;
 }
 
+/** `error` is a whole sentence. */
+export function explainToolError(error: string): string {
+  return `Outcome unknown. The call ended with an error, and may have taken effect anyway: ${error} Making the same call again needs approval.`;
+}
+
 /** Ends a message with its only ID. */
 export function offerCheck(id: string, checkTool: string): string {
   return `You can ask ${checkTool} for the result. (request_id "${id}")`;

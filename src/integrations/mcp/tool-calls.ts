@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
 import { GATEWAY_CHECK } from '../../contract/mcp.ts';
-import type { Json } from '../../contract/json.ts';
 import type { Served } from './catalog.ts';
+import { readError } from './error.ts';
 import { fetchFact } from './fetch.ts';
 import type { AskedCall, ContinuedCall, ReadLease, RelayCaller, RelayGate, RelayStep, RunOutcome } from './gate.ts';
 import { findHeaderMismatch } from './headers.ts';
@@ -13,7 +13,7 @@ import { parseExactly, parseMarked, rewriteJson } from './json.ts';
 import { isReadingTool } from './judgement.ts';
 import type { NoAnswer } from './link.ts';
 import { answerWith, changePacket, failWith, type Packet, type Rpc, type RpcFields } from './message.ts';
-import { needsInput, readError, readOutcome } from './outcome.ts';
+import { needsInput, readOutcome, toErred } from './outcome.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, refuseUndecided, say } from './results.ts';
 import type { Sending, Upstream } from './upstream.ts';
 
@@ -43,6 +43,7 @@ interface Round {
   readonly name: string;
   readonly input: unknown;
   readonly state: unknown;
+  readonly isHarmless: boolean;
   readonly timer: NodeJS.Timeout;
 }
 
@@ -144,6 +145,8 @@ export class ToolCaller {
     const { permit, edits, isReversible } = run;
     const { name, input, definition } = call;
     const isReading = definition !== undefined && isReadingTool(definition);
+    const isHarmless = isReversible || isReading;
+    const asked = { kind: name, payload: [input, edits] };
     const end = async (outcome: RunOutcome, answer: Packet): Promise<Packet> => {
       await this.gate.report({ ...outcome, permit, isDelivered: !signal.aborted }, signal);
       return answer;
@@ -165,7 +168,8 @@ export class ToolCaller {
       params: { ...rpc.params, arguments: { ...(rpc.params?.['arguments'] as RpcFields), ...edits } },
     });
     const onLate = (late: Packet): void => {
-      if (!needsInput(late)) void this.gate.report({ ...readOutcome(late, isReversible), permit, isDelivered: false });
+      if (!needsInput(late))
+        void this.gate.report({ ...readOutcome(late, asked, isHarmless), permit, isDelivered: false });
     };
     const answer = await upstream.request(edits ? changePacket(packet, edit) : packet, {
       ...toSending(request, upstream, definition),
@@ -183,12 +187,12 @@ export class ToolCaller {
     }
     if (needsInput(answer)) {
       const timer = setTimeout(() => void this.dropRound(round), ROUND_MS).unref();
-      const round: Round = { run, name, input, state: answer.rpc.result?.['requestState'], timer };
+      const round: Round = { run, name, input, state: answer.rpc.result?.['requestState'], isHarmless, timer };
       this.rounds.add(round);
       return answer;
     }
     this.lastChange = { name, input, error: readError(answer.rpc)?.slice(0, 2_000) };
-    return end(readOutcome(answer, isReversible || isReading), noteEdits(packet, answer, run, definition));
+    return end(readOutcome(answer, asked, isHarmless), noteEdits(packet, answer, run, definition));
   }
 
   /** Returns the permit of the call that this one continues with the client's input. Each round is continued once. */
@@ -209,8 +213,8 @@ export class ToolCaller {
   private dropRound(round: Round): Promise<void> {
     this.rounds.delete(round);
     clearTimeout(round.timer);
-    const result = refuse('The tool has asked for input, and the client has sent none.') as Json;
-    return this.gate.report({ outcome: 'happened', result, permit: round.run.permit, isDelivered: true });
+    const outcome = toErred('The tool has asked for input, and the client has sent none.', round.isHarmless);
+    return this.gate.report({ ...outcome, permit: round.run.permit, isDelivered: true });
   }
 }
 

@@ -27,7 +27,7 @@ export function explainUnparsable(answer: Packet): string | undefined {
   return explainUnreadable(answer) ?? explainTooDeep(answer);
 }
 
-export function explainTooDeep(answer: Packet): string | undefined {
+function explainTooDeep(answer: Packet): string | undefined {
   return hasDeepData(answer.rpc) || isDeepJson(readContent(answer)) ? TOO_DEEP : undefined;
 }
 

@@ -1,6 +1,6 @@
 import type { NextRequestStep } from '../../contract/approval/request-progress.ts';
 import { getClaimSeconds } from '../../contract/dispatch/kinds.ts';
-import { toRecoverableOutcome, isFinalStatus, type DraftState } from '../dispatch/draft-state.ts';
+import { toRecoverableOutcome, hasDraftEnded, type DraftState } from '../dispatch/draft-state.ts';
 import { getExpiryMs } from '../dispatch/ttl.ts';
 import { toApprovalResult } from './inbox-item.ts';
 import { ApprovalLifecycle } from './approval-lifecycle.ts';
@@ -27,7 +27,7 @@ export function nextRequestStep(state: RequestState, nowMs: number): NextRequest
       ? { do: 'end', result: toApprovalResult(state, question) }
       : createWaitStep(state, Infinity);
   }
-  if (isFinalStatus(draft.status)) return { do: 'end', result: toRecoverableOutcome(draft, question !== undefined) };
+  if (hasDraftEnded(draft)) return { do: 'end', result: toRecoverableOutcome(draft, question !== undefined) };
   // The caller claims and reports a call, and signals its end. The timer makes up for a lost signal.
   if (draft.call !== undefined && draft.status !== 'pending')
     return { do: 'wait', untilMs: draft.status === 'approved' ? draft.expiresAtMs : nowMs + LOOK_AT_CALL_MS };

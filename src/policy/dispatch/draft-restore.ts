@@ -5,7 +5,7 @@ import type { RecoverableOutcome } from '../../contract/dispatch/usage.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toActionError } from './action-error.ts';
 import { nameApproval, withoutError, type DraftLifecycle } from './draft-lifecycle.ts';
-import { isEndedAfterExecution } from './draft-state.ts';
+import { isEndedAfterExecution, isLeftUnknown } from './draft-state.ts';
 
 /** Restores what a lost claim has used up. Its outcome is unknown, unless that was settled since the restore. */
 export function restoreDraftStart(
@@ -49,7 +49,7 @@ export function restoreDraftEnd(
     ...draft,
     ...details,
     ...its.usage,
-    ...omitUndefined({ result, mandate, default: its.default, errorCause: its.errorCause }),
+    ...omitUndefined({ result, mandate, default: its.default, errorCause: its.errorCause, hasErred: its.hasErred }),
     status,
     digests,
     waits: 0,
@@ -57,6 +57,8 @@ export function restoreDraftEnd(
   const { id, kind } = changing.name;
   if (isEndedAfterExecution(status))
     changing.addFact('effect.reconciled', { status, source: 'workflow', by: 'workflow', ...details }, its.errorCause);
+  else if (isLeftUnknown(changing.draft))
+    changing.addFact('effect.unknown', { ...details, hasErred: true }, its.errorCause);
   else changing.addFact('draft.ended', { status, reason: error ?? '', ...omitUndefined({ result }) }, its.errorCause);
   const message = `The restored database lacked the result of action ${id} (${kind}). The result was copied from Temporal: ${status}`;
   changing.addNotification('database_set_back', id, message, { kind, status });

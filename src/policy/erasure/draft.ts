@@ -30,6 +30,7 @@ const DRAFT: Erasure<DraftState> = {
   error: 'keep',
   errorCause: 'keep',
   isGivenBack: 'keep',
+  hasErred: 'keep',
   attemptError: 'drop',
   deferred: 'keep',
   waits: 'keep',

@@ -50,7 +50,9 @@ export function ClosedRequest({ item, state, viewer, progress, unused, continuat
       {group === 'unknown' && (
         <p class="small">
           This may or may not have gone through, so Mandate won't repeat it automatically.
-          {!viewer.isOperator && <> If you know what happened, tell {escapeMisleadingCharacters(viewer.operators)}.</>}
+          {!viewer.isOperator && !state.draft?.hasErred && (
+            <> If you know what happened, tell {escapeMisleadingCharacters(viewer.operators)}.</>
+          )}
         </p>
       )}
       <UnusedApprovalNote state={state} unused={unused} viewer={viewer} />

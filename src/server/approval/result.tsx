@@ -30,7 +30,7 @@ export function Result({ state, viewer, hasIcon = true }: ResultProps): Html {
           <a href={url}>See it</a>
         </>
       )}
-      {group === 'unknown' && viewer.isOperator && (
+      {group === 'unknown' && !state.draft?.hasErred && viewer.isOperator && (
         <>
           {' '}
           <a href="/unknown">Record the outcome</a>

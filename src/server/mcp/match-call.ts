@@ -3,10 +3,10 @@ import type { Warning } from '../../contract/warning.ts';
 import { getArguments, getTool } from '../../policy/call/call-request.ts';
 import { getCallStatus, hasCallEnded, isReplaceable, type CallStatus } from '../../policy/call/call-status.ts';
 import { digestGist } from '../../policy/call/remarks.ts';
-import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
+import { isFinalStatus, isLeftUnknown } from '../../policy/dispatch/draft-state.ts';
 import type { McpCallRow, StoredMcpCall } from '../../store/call/mcp-calls.ts';
 
-/** For this long, a result that a client has missed has a bearing on duplicate calls. */
+/** For this long, an error or a result that a client has missed has a bearing on duplicate calls. */
 export const MISSED_MS = 7 * 86_400_000;
 
 // A client that has crashed comes back within this time, in a new session.
@@ -22,7 +22,7 @@ export interface UnfinishedCall extends StoredMcpCall {
 export interface DuplicateCall extends UnfinishedCall {
   /** Whether the data folder has the note that it was sent. */
   readonly isSent: boolean;
-  /** Whether that note says that the server has answered with an error. */
+  /** Whether that note says that the server has reported a timeout of its own. */
   readonly hasErred: boolean;
   /** Whether the database lacks the claim of which that note speaks. */
   readonly isLost: boolean;
@@ -40,9 +40,7 @@ export function matchCall(
   nowMs: number,
 ): Match {
   // Such a call is over. Instead of asking whether it happened, and then about its repetition, one request asks both.
-  const erred = duplicates.filter(
-    (call) => !call.isAnswered && call.hasErred && !call.isLost && hasStatus(call, 'unknown'),
-  );
+  const erred = duplicates.filter((call) => !call.isAnswered && !call.isLost && hasEndedUnknown(call));
   const unanswered = duplicates.filter((call) => !call.isAnswered && !erred.includes(call));
   const left = unanswered.filter(({ isAwaited }) => !isAwaited);
   const continues =
@@ -52,7 +50,7 @@ export function matchCall(
     left.find((call) => isContinued(call, session, nowMs));
   if (continues !== undefined) return { continues };
 
-  const last = erred.at(-1);
+  const last = erred.findLast((call) => !hasToolError(call) || nowMs - getEndMs(call) < MISSED_MS);
   if (last !== undefined) return { concern: warnOfError('erred', last.action?.draft.error ?? ''), follows: last.key };
   const missed = left.findLast((call) => hasStatus(call, 'done') && nowMs - getEndMs(call) < MISSED_MS);
   if (missed !== undefined) {
@@ -76,6 +74,7 @@ export function findRetryGroup(
     if (action === undefined) return call.isAwaited;
     const editedGist = digestGist(scope, getTool(action.draft), getArguments(action.draft), true);
     if (call.gist !== gist && editedGist !== gist) return false;
+    if (hasToolError(call)) return nowMs - getEndMs(call) < MISSED_MS;
     if (call.isAwaited || !hasCallEnded(action)) return true;
     const mayRunAgain = isReplaceable(action, nowMs);
     const isDecided = hasStatus(call, 'done') || hasStatus(call, 'rejected');
@@ -105,6 +104,15 @@ function isContinued(call: DuplicateCall, session: string, nowMs: number): boole
   if (!hasStatus(call, 'done')) return ageMs < MISSED_MS;
   // Without the note, the client has had the result, and a restored database has forgotten that.
   return call.isSent && ageMs < (call.lastSession === session ? MISSED_MS : RETRY_MS);
+}
+
+/** Returns whether a call's tool has returned an ordinary error, and may have had its effect. */
+function hasToolError({ action }: StoredMcpCall): boolean {
+  return action !== undefined && isLeftUnknown(action.draft);
+}
+
+function hasEndedUnknown(call: DuplicateCall): boolean {
+  return hasToolError(call) || (call.hasErred && hasStatus(call, 'unknown'));
 }
 
 function hasStatus({ action }: StoredMcpCall, status: CallStatus): boolean {

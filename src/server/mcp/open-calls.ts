@@ -5,6 +5,7 @@ import type { Warning } from '../../contract/warning.ts';
 import { identifyCall, type CallRequest } from '../../policy/call/call-request.ts';
 import { hasCallEnded, hasStarted } from '../../policy/call/call-status.ts';
 import { digestGist } from '../../policy/call/remarks.ts';
+import { isEndedAfterExecution, isLeftUnknown } from '../../policy/dispatch/draft-state.ts';
 import type { McpCallRow, StoredMcpCall } from '../../store/call/mcp-calls.ts';
 import type { Store } from '../../store/open.ts';
 import {
@@ -78,7 +79,7 @@ export class OpenCalls {
       const gist = (named ?? created).gist;
       const call = { ...found, gist, message, lastSession, changedMs, isAnswered, rejectedIn: undefined };
       await mcpCalls.save(call);
-      const sent = this.sent.get(call.key);
+      const sent = this.sent.get(call.key, call.gist);
       const isLost = await this.isLost(sent);
       this.awaited.set(call.key, { attempt: given.attempt, signal: given.signal, turn });
       return { ...call, sent, isLost };
@@ -135,7 +136,7 @@ export class OpenCalls {
   /** Returns the duplicate call that a message continues, or else `created`. */
   private async findCall(given: CallMessage, created: McpCallRow): Promise<StoredMcpCall> {
     const mayBeRetried = ({ key }: McpCallRow): boolean => !this.isAwaited(key) || given.rounds?.includes(key) !== true;
-    const notes = this.sent.list();
+    const notes = this.sent.list(created.gist);
     const duplicateNotes = notes.filter(({ digest }) => digest === created.digest);
     const duplicates = await this.listDuplicates(given, created, duplicateNotes);
     const match = matchCall(created, duplicates.filter(mayBeRetried), Date.now());
@@ -154,7 +155,7 @@ export class OpenCalls {
   /** Checking on a failed call would start it again, although a rewording has taken its place. */
   private async closeFailed(calls: readonly UnfinishedCall[]): Promise<void> {
     for (const call of calls.filter(hasFailedUnseen))
-      if (!(await this.isLost(this.sent.get(call.key)))) this.markAnswered(call);
+      if (!(await this.isLost(this.sent.get(call.key, call.gist)))) this.markAnswered(call);
   }
 
   private async listUnfinished(own: McpCallRow): Promise<UnfinishedCall[]> {
@@ -215,10 +216,11 @@ export class OpenCalls {
     const { store } = this;
     const before = (ms: number): string => new Date(nowMs - ms).toISOString();
     await store.mcpCalls.removeOver(before(ANSWERED_MS), before(MISSED_MS));
+    this.sent.removeShelved(nowMs - MISSED_MS);
     for (const sent of this.sent.list()) {
       if (nowMs - sent.sentMs < MISSED_MS || (await store.mcpCalls.get(sent.key)) !== undefined) continue;
-      const status = (await store.requests.get(sent.id))?.state.draft?.status;
-      if (status === 'completed' || status === 'completed_with_error') this.sent.remove(sent);
+      const draft = (await store.requests.get(sent.id))?.state.draft;
+      if (draft !== undefined && (isEndedAfterExecution(draft.status) || isLeftUnknown(draft))) this.sent.remove(sent);
     }
   }
 }

@@ -8,6 +8,7 @@ import { refuse, say } from '../../integrations/mcp/results.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import { describeCall } from '../../policy/call/answer.ts';
 import { getArguments, getTool, type CallRequest } from '../../policy/call/call-request.ts';
+import { isLeftUnknown } from '../../policy/dispatch/draft-state.ts';
 import { getScope, governCall, recordRun } from './governed.ts';
 import { waitBriefly } from './recorder.ts';
 import type { Exchange } from './session.ts';
@@ -57,7 +58,7 @@ export async function checkRequest(input: JsonObject, exchange: Exchange): Promi
   await shared.openCalls.flush();
   if (!data.request_id) {
     const lines = (await mcpCalls.listUnanswered(scope)).flatMap(({ action }) =>
-      action === undefined ? [] : describeOpenRequest(action),
+      action === undefined || isLeftUnknown(action.draft) ? [] : describeOpenRequest(action),
     );
     return { do: 'answer', result: say(lines.join('\n') || 'No request is open.') };
   }

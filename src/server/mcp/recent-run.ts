@@ -7,10 +7,9 @@ import type { EarlierCall } from '../../policy/call/call-state.ts';
 import { getCallStatus, hasStarted } from '../../policy/call/call-status.ts';
 import type { StoredMcpCall } from '../../store/call/mcp-calls.ts';
 import type { Store } from '../../store/open.ts';
-import { isRecord } from '../../values/own-value.ts';
 import { ANSWERED_MS } from './open-calls.ts';
 
-// An answer doesn't rule out a retry. A proxy can lose it, and a server can pay and then report an error.
+// An answer doesn't rule out a retry. A proxy can lose it.
 
 export interface RecentRun {
   readonly warning: Warning;
@@ -43,11 +42,9 @@ function isRepeatOf(call: StoredMcpCall, { action, digest }: StoredMcpCall): boo
 }
 
 function warnOfRun(action: CallRequest): Warning {
-  const { begunAtMs = action.createdAtMs, receipt } = action.draft;
+  const { begunAtMs = action.createdAtMs } = action.draft;
   const at = new Date(begunAtMs).toISOString();
-  const result = receipt?.['result'];
-  const isError = isRecord(result) && result['isError'] === true;
-  if (getCallStatus(action) === 'done' && !isError) return warnOfExecution(at);
+  if (getCallStatus(action) === 'done') return warnOfExecution(at);
   const text = `The same call was sent at ${at}, and may have taken effect despite its error. If you approve, it runs again.`;
   return { code: 'may_have_run', text, at };
 }

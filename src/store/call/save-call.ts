@@ -9,7 +9,7 @@ import {
   type CallRequest,
 } from '../../policy/call/call-request.ts';
 import type { CallRecord } from '../../policy/call/logged-call.ts';
-import { isFinalStatus, type DraftState } from '../../policy/dispatch/draft-state.ts';
+import { hasDraftEnded, isFinalStatus, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import type { RecordedCall } from '../agent/agent-sessions.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
@@ -37,12 +37,13 @@ export async function saveCall(
   const { status, begunAtMs, call } = draft;
   const isShared = call.waiters !== undefined;
   const isNewlyShared = isShared && before?.call?.waiters === undefined;
-  if (status === before?.status && before.call !== undefined && !isNewlyShared) return undefined;
+  const isUnchanged = status === before?.status && draft.hasErred === before.hasErred;
+  if (isUnchanged && before.call !== undefined && !isNewlyShared) return undefined;
   const { identity, repetition, sessionId, callId, folder, rule, line, rulesVersion, because, contextDigest } = call;
   const keptUntilMs = findKeptUntilMs(draft, question !== undefined);
   const columns = {
     callId,
-    ended: isFinalStatus(status) ? 1 : 0,
+    ended: hasDraftEnded(draft) ? 1 : 0,
     dueAt: status === 'executing' ? new Date(getDueMs(draft)).toISOString() : null,
     editedIdentity: status === 'completed_with_error' ? null : (call.editedIdentity ?? null),
     gist: call.gist ?? null,
@@ -92,7 +93,7 @@ function findKeptUntilMs({ call, expiresAtMs }: CallDraft, wasAsked: boolean): n
  * Returns whether a call is known to have had no effect. A reversible call counts as failed after any error, so that it
  * may be repeated. But its tool has run, so only a claim that was given back or settled returns its amounts.
  */
-function isRefunded({ status, call }: CallDraft, before: DraftState | undefined): boolean {
-  if (status !== 'completed_with_error') return false;
+function isRefunded({ status, call, hasErred }: CallDraft, before: DraftState | undefined): boolean {
+  if (status !== 'completed_with_error' || hasErred === true) return false;
   return call.isReversible !== true || call.isInterrupted === true || before?.status === 'needs_reconciliation';
 }

@@ -87,10 +87,9 @@ async function countDraftsByStatus(db: Kysely<Tables>): Promise<DraftCounters> {
     .execute();
   const countDraftsWithStatus = (...statuses: readonly DraftStatus[]): number =>
     rows
-      // A request without an action also ends with the status `approved`.
-      .filter(
-        ({ status, ended }) => statuses.some((each) => each === status) && !(status === 'approved' && ended === 1),
-      )
+      .filter(({ status }) => statuses.some((each) => each === status))
+      // A request without an action also ends as `approved`, and nobody reconciles a relayed tool's ordinary error.
+      .filter(({ status, ended }) => ended === 0 || (status !== 'approved' && status !== 'needs_reconciliation'))
       .reduce((sum, row) => sum + Number(row.count), 0);
   const counters = {
     executed: countDraftsWithStatus('completed'),

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { createRedactor, LONG_SECRET } from '../../../src/integrations/mcp/credentials.ts';
 import { findHeaderMismatch, mirrorHeaders } from '../../../src/integrations/mcp/headers.ts';
 import { findDuplicateKey, parseExactly, rewriteJson } from '../../../src/integrations/mcp/json.ts';
-import { admitPacket, createPacket, type Rpc } from '../../../src/integrations/mcp/message.ts';
+import { admitPacket, createPacket, type Packet, type Rpc } from '../../../src/integrations/mcp/message.ts';
 import { findMisspelledArgument } from '../../../src/values/misspelled-argument.ts';
 import { readOutcome } from '../../../src/integrations/mcp/outcome.ts';
 import { readJsonMessages } from '../../../src/integrations/mcp/response-body.ts';
@@ -83,15 +83,19 @@ describe("a client's message", () => {
 
 describe('the answer of a server', () => {
   const erring = (text: string): Rpc => ({ result: { isError: true, content: [{ type: 'text', text }] } });
+  const read = (answer: Packet, isHarmless = false): string => {
+    const report = readOutcome(answer, { kind: 'pay' }, isHarmless);
+    return report.outcome === 'unknown' && report.hasErred ? 'erred' : report.outcome;
+  };
   const click = 'TimeoutError: Timeout 5000ms exceeded.\n - waiting for element to be visible, enabled and stable';
 
   it.each([
-    [erring('Insufficient funds'), 'happened', 'happened'],
-    [{ error: { code: -32_002, message: 'Not found' } }, 'happened', 'happened'],
-    [erring(click), 'happened', 'happened'],
+    [erring('Insufficient funds'), 'erred', 'failed'],
+    [{ error: { code: -32_002, message: 'Not found' } }, 'erred', 'failed'],
+    [erring(click), 'erred', 'failed'],
     [erring(`${click}\n - performing click action`), 'unknown', 'failed'],
-    [erring('column "timeout" does not exist\nLINE 1: select timeout from jobs'), 'happened', 'happened'],
-    [erring('no such column: timeout'), 'happened', 'happened'],
+    [erring('column "timeout" does not exist\nLINE 1: select timeout from jobs'), 'erred', 'failed'],
+    [erring('no such column: timeout'), 'erred', 'failed'],
     [erring('{"error":"timeout"}'), 'unknown', 'failed'],
     [erring('Server disconnected'), 'unknown', 'failed'],
     [{ error: { code: -32_602, message: 'Output validation error' } }, 'unknown', 'failed'],
@@ -102,22 +106,25 @@ describe('the answer of a server', () => {
     [{ error: { code: -32_602, message: 'Invalid params', data: { field: 'timeout' } } }, 'failed', 'failed'],
     [erring('Invalid arguments for the bank: socket hang up'), 'unknown', 'failed'],
     [{ result: { content: [{ type: 'text', text: 'Error: the bank timed out' }] } }, 'unknown', 'happened'],
-    [{ result: { content: [{ type: 'text', text: 'Error: insufficient funds' }] } }, 'happened', 'happened'],
-    [{ result: { content: [{ type: 'text', text: 'Closed the session that timed out' }] } }, 'happened', 'happened'],
+    [{ result: { content: [{ type: 'text', text: 'Error: insufficient funds' }] } }, 'erred', 'happened'],
+    [{ result: { content: [], structuredContent: { success: false } } }, 'erred', 'happened'],
+    [{ result: { content: [], structuredContent: { error: 'declined' } } }, 'erred', 'failed'],
+    [{ result: { toolResult: { error: 'declined' } } }, 'erred', 'happened'],
+    [{ result: { content: [{ type: 'text', text: 'Closed the session that timed out' }] } }, 'erred', 'happened'],
     [erring('Unknown tool: pay'), 'failed', 'failed'],
   ])('%j means %s, and for a reversible tool %s', (rpc, plain, reversible) => {
-    expect([false, true].map((each) => readOutcome(createPacket(rpc), each).outcome)).toEqual([plain, reversible]);
+    expect([false, true].map((each) => read(createPacket(rpc), each))).toEqual([plain, reversible]);
   });
 
   it.each([
     [403, 'failed'],
     [424, 'unknown'],
-    [500, 'happened'],
+    [500, 'erred'],
     [502, 'unknown'],
   ])('with an error and HTTP status %i means %s', (status, outcome) => {
     const packet = createPacket({ error: { code: -32_000, message: 'No' } });
 
-    expect(readOutcome({ ...packet, status }, false).outcome).toBe(outcome);
+    expect(read({ ...packet, status })).toBe(outcome);
   });
 
   it.each([
@@ -126,7 +133,7 @@ describe('the answer of a server', () => {
   ])('with a timeout and HTTP status %i means %s', (status, outcome) => {
     const packet = createPacket({ error: { code: -32_000, message: 'Timed out' } });
 
-    expect(readOutcome({ ...packet, status }, false).outcome).toBe(outcome);
+    expect(read({ ...packet, status })).toBe(outcome);
   });
 
   it("keeps the addresses in the client's other variables", () => {

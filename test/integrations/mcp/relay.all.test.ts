@@ -382,7 +382,7 @@ describe('changing', () => {
     expect(await session.call('mandate_check_request', { request_id })).toEqual(saying('Not done'));
   });
 
-  it('passes on each error as it is, without a refund, and blocks only a repetition after a lost answer', async () => {
+  it('passes on each error as it is, without a refund, and blocks only a repetition', async () => {
     const project = world.addProject(
       'wait: 1s\nallow:\n  - { tool: erring/pay, budget: { max: 1, per: 1h } }\n  - tool: erring/note\n',
     );
@@ -394,8 +394,8 @@ describe('changing', () => {
       isError: true,
     });
     expect(await session.call('pay', { to: 'pia' })).toEqual(saying('Waiting'));
-    for (const _ of [1, 2])
-      await expect(session.call('note', { fault: 'not found' })).rejects.toMatchObject({ code: -32_002 });
+    for (const to of ['ida', 'ivo'])
+      await expect(session.call('note', { to, fault: 'not found' })).rejects.toMatchObject({ code: -32_002 });
     expect(await session.call('note', { error: 'fetch failed' })).toEqual({ text: 'fetch failed', isError: true });
     expect(await session.call('note', { error: 'fetch failed' })).not.toEqual({ text: 'fetch failed', isError: true });
     expect(await session.call('note', { to: 'x'.repeat(12_000_000) })).toEqual(saying('Not done', true));

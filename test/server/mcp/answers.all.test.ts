@@ -58,7 +58,7 @@ describe('the retry of an irreversible call needs approval', () => {
 
     expect(project.calls()).toEqual(['erred']);
     await world.findRequest('erred');
-    expect(await world.listRequests('erred')).toMatchObject([{ warningCode: 'may_have_run' }]);
+    expect(await world.listRequests('erred')).toMatchObject([{ warningCode: 'erred' }]);
   });
 });
 

@@ -1,28 +1,22 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.ts';
+import type { McpKind } from '../../../contract/dispatch/mcp-server.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import type { ExecutionResult } from '../../../kinds/define-kind.ts';
 import { UnknownResult } from '../../../kinds/unknown-result.ts';
-import { looksLikeFailedAction } from '../../../../packages/tools/shared/guessed-error.ts';
 import { isRecord } from '../../../values/own-value.ts';
 import { ensureEndPunctuation } from '../../../values/plain-text.ts';
-import { isNestedTooDeeply } from '../../../values/recordable-json.ts';
 import { truncateWithEllipsis } from '../../../values/truncate.ts';
-import { createPacket, type Packet } from '../message.ts';
-import { needsInput, readError, readOutcome } from '../outcome.ts';
-import { refuse } from '../results.ts';
-import {
-  describeUnreadable,
-  explainUnparsable,
-  isSaidTwice,
-  listPartTexts,
-  parseContent,
-  readContent,
-  readStructured,
-} from '../tool-result.ts';
-import { guessError, readErrorResult } from '../unmarked-error.ts';
+import { interpretAnswer, MAX_TOOL_ERROR } from '../meaning.ts';
+import type { Packet } from '../message.ts';
+import { needsInput } from '../outcome.ts';
+import { isSaidTwice, listPartTexts, parseContent, readContent, readStructured } from '../tool-result.ts';
 
-const MAX_ERROR = 10_000;
+const LEADS = {
+  reported_loss: 'The tool reported an error: ',
+  guessed_error: "The tool's result looks like an error: ",
+  returned_error: "The tool reported an error that doesn't say whether the call took effect: ",
+};
+
 // Beside structured content, a longer text could push the receipt out into an artifact.
 const MAX_TEXT = 2_000;
 
@@ -33,56 +27,13 @@ export function readToolOutcome(
   input: JsonObject = {},
 ): ExecutionResult {
   if (needsInput(answer)) throw new Error("The tool has asked for input, which Mandate can't give.");
-  const unreadable = explainUnparsable(answer);
-  if (unreadable !== undefined) throw new Error(describeUnreadable(unreadable));
-  const reported = findToolError(server, answer) ?? readErrorResult(answer);
-  const error =
-    reported ??
-    guessToolError(server, answer, (result) => looksLikeFailedAction(result, { kind: tool, payload: input }));
-  if (error === undefined) return { happened: readReceipt(answer) };
-
-  // A timeout may only show in an error's details, or in an error that the server didn't mark.
-  const { error: rejection } = answer.rpc;
-  const result = { ...refuse(error), structuredContent: readStructured(answer) };
-  const marked = rejection ? { error: { ...rejection, message: error } } : { result };
-  const { outcome } = readOutcome({ ...answer, ...createPacket(marked) }, false);
-  const text = ensureEndPunctuation(truncateWithEllipsis(error.trim() || 'The error has no text', MAX_ERROR));
-  if (outcome === 'unknown') throw new UnknownResult('reported_loss', 'The tool reported an error: ', text);
-  if (matchesAny(server.nothingHappened, error)) return { failed: text };
-  // The result may be a success after all, so neither its wording nor a setting about real errors frees the key.
-  if (reported === undefined) throw new UnknownResult('guessed_error', "The tool's result looks like an error: ", text);
-  // Any other error doesn't say how far the tool got, unless the server refused the call or the operator vouches for it.
-  if (outcome === 'failed' || returnedError === 'failed') return { failed: text };
-  const lead = "The tool reported an error that doesn't say whether the call took effect: ";
-  throw new UnknownResult('returned_error', lead, text);
-}
-
-/** Returns an error that the server has marked, with its details, or a result that matches the server's `errors`. */
-export function findToolError({ errors = [] }: RunServer, answer: Packet): string | undefined {
-  const marked = readError(answer.rpc);
-  if (marked === undefined) {
-    const text = readContent(answer);
-    return matchesAny(errors, text) ? text : undefined;
-  }
-  const details = answer.rpc.error?.data ?? readStructured(answer);
-  if (details === undefined || details === null || isNestedTooDeeply(details)) return marked;
-  const text = typeof details === 'string' ? details : JSON.stringify(details);
-  return marked.includes(text) || isDeepStrictEqual(parseContent(marked), details)
-    ? marked
-    : `${marked} ${text}`.trim();
-}
-
-/** Returns the text of an answer that is an error, or looks like one. */
-export function findAnyError(server: RunServer, answer: Packet): string | undefined {
-  return findToolError(server, answer) ?? readErrorResult(answer) ?? guessToolError(server, answer);
-}
-
-function guessToolError(
-  { errors }: RunServer,
-  answer: Packet,
-  isSuspect?: (result: unknown) => boolean,
-): string | undefined {
-  return errors?.length === 0 ? undefined : guessError(answer, isSuspect);
+  const meaning = interpretAnswer(answer, { kind: tool, payload: input }, { ...server, returnedError });
+  if (meaning.is === 'done') return { happened: readReceipt(answer) };
+  if (meaning.is === 'unreadable') throw new Error(meaning.error);
+  const error = truncateWithEllipsis(meaning.error.trim() || 'The error has no text', MAX_TOOL_ERROR);
+  const text = ensureEndPunctuation(error);
+  if (meaning.is === 'failed') return { failed: text };
+  throw new UnknownResult(meaning.is, LEADS[meaning.is], text);
 }
 
 /** Returns a result as a model reads it. */
@@ -109,8 +60,4 @@ function readReceipt(answer: Packet): JsonObject {
   const parsed = parseContent(text);
   if (isRecord(parsed)) return parsed;
   return Array.isArray(parsed) ? { items: parsed } : { text };
-}
-
-function matchesAny(patterns: readonly string[], text: string): boolean {
-  return patterns.some((pattern) => new RegExp(pattern).test(text.slice(0, MAX_ERROR)));
 }

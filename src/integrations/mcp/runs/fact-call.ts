@@ -5,7 +5,7 @@ import { assessRead } from '../../../policy/agent/read-health.ts';
 import { passReadBreaker, recordInReadBreaker, type ReadBreakers } from '../../../rules/fetch/breakers.ts';
 import { readFetchAnswer } from '../fetch.ts';
 import type { FetchFailure } from '../gate.ts';
-import { findAnyError } from './answer.ts';
+import { findAnyError } from '../meaning.ts';
 import type { ServerSession } from './session.ts';
 
 type Rated = readonly [FetchedFact, AttemptOutcome];

@@ -3,7 +3,8 @@ import type { RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { Packet } from '../message.ts';
 import { needsInput } from '../outcome.ts';
 import { describeUnreadable, explainUnreadable } from '../tool-result.ts';
-import { findToolError, readResultText } from './answer.ts';
+import { findToolError } from '../meaning.ts';
+import { readResultText } from './answer.ts';
 
 // A result stays in Temporal's history, and in the model's conversation.
 const MAX_CHARACTERS = 50_000;

@@ -9,7 +9,8 @@ import { createFetchRequest } from '../fetch.ts';
 import { PIN_COMMAND, readPinnedTool } from '../kinds/pins.ts';
 import { describeHttpStatus, type NoAnswer } from '../link.ts';
 import { answerWith, createOwnRequest, isRequest, RPC_CODES, type Packet } from '../message.ts';
-import { readError, readOutcome } from '../outcome.ts';
+import { readError } from '../error.ts';
+import { interpretAnswer } from '../meaning.ts';
 import { Upstream } from '../upstream.ts';
 import { shakeHands, type Introduction } from './handshake.ts';
 import { describeLaunch, findCredentialProblem } from './launch.ts';
@@ -257,7 +258,7 @@ function getValidMs(tools: readonly Tool[] | ToolObstacle, { isOutdated }: Listi
 /** A server can put a JSON-RPC error into the body of a refusal, which then arrives like an answer. */
 function readHttpRefusal(answer: Packet): NoAnswer | undefined {
   const { status, rpc } = answer;
-  const mayBeExpired = MAYBE_UNKNOWN_SESSION.includes(status) && readOutcome(answer, false).outcome === 'failed';
+  const mayBeExpired = MAYBE_UNKNOWN_SESSION.includes(status) && interpretAnswer(answer, { kind: '' }).is === 'failed';
   if (status !== TOO_MANY_REQUESTS && !mayBeExpired) return undefined;
   return {
     why: `has answered with HTTP status ${status}: ${readError(rpc)}`,

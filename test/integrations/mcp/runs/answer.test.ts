@@ -4,7 +4,8 @@ import type { McpKind } from '../../../../src/contract/dispatch/mcp-server.ts';
 import { readFetchAnswer } from '../../../../src/integrations/mcp/fetch.ts';
 import { createPacket, parsePacket, type Packet } from '../../../../src/integrations/mcp/message.ts';
 import { readOutcome } from '../../../../src/integrations/mcp/outcome.ts';
-import { findToolError, readResultText, readToolOutcome } from '../../../../src/integrations/mcp/runs/answer.ts';
+import { findToolError } from '../../../../src/integrations/mcp/meaning.ts';
+import { readResultText, readToolOutcome } from '../../../../src/integrations/mcp/runs/answer.ts';
 import { toReadAnswer } from '../../../../src/integrations/mcp/runs/read-answer.ts';
 
 const says = (text: string, more = {}) => createPacket({ result: { content: [{ type: 'text', text }], ...more } });
@@ -197,7 +198,7 @@ describe("an answer that can't be read", () => {
   it('makes a relayed call unknown', () => {
     const answer = createPacket({ result: { content: [], structuredContent: deep } });
 
-    expect(readOutcome(answer, false)).toMatchObject({ outcome: 'unknown' });
+    expect(readOutcome(answer, { kind: 'write' }, false)).toMatchObject({ outcome: 'unknown' });
   });
 
   it.each<[object, string]>([
