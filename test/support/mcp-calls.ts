@@ -12,14 +12,16 @@ import { SubjectLocks } from '../../src/rules/fetch/subjects.ts';
 import type { CallWorld } from './call-world.ts';
 import { withVersion } from './with-version.ts';
 
-type AskOptions = Partial<Record<'id' | 'exactInput' | 'key' | 'attempt', string>>;
+type AskOptions = Partial<Record<'id' | 'exactInput' | 'key' | 'attempt', string>> & {
+  readonly inputSchema?: JsonObject;
+};
 
 /** Mandate's side of the MCP server `bank`, without relays. A new one is like a restart of Mandate. */
 export class McpCalls {
   readonly shared: McpShared;
   private readonly rules: string;
 
-  constructor({ mandate: { store, folder: dataFolder }, calls }: CallWorld, rules: string) {
+  constructor({ mandate: { store, folder: dataFolder }, calls }: Pick<CallWorld, 'mandate' | 'calls'>, rules: string) {
     this.rules = `wait: 1s\n${rules}`;
     this.shared = {
       store,
@@ -38,12 +40,23 @@ export class McpCalls {
   }
 
   /** With `key`, the model checks on an earlier call. */
-  ask(name: string, input: JsonObject, { id = 'one', exactInput, key, attempt = randomUUID() }: AskOptions = {}) {
+  ask(
+    name: string,
+    input: JsonObject,
+    { id = 'one', exactInput, key, attempt = randomUUID(), inputSchema }: AskOptions = {},
+  ) {
     const session = this.createSession(id);
     const { folder } = session;
     const entrance = createServerToolEntrance(session, { server: 'bank', name, isReading: false, folder }, input);
     return governCall(
-      { tool: `bank/${name}`, input, exactInput, entrance, definition: '', hasSchema: false },
+      {
+        tool: `bank/${name}`,
+        input,
+        exactInput,
+        entrance: { ...entrance, inputSchema },
+        definition: '',
+        hasSchema: false,
+      },
       { session, agent: 'mcp', attempt, patienceSeconds: 0, signal: new AbortController().signal },
       key === undefined ? undefined : { key, waits: false },
     );

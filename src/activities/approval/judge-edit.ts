@@ -2,28 +2,40 @@ import type { Action } from '../../contract/action.ts';
 import type { EditAdmission } from '../../contract/approval/request.ts';
 import type { ApprovalTerms, Approver } from '../../contract/approval/terms.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { toCodedReason } from '../../judge/grounds.ts';
 import { toNamedSets } from '../../judge/terms.ts';
 import type { ToolJudgement } from '../../judge/tool-rules.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { listLevels } from '../../policy/approval/rights.ts';
 import { isInSet, listNeededSets } from '../../policy/approval/sets.ts';
+import { getArguments, getRequestedInput } from '../../policy/call/call-request.ts';
 import { toRuleInput } from '../../policy/dispatch/ruling.ts';
 import type { Store } from '../../store/open.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { readStoredGroups } from '../standing-approval.ts';
 import { refuseCallEdit } from './call-edit.ts';
+import type { SchemaCheck } from './edit-schema.ts';
 
 interface Editing {
   readonly editor: string;
   /** From `readPipelineApprovers`. */
   readonly people: readonly Approver[] | undefined;
   readonly facts: JsonObject | undefined;
+  /** Set for the call of a relayed MCP tool. */
+  readonly checkSchema: SchemaCheck | undefined;
 }
 
-/** Checks an edit against the action's kind and the rules. Only a refusal by the rules has a `cause`. */
-export function judgeEdit(action: Action, state: RequestState, { editor, people, facts }: Editing): EditAdmission {
+/** Checks an edit against the action's kind or tool, and the rules. A refusal by a kind has no `cause`. */
+export function judgeEdit(
+  action: Action,
+  state: RequestState,
+  { editor, people, facts, checkSchema }: Editing,
+): EditAdmission {
   const { draft, question } = state;
   const admitted = checkEditedActionForApproval(action, state);
+  const invalid = draft && checkSchema?.(getRequestedInput(draft), getArguments({ ...draft, edited: action }));
+  if (admitted.ok && invalid !== undefined)
+    return { ok: false, reason: invalid, cause: toCodedReason({ because: invalid }) };
   let input = action.payload;
   if (draft?.ruling !== undefined) {
     if (!admitted.ok || admitted.converted === undefined) return admitted;

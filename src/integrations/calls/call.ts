@@ -41,6 +41,8 @@ export interface Entrance {
   readonly mayReuseId?: true;
   /** Set if a call that meets an unknown outcome waits for its settlement, as it would for an approval. */
   readonly awaitsSettlement?: true;
+  /** The tool's input schema, which an approver's edit must meet. */
+  readonly inputSchema?: JsonObject | undefined;
 }
 
 export interface Description {
@@ -209,6 +211,7 @@ export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repeti
   const rulesVersions =
     ruling.sources && Object.fromEntries(ruling.sources.map((each) => [each.folder, each.loaded.version ?? '']));
   const serverTool = rules === undefined ? undefined : ruling.serverTool;
+  const inputSchema = ruling.terms.editable?.length ? call.entrance.inputSchema : undefined;
   const warned = { concerns, note, concern: joinWarnings(concerns ?? []) };
   const judged = { rules, serverTool, followsApplied, hookTerms, doneAt, offersSession, alias: given.alias };
   const { earlier, warning, shownFacts } = ruling;
@@ -218,7 +221,7 @@ export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repeti
     ...warned,
     ...judged,
     ...compared,
-    ...omitUndefined({ rulesVersions, isVisitor: ruling.isVisitor }),
+    ...omitUndefined({ inputSchema, rulesVersions, isVisitor: ruling.isVisitor }),
     contextDigest: digestContext(call),
   };
   return { identity, sessionId, folder, callId, store: given.store, question: toQuestion(call, ruling), ...ruled };

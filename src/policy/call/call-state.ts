@@ -111,6 +111,8 @@ interface CallJudgement extends VerdictReason {
   readonly rules?: string | undefined;
   /** Set with `rules` for the tool of an MCP server. */
   readonly serverTool?: ServerTool | undefined;
+  /** The input schema of an MCP server's tool, if approvers may edit the call. */
+  readonly inputSchema?: JsonObject | undefined;
   /** Set if the rules that an operator applies restrict the call, beside those of its folder. */
   readonly followsApplied?: true | undefined;
   /** The digest of the facts by which the call was last judged. The facts themselves are stored apart. */

@@ -36,6 +36,7 @@ const CALL: Erasure<CallState> = {
   shownFacts: 'keep',
   rules: 'drop',
   serverTool: 'keep',
+  inputSchema: 'drop',
   followsApplied: 'keep',
   contextDigest: 'drop',
   doneAt: 'keep',

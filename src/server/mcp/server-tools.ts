@@ -57,7 +57,7 @@ export async function decideServerTool(
     exactInput,
     rounds,
     earlierError,
-    entrance,
+    entrance: { ...entrance, inputSchema: definition?.inputSchema as JsonObject | undefined },
     facts,
     definition: sha256Hex(formatDefinition(definition)),
     hasSchema,

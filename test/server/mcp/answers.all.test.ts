@@ -89,6 +89,20 @@ it('says that an edited call ran, even if its result is too deep for the note ab
   expect(project.calls()).toEqual(['ana']);
 });
 
+it("refuses an edit that the tool's schema doesn't accept, and keeps the request open", async () => {
+  const project = world.addProject('ask: [{ tool: bank/pay, editable: [amount] }]');
+  const inputSchema = { type: 'object', properties: { to: {}, amount: { type: 'integer', minimum: 1 } } };
+  project.write('tools.json', JSON.stringify([{ name: 'pay', inputSchema }]));
+  const paid = (await project.connect()).call('pay', { to: 'edith', amount: 90 });
+
+  const refused = await world.cli.run(['approve', await world.findRequest('edith'), '--edit', 'amount=0']);
+  await world.decide('edith', 'approve', '--edit', 'amount=9');
+  await paid;
+
+  expect(refused.stdout + refused.stderr).toContain("the tool doesn't accept this change (amount: must be >= 1)");
+  expect(project.calls()).toEqual(['pay edith 9']);
+});
+
 describe("a call that has run isn't reported as a failure", () => {
   it('while its server is down', async () => {
     const project = world.addProject(ALLOWED);

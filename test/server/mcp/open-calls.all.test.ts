@@ -319,6 +319,17 @@ ask: [{ tool: bank/pay, when: input.amount > 100, editable: [amount], irreversib
     );
   });
 
+  it("doesn't send an invalid edit of a request that was stored without its tool's schema", async () => {
+    const mcp = new McpCalls(world, 'ask: [{ tool: bank/pay, approvers: [ana], editable: [amount] }]');
+    const input = { ...anInput(), amount: 90 };
+    const { requestId } = await findRequest(await mcp.ask('pay', input));
+    await castVote(world.client, requestId, { by: 'ana', verdict: 'approve', edits: { amount: -9 } });
+
+    const step = await mcp.ask('pay', input, { inputSchema: { properties: { to: {}, amount: { minimum: 1 } } } });
+
+    expect(read(step)).toMatch(/Not done.*amount: must be >= 1/);
+  });
+
   it('takes over the open calls of 0.2.0, and deletes their files', async () => {
     const [unknown, lost, key, attempt] = [anInput(), anInput(), randomUUID(), randomUUID()];
     const call = { session: 'old', tool: 'bank/pay', input: unknown, key, callId: key, attempt };

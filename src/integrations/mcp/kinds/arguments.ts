@@ -2,7 +2,7 @@ import { listSchemaFields, requireFields, toKindSchema } from '../../../activity
 import type { JsonObject } from '../../../contract/json.ts';
 import type { Schema } from '../../../kinds/define-kind.ts';
 import { readJsonSchema, type JsonSchemaReader } from '../../../lib/json-schema/read.ts';
-import { findMisspelledArgument } from '../../../values/misspelled-argument.ts';
+import { readToolSchema } from '../../../lib/json-schema/tool-schema.ts';
 import { isRecord } from '../../../values/own-value.ts';
 
 interface FieldSettings {
@@ -18,7 +18,7 @@ export function readToolArguments(
   inputSchema: JsonObject,
   { inputs = [], key = [] }: FieldSettings = {},
 ): JsonSchemaReader {
-  const whole = readJsonSchema(inputSchema, { name: 'arguments', mode: 'lenient' });
+  const whole = readToolSchema(inputSchema);
   const fields = listSchemaFields(whole.schema);
   const unknown = [...key, ...inputs].find((name) => !fields.includes(name));
   if (unknown !== undefined)
@@ -28,15 +28,7 @@ export function readToolArguments(
     omitFields(whole.schema, inputs),
     key.filter((name) => !inputs.includes(name)),
   );
-  const reader = key.length + inputs.length === 0 ? whole : readJsonSchema(own, { name: 'arguments', mode: 'lenient' });
-  return {
-    ...reader,
-    parse(value) {
-      const misspelled = findMisspelledArgument(value, reader.schema);
-      if (misspelled === undefined) return reader.parse(value);
-      return { issues: [{ path: [misspelled], message: "differs only in case from one of the tool's fields" }] };
-    },
-  };
+  return key.length + inputs.length === 0 ? whole : readToolSchema(own);
 }
 
 /** An MCP tool's arguments are all in the payload. */
