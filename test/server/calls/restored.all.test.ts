@@ -10,6 +10,7 @@ import { createCalls, type Calls } from '../../../src/integrations/calls/gate.ts
 import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
 import { ToolCall, type ToolCallInput } from '../../../src/contract/call/call.ts';
+import { toErred } from '../../../src/integrations/mcp/outcome.ts';
 import { openStore, type Store } from '../../../src/store/open.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { backUp, copyPostgresql } from '../../support/backup.ts';
@@ -17,6 +18,7 @@ import { createCallDeps } from '../../support/call-deps.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
+import { McpCalls } from '../../support/mcp-calls.ts';
 import { until } from '../../support/until.ts';
 
 const RULES = `allow:
@@ -132,6 +134,37 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     expect(await world.call(running)).toMatchObject({ status: 'unknown', id: ids[1] });
     const budget = { name: 'tool mail: calls', amount: 1e6, max: 1e6, seconds: 3_600, text: '' };
     expect(await store.budgets.findExceeded('support', [budget])).toEqual(budget);
+    expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+  });
+
+  it("restores a relayed tool's error without work for an operator, and its retry needs approval", async () => {
+    const rules = 'approvers: [ana]\nallow: [{ tool: bank/pay }]';
+    const [mcp, input] = [new McpCalls(world, rules), { to: randomUUID() }];
+    const backup = await copyDatabase();
+    const id = await mcp.end(await mcp.ask('pay', input), toErred('Declined', false), true);
+    const copy = world.mandate.client.activity.getHandle(await getCopyId(id, world.mandate.store));
+    await until('the end of the copy', async () => (await copy.describe()).status === 'TERMINATED');
+    await backup.restore();
+    const { store, calls } = await restart();
+    await recover(store, [id]);
+
+    const retry = await new McpCalls({ mandate: world.mandate, calls }, rules).ask('pay', input);
+
+    expect(JSON.stringify(retry)).toContain('Waiting');
+    expect((await store.unknownCalls.list()).map(({ draftId }) => draftId)).not.toContain(id);
+    expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+  });
+
+  it("restores a relayed tool's error from the result of its workflow", async () => {
+    const { client, store } = world.mandate;
+    const draftId = randomUUID();
+    const action = { draftId, kind: 'tool_call', target: { tool: 'bank/pay' }, run: 'session/one', agent: 'mcp' };
+    const result = { ...action, digest: 'a'.repeat(64), status: 'needs_reconciliation', error: 'No', hasErred: true };
+    const times = { startedMs: Date.now(), endedMs: Date.now() };
+    const workflow = { workflowId: `action/${draftId}`, execution: 'lost', input: undefined, result, ...times };
+
+    expect(await tryRecordingActionEnd(workflow, { workflows: client.workflow, store, limits: NO_LIMITS })).toBe(true);
+    expect((await store.unknownCalls.list()).map((each) => each.draftId)).not.toContain(draftId);
     expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
   });
 
