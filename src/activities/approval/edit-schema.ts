@@ -28,7 +28,7 @@ export async function loadSchemaCheck(inputSchema: JsonObject | undefined): Prom
       changed.includes(issue.path[0] ?? '') || !earlier.some((each) => isDeepStrictEqual(each, issue));
     const issues = listIssues(reader, edited).filter(isFromEdit);
     if (issues.length === 0) return undefined;
-    const faults = issues.map(({ path, message }) => ({ path: formatPath(path), message }));
+    const faults = issues.map(({ path, message }) => ({ path: formatPath(path), segments: path, message }));
     return `the tool doesn't accept this change (${summarizeFaults(faults)})`;
   };
 }

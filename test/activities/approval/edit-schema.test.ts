@@ -8,17 +8,17 @@ const SCHEMA = {
   dependentRequired: { bank: ['to'] },
 };
 
-it.each<[string, JsonObject, JsonObject, string | undefined]>([
-  ['accepts a valid value', { amount: 90 }, { amount: 9 }, undefined],
+it.each<[string, JsonObject, JsonObject, string]>([
+  ['accepts a valid value', { amount: 90 }, { amount: 9 }, 'accepted'],
   ['refuses another type', { amount: 90 }, { amount: '9' }, 'amount: must be integer'],
   ["refuses a value that's as invalid as the agent's", { amount: 900 }, { amount: 200 }, 'amount: must be <= 100'],
   ["refuses a field that the tool doesn't have", {}, { fee: 1 }, 'fee: unknown field'],
   ['refuses a change that makes another field necessary', {}, { bank: 'N26' }, 'must have property to'],
-  ["leaves the agent's own mistakes to the server", { to: 7, fee: 1, amount: 90 }, { amount: 9 }, undefined],
-])("the check of an edit against a tool's schema %s", async (_, given, edits, refusal) => {
+  ["leaves the agent's own mistakes to the server", { to: 7, fee: 1, amount: 90 }, { amount: 9 }, 'accepted'],
+])("the check of an edit against a tool's schema %s", async (_, given, edits, expected) => {
   const check = await loadSchemaCheck(SCHEMA);
 
-  expect(check?.(given, { ...given, ...edits })).toEqual(refusal && expect.stringContaining(refusal));
+  expect(check?.(given, { ...given, ...edits }) ?? 'accepted').toContain(expected);
 });
 
 it('only lets an approver accept the arguments as they are if the schema is invalid', async () => {

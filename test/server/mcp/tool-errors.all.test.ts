@@ -105,7 +105,7 @@ describeOnSharedDatabases("a relayed tool's ordinary error", (useDatabase) => {
     const input = anInput();
     for (const amount of [1, 2, 3, 4]) await fail({ ...input, amount });
 
-    await fail(input, { outcome: 'happened' });
+    expect(read(await start().ask('pay', input))).toBe('run');
   });
 
   it('lets a tool with irreversible: false be repeated at once, and opens no circuit breaker', async () => {
