@@ -181,7 +181,7 @@ describe('changing', () => {
     expect(project.calls()).toEqual(['pay cy 60']);
   });
 
-  it('asks the approvers of a built-in rule, and denies if the line of the tool names others', async () => {
+  it('asks the approvers of a built-in rule, and also those whom the line of the tool names', async () => {
     const rule = 'wait: 1s\nask:\n  - { rule: deploy, approvers: [bo, cy], quorum: 2 }\n';
     const project = world.addProject(rule);
     project.write('tools.json', JSON.stringify([{ name: 'deploy', inputSchema: { type: 'object' } }]));
@@ -190,7 +190,9 @@ describe('changing', () => {
     const waiting = await session.call('deploy', { to: 'kim' });
     expect((await world.cli.run(['inbox', findRequestId(waiting)])).stdout).toMatch(/\bbo\b.*\bcy\b/s);
     project.write('mandate.rules.yaml', withVersion(`${rule}  - { tool: bank/deploy, approvers: [ana] }\n`));
-    expect(await session.call('deploy', { to: 'lou' })).toEqual(saying('each has its own approvers', true));
+    const second = await session.call('deploy', { to: 'lou' });
+    const { stdout } = await world.cli.run(['inbox', findRequestId(second)]);
+    for (const name of ['ana', 'bo', 'cy']) expect(stdout).toMatch(new RegExp(`^needs .*\\b${name}\\b`, 'm'));
     expect(project.calls()).toEqual([]);
   });
 
