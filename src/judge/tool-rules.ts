@@ -3,7 +3,6 @@ import { omitUndefined } from '../values/omit-undefined.ts';
 import { splitNames } from '../contract/tool-name.ts';
 import { measureBudgets, type BudgetUses } from './budget.ts';
 import { withConditions } from './conditions.ts';
-import { toCodedReason } from './grounds.ts';
 import {
   citeLine,
   explainLine,
@@ -17,7 +16,7 @@ import type { LoadedRules, RuleSet } from './loaded-rules.ts';
 import type { Permission } from './rules.ts';
 import { bindConditions, meetCondition, meetConditionWithoutFacts, type LineMatch } from './matching.ts';
 import { listFactsInFields } from './show.ts';
-import { combineTerms, permitsAnyEdit, satisfies, type LineTerms } from './terms.ts';
+import { combineTerms, type LineTerms } from './terms.ts';
 import { renderTitle } from './title.ts';
 import type { ClientToolCall } from './tool-names.ts';
 import { citeLines, weighLines, type Weighing } from './weigh.ts';
@@ -49,7 +48,10 @@ const NO_FILE: CodedReason = {
   grounds: { code: 'no_rules_file' },
 };
 
-/** Judges a call by the lines that name its tool. A rules file with mistakes denies every call. */
+/**
+ * Judges a call only by the lines that name its tool. `judgeOwnCall` and `judgeServerCall` add the built-in rules. A
+ * rules file with mistakes denies every call.
+ */
 export function judgeTool(call: ClientToolCall, { rules, faults, isMissing }: LoadedRules): ToolJudgement {
   if (faults !== undefined) {
     const because = `the rules file has mistakes, so no call runs until the person who runs you corrects them: ${faults.replaceAll('\n', '; ')}`;
@@ -190,32 +192,4 @@ export function nameFacts(paths: readonly FactPath[], context: object): string[]
 export function explainToolDenial({ rule, because }: Pick<ToolJudgement, 'rule' | 'because'>): string {
   const sentence = /[.?!]$/.test(because) ? because : `${because}.`;
   return `Denied by rule ${rule}: ${sentence} If the call has a mistake, correct it. Otherwise tell the user that it is not allowed, and do not try to do the same in another way.`;
-}
-
-export interface EditRefusal {
-  /** For programs and the ledger. */
-  readonly reason: string;
-  readonly cause: CodedReason;
-}
-
-/** Returns why the approvers of a call may not edit its arguments in this way, or undefined. */
-export function refuseEdit(
-  call: ClientToolCall,
-  edited: ClientToolCall['input'],
-  loaded: LoadedRules,
-  approversSuffice = (after: ToolJudgement): boolean =>
-    permitsAnyEdit(after) || satisfies(judgeTool(call, loaded).terms, after.terms),
-): EditRefusal | undefined {
-  const after = judgeTool({ ...call, input: edited }, loaded);
-  if (after.verdict === 'deny') return refuseDeniedEdit(after);
-  if (approversSuffice(after)) return undefined;
-  const rule = after.rule === '' ? '' : ` (rule ${after.rule})`;
-  const reason = `The edited arguments need other approvers or more approvals${rule}. Reject the call with a reason, so that the agent makes a new one.`;
-  return { reason, cause: { because: reason, grounds: { code: 'other_approvers' } } };
-}
-
-export function refuseDeniedEdit(judgement: ToolJudgement): EditRefusal | undefined {
-  const { verdict, rule, because } = judgement;
-  if (verdict !== 'deny') return undefined;
-  return { reason: `Rule ${rule} denies the edited arguments: ${because}.`, cause: toCodedReason(judgement) };
 }

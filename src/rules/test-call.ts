@@ -8,9 +8,10 @@ import { decideCall } from '../integrations/coding-judge/hook/decide.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
 import type { RuleSet } from '../judge/loaded-rules.ts';
 import { judgeInTime, weighParts } from '../integrations/coding-judge/rule-set.ts';
+import { explainOwnCall, judgeOwnCall, locateOwnCall } from '../integrations/coding-judge/own-call.ts';
 import { predictRunTool } from '../integrations/coding-judge/run-call.ts';
 import { judgeServerCall } from '../integrations/coding-judge/server-call.ts';
-import { judgeTool, listToolLines, weighTool, type ToolJudgement } from '../judge/tool-rules.ts';
+import { listToolLines, weighTool, type ToolJudgement } from '../judge/tool-rules.ts';
 import { isClientTool, type ClientToolCall } from '../judge/tool-names.ts';
 import type { RuleTest } from './tests.ts';
 import { cacheByObject } from '../judge/cache-by-object.ts';
@@ -40,7 +41,7 @@ export function judgeTestCall(test: RuleTest, rules: RuleSet, runTool?: RunTool)
     const judgement = predictRunTool(runTool, input, { rules }, undefined, context);
     return { ...tryServerCall(test, example, rules), judgement };
   }
-  return text.includes('/') ? tryServerCall(test, example, rules) : tryTool({ tool: text, input, context }, rules);
+  return text.includes('/') ? tryServerCall(test, example, rules) : tryOwnCall({ tool: text, input, context }, rules);
 }
 
 function tryClientCall(call: ClientToolCall, example: Context, rules: RuleSet): JudgedTest {
@@ -64,10 +65,21 @@ const omitConditions = cacheByObject((lines: readonly RuleLine[]): readonly Rule
   lines.map(({ when: _when, facts: _facts, ...line }) => line),
 );
 
-function tryTool(call: ClientToolCall, rules: RuleSet): JudgedTest {
+function tryOwnCall(call: ClientToolCall, rules: RuleSet): JudgedTest {
+  const byLine = matchToolLines(call, rules);
+  const byRule = tryClientCall({ ...call, isOwn: true }, locateOwnCall(call), rules);
   return {
     call,
-    judgement: judgeTool(call, { rules }),
+    judgement: judgeOwnCall(call, { rules }),
+    named: [...byLine.named, ...byRule.named],
+    matching: [...byLine.matching, ...byRule.matching],
+    notes: explainOwnCall(call, rules),
+  };
+}
+
+function matchToolLines(call: ClientToolCall, rules: RuleSet): Omit<JudgedTest, 'judgement'> {
+  return {
+    call,
     named: listToolLines(call.tool, rules),
     matching: weighTool(call, rules).matching.matches.map(({ line }) => line),
     notes: explainTool(call, rules),
@@ -78,7 +90,7 @@ function tryServerCall({ text, input, context }: RuleTest, example: Context, rul
   const [server = '', ...rest] = text.split('/');
   const name = rest.join('/');
   const values = { input, context, fetchable: listFetchable(rules.factSources, server) };
-  const byLine = tryTool({ tool: text, ...values }, rules);
+  const byLine = matchToolLines({ tool: text, ...values }, rules);
   const byRule = tryClientCall({ tool: `mcp__${server}__${name}`, ...values }, example, rules);
   // Only the running server can say that a tool only reads.
   const tool = { server, name, isReading: false, folder: example.project };

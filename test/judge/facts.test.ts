@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { lintRules } from '../../src/rules/lint/lint.ts';
 import type { LoadedRules } from '../../src/judge/loaded-rules.ts';
 import { judgeServerCall } from '../../src/integrations/coding-judge/server-call.ts';
-import { explainToolDenial, isToolDenied, judgeTool, listFacts, refuseEdit } from '../../src/judge/tool-rules.ts';
+import { refuseEdit } from '../../src/integrations/coding-judge/edit.ts';
+import { explainToolDenial, isToolDenied, judgeTool, listFacts } from '../../src/judge/tool-rules.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { withVersion } from '../support/with-version.ts';
 

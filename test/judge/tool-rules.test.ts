@@ -5,7 +5,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { loadRulesFile, parseCodingAgentRules } from '../../src/rules/file.ts';
 import { decideCall, type RuleDecision } from '../../src/integrations/coding-judge/hook/decide.ts';
 import type { LoadedRules, RuleSet } from '../../src/judge/loaded-rules.ts';
-import { explainToolDenial, judgeTool, refuseEdit } from '../../src/judge/tool-rules.ts';
+import { refuseEdit } from '../../src/integrations/coding-judge/edit.ts';
+import { explainToolDenial, judgeTool } from '../../src/judge/tool-rules.ts';
 import { withVersion } from '../support/with-version.ts';
 
 function load(text: string): LoadedRules {

@@ -23,13 +23,13 @@ export function hasOnlyRuns(files: readonly CallRules[], { dataFolder }: Config)
   return listFilesWithHooks([folders]).length === 0;
 }
 
-/** Leaves out the built-in rules, and what would apply to agents that don't exist. */
+/** Leaves out what would apply to agents that don't exist. */
 export function narrowToRuns(files: readonly CallRules[]): CallRules[] {
   return files.flatMap((file) => {
     const appliesTo = file.appliesTo.filter(
       (scope) => scope === 'actions' || (scope === 'tools' && file.agents.length > 0),
     );
     if (appliesTo.length === 0) return [];
-    return { ...file, appliesTo, note: undefined, lines: file.lines.filter(({ builtIn }) => !builtIn) };
+    return { ...file, appliesTo, note: undefined };
   });
 }

@@ -172,19 +172,25 @@ async function judgeToolCall(
 }
 
 async function createEntrance(
-  { requestId, draft }: CallRequest,
+  request: CallRequest,
   { tool, input, folder }: RepeatedCall,
   loaded: LoadedRules,
   deps: CallDeps,
 ): Promise<Entrance> {
-  const { alias, contextDigest, followsApplied, serverTool, rule } = draft.call;
+  const { requestId, draft } = request;
+  const { alias, contextDigest, followsApplied } = draft.call;
   const session = { folder, loadRules: async (): Promise<LoadedRules> => loaded };
   if (tool === APPROVAL_TOOL) return createApprovalToolEntrance(session, '');
   const { context } = (contextDigest === undefined ? undefined : await deps.store.callLog.getFacts(requestId)) ?? {};
   if (folder === '') return createFrameworkEntrance({ tool, ...omitUndefined({ alias, context }) }, session.loadRules);
-  const [server = '', ...name] = tool.split('/');
-  const known: ServerTool = serverTool ?? { server, name: name.join('/'), isReading: rule === 'reading-tool', folder };
   const restricting = followsApplied && (await loadRestrictingRules(draft.request.agent, loaded, deps));
   const rules = { ...session, loadAppliedRules: async () => restricting };
-  return createServerToolEntrance(rules, known, input, withKnownFacts(context));
+  return createServerToolEntrance(rules, getServerTool(request, tool, folder), input, withKnownFacts(context));
+}
+
+/** Only a call that can be edited stores all that is known about its tool. */
+export function getServerTool({ draft }: CallRequest, tool: string, folder: string): ServerTool {
+  const { serverTool, rule } = draft.call;
+  const [server = '', ...name] = tool.split('/');
+  return serverTool ?? { server, name: name.join('/'), isReading: rule === 'reading-tool', folder };
 }

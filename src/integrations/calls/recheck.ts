@@ -5,7 +5,9 @@ import { createLocalContext, findProjectFolder } from '../coding-judge/local-con
 import { assumeGoodFacts } from '../../judge/rule-line.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { judgeCall } from '../coding-judge/rule-set.ts';
-import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
+import { judgeOwnCall } from '../coding-judge/own-call.ts';
+import { judgeServerCall } from '../coding-judge/server-call.ts';
+import type { ToolJudgement } from '../../judge/tool-rules.ts';
 import { listDefaultApprovers } from '../../policy/approval/default-approvers.ts';
 import { getArguments, type CallRequest } from '../../policy/call/call-request.ts';
 import { readRepeatedCall } from '../../policy/call/repeated-call.ts';
@@ -16,7 +18,7 @@ import { awaitsWorker, changeApprovers, followsRules } from './change-approvers.
 import type { Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawAction } from './end.ts';
-import { createRulesReader, judgeStoredCall, type RulesReader } from './judge-stored.ts';
+import { createRulesReader, getServerTool, judgeStoredCall, type RulesReader } from './judge-stored.ts';
 import { hasEditedRules, isAppeal, judgeStoredVisit, readCurrentVersions } from './judge-visit.ts';
 import { signalWorkflow } from './workflow.ts';
 
@@ -131,7 +133,7 @@ async function judgeAgain(
     const facts = await store.callLog.getFacts(request.requestId);
     // The facts may be about the arguments before an edit.
     if (facts !== undefined && draft.edited !== undefined) return undefined;
-    return judgeTool({ tool, input: payload, context: facts?.context }, loaded);
+    return judgeOwnCall({ tool, input: payload, context: facts?.context }, loaded);
   }
   const applied = draft.call.followsApplied && (await loadAppliedRules?.(draft.request.agent));
   // The stored facts have only what the earlier rules have read, so lines about fetched ones wait for the relay.
@@ -139,7 +141,11 @@ async function judgeAgain(
     const lines = rules.lines.flatMap((line) =>
       readsFetchedFact(line, rules.factSources) ? assumeGoodFacts(line) : line,
     );
-    return judgeTool({ tool, input: payload }, { rules: { ...rules, lines } });
+    return judgeServerCall(
+      getServerTool(request, tool, folder),
+      { given: payload, input: payload },
+      { rules: { ...rules, lines } },
+    );
   };
   const byApplied = applied !== undefined && applied.faults === undefined ? judgeServerTool(applied) : undefined;
   if (byApplied?.verdict === 'deny') return byApplied;

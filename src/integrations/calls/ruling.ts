@@ -103,7 +103,7 @@ export function toRuling(judgement: ToolJudgement, source: RulesSource, serverTo
     lineText: decided && describeLine(decided) === rule ? rule : undefined,
     isFaulty: loaded.faults !== undefined,
     // Workers judge the edits of approvers, and have no rules file.
-    ...(Boolean(terms.editable?.length) && { rules: formatEditRules(loaded.rules, serverTool) }),
+    ...(Boolean(terms.editable?.length) && { rules: JSON.stringify(loaded.rules) }),
   };
 }
 
@@ -122,11 +122,6 @@ export function placeBudgets(
   if (budget === undefined) return undefined;
   const project = source === undefined || source.folder === '' ? undefined : findBudgetProject(source.folder);
   return [budget].flat().map((use) => ({ ...omitUndefined({ project }), ...use }));
-}
-
-function formatEditRules(rules: RuleSet, serverTool: ServerTool | undefined): string {
-  const lines = rules.lines.filter(({ kind }) => kind === 'tool' || serverTool !== undefined);
-  return JSON.stringify({ ...rules, lines });
 }
 
 /** Returns the fields by which a call names what has decided about it. */

@@ -17,7 +17,7 @@ import { findProductionChange } from './detect/production.ts';
 import { listFilesReadByCommand, type FileRead } from './detect/reads.ts';
 import { trackMoves } from './detect/removals.ts';
 import { findUnseenText, findUnseenProgram } from './detect/script.ts';
-import { findRiskyDatabaseCommands } from './detect/sql.ts';
+import { findRiskyDatabaseCommands, sendsChangingSql } from './detect/sql.ts';
 import { createBranchFinder, type BranchFinder, visitsFolders } from './git/current-branch.ts';
 import type { Push } from './git/push-state.ts';
 import { trackSwitch } from './git/switches.ts';
@@ -61,6 +61,8 @@ export interface JudgedCommand {
   /** The files whose content it shows or copies, with absolute paths. */
   readonly reads?: readonly FileRead[];
   readonly push?: Push | undefined;
+  /** Returns whether it sends SQL that changes something. A hook never asks, so it's worked out on demand. */
+  readonly changesDatabase?: () => boolean;
   /** Where it runs. Unset for the call of a tool that is no shell. */
   readonly site?: Site | undefined;
   /** Unset for the call of a tool that is no shell. */
@@ -85,7 +87,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
   const record = (
     words: readonly string[],
     findings: readonly RuleMatch[],
-    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads' | 'push' | 'findBranch'>,
+    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads' | 'push' | 'changesDatabase' | 'findBranch'>,
   ): void => {
     const reads = [...redirected.splice(0), ...(files?.reads ?? [])];
     judged.push({ words, findings, findBranch, ...files, reads, site, callers: simulator.callers });
@@ -102,6 +104,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
         changes: listChanges(invocation, context),
         reads,
         push: findPush(invocation, context),
+        changesDatabase: () => sendsChangingSql(invocation),
       });
     },
     onFileWrite: (write) => {

@@ -9,6 +9,7 @@ import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { judgeCredentialRead } from './credential-read.ts';
 import { createLocalContext } from './local-context.ts';
 import { judgeServerCall, selectFacts } from './server-call.ts';
+import { showsChange } from './visible-change.ts';
 
 type GetContext = () => Context;
 
@@ -21,6 +22,11 @@ export function judgeRunTool(
   context?: JsonObject,
 ): ToolJudgement {
   const judged = judgeServerCall(tool, { given: input, input, context }, loaded, getContext);
+  // A read has no claim and may be repeated, so not even a rule can allow it to change something.
+  if (tool.isReading && judged.verdict !== 'deny' && showsChange(tool, input)) {
+    const because = 'this tool is listed under "read", but the call would change something, which takes an action';
+    return { verdict: 'deny', rule: 'changing-tool', because, terms: {} };
+  }
   const values = { input, ...selectFacts(context, listFetchable(loaded.rules.factSources, tool.server)) };
   if (tool.isReading && judged.verdict === 'allow') {
     const restriction = judgeCredentialRead(tool, values, loaded.rules, getContext);

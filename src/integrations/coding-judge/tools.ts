@@ -2,6 +2,7 @@ import { quoteForShell } from '../../values/plain-text.ts';
 import type { Context } from '../../judge/context.ts';
 import { judgeFileChange } from './detect/paths.ts';
 import { listPatchedFiles, type FileChange } from './detect/changes.ts';
+import { judgeOwnArguments } from './judge-arguments.ts';
 import type { JudgedCommand } from './judge.ts';
 import { isDataFile } from './loss/generated.ts';
 import { findRemovedWork, isSettingsFile, joinLostFiles } from './loss/removed-work.ts';
@@ -30,6 +31,7 @@ export const INCIDENTAL_FIELDS: readonly string[] = ['description', 'timeout', '
 
 /** Returns the findings for each program that a tool call runs and each file that it changes. */
 export function judgeToolCall(call: ClientToolCall, session: Context): readonly JudgedCommand[] {
+  if (call.isOwn) return judgeOwnArguments(call, { ...session, folder: findCallFolder(call, session) });
   const commands = joinLostFiles(judgeByTool(call, session));
   const { tool, input } = call;
   const named = `${readCommand(input['command'] ?? input['cmd'])} ${findText(input, PATH_FIELDS)}`;

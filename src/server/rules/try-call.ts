@@ -5,15 +5,16 @@ import type { ServerTool } from '../../contract/mcp.ts';
 import { NO_KINDS } from '../../contract/rules.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { Context } from '../../judge/context.ts';
-import { explainCall, explainTool, formatLineNotes } from '../../integrations/coding-judge/explain.ts';
+import { explainCall, formatLineNotes } from '../../integrations/coding-judge/explain.ts';
 import { listFetchable } from '../../judge/facts/source.ts';
 import { createLocalContext } from '../../integrations/coding-judge/local-context.ts';
 import { judgeCall, judgeInTime, weighParts } from '../../integrations/coding-judge/rule-set.ts';
 import { toCodedReason } from '../../judge/grounds.ts';
 import type { Permission } from '../../judge/rules.ts';
+import { explainOwnCall, judgeOwnCall } from '../../integrations/coding-judge/own-call.ts';
 import { predictRunTool } from '../../integrations/coding-judge/run-call.ts';
 import { judgeServerCall, selectFacts } from '../../integrations/coding-judge/server-call.ts';
-import { judgeTool, weighTool, type ToolJudgement } from '../../judge/tool-rules.ts';
+import { weighTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { findWrappedTool, type Machine } from '../../integrations/mcp/wrapped-tool.ts';
 import { explainSkippedRules } from '../../judge/skipped-rules.ts';
 import type { ClientToolCall } from '../../judge/tool-names.ts';
@@ -72,11 +73,11 @@ export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, mac
             () => createPlace(runTool.folder, mayReadFiles),
             context,
           )
-        : judgeTool(call, { ...loaded, faults }),
+        : judgeOwnCall(call, { ...loaded, faults }),
     );
     if (faults !== undefined) return verdict;
     const errors = explainSkippedRules(loaded.rules, (each, evaluate) => weighTool(call, each, evaluate));
-    const notes = formatLineNotes(explainTool(call, loaded.rules));
+    const notes = formatLineNotes(explainOwnCall(call, loaded.rules));
     return { ...verdict, notes: read.caveat === undefined ? notes : [...notes, read.caveat], errors };
   }
   const folder = sort === 'project' ? dirname(id) : '/project';

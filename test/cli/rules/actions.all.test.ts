@@ -101,7 +101,6 @@ describe('a project without a "rules" setting', () => {
 });
 
 describe('mandate rules in a project with runs', () => {
-  const BUILT_IN = 'delete-outside-project';
   const RULES = `extends: built-in\n${DENY_ACME}`;
 
   it('leaves out coding agents, unless you ask for them', async () => {
@@ -112,22 +111,28 @@ describe('mandate rules in a project with runs', () => {
     expect(all).toMatch(
       /^Rules for actions in runs: .* deny tool: pay_invoice .* If no rule matches ask actions in runs/,
     );
-    expect(all).not.toMatch(/delete-outside-project|MCP|your own agent/);
-    for (const option of ['--all', '--calls']) expect((await run(`rules ${option}`)).all).toContain(BUILT_IN);
+    expect(all).not.toMatch(/MCP|your own agent/);
+    for (const option of ['--all', '--calls']) expect((await run(`rules ${option}`)).all).toContain('MCP');
+  });
+
+  it('lists the built-in rules', async () => {
+    const { run } = await openProject(RULES);
+
+    expect((await run('rules')).all).toContain('drop-data');
   });
 
   it('keeps a rule that only coding agents can match', async () => {
     const { run } = await openProject(`extends: built-in\n${ALLOW}deny: [{ run: make release }]`);
 
-    expect((await run('rules')).all).toMatch(/make release.*delete-outside-project/);
+    expect((await run('rules')).all).toMatch(/make release.*MCP/);
   });
 
-  it('keeps the built-in rules once a hook is installed', async () => {
+  it('keeps what applies to coding agents once a hook is installed', async () => {
     const { run, folder } = await openProject(RULES);
     mkdirSync(join(folder, '.claude'));
     await run('init --agent claude --yes --no-start');
 
-    expect((await run('rules')).all).toContain(BUILT_IN);
+    expect((await run('rules')).all).toContain('MCP');
   });
 
   it('keeps what applies to an agent with a key', async () => {

@@ -92,11 +92,6 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
     expect((await page.get('/rules/agent?id=stranger', cookie)).status).toBe(404);
   });
 
-  it('says which calls the built-in rules cover', async () => {
-    expect(await read('/rules/agent?id=support', operator)).toContain('Built-in rules cover coding agents');
-    expect(await read('/rules/agent?id=support')).toContain('Built-in rules only cover coding agents');
-  });
-
   it.each([
     [
       'agent?id=support',

@@ -1,20 +1,29 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { ToolCall } from '../../../contract/call/call.ts';
+import type { JsonObject } from '../../../contract/json.ts';
 import type { LoadedRules } from '../../../judge/loaded-rules.ts';
 import { judgeTool, testsFacts } from '../../../judge/tool-rules.ts';
+import type { JudgedCommand } from '../../coding-judge/judge.ts';
+import { judgeOwnCall, readOwnCall } from '../../coding-judge/own-call.ts';
 import type { Entrance } from '../call.ts';
-import { citeFacts, combineRulings, isUnrestricted, toRuling, type Ruling } from '../ruling.ts';
+import { citeFacts, combineRulings, isUnrestricted, toRuling } from '../ruling.ts';
 
-/** Returns the entrance of `POST /api/calls`, where the `tool` lines of the agent's rules decide. */
+/** Returns the entrance of `POST /api/calls`, where the agent's rules decide. */
 export function createFrameworkEntrance(
   { tool, alias, context }: Pick<ToolCall, 'tool' | 'alias' | 'context'>,
   loadRules: () => Promise<LoadedRules>,
 ): Entrance {
+  // A waiting call is judged twice a second, and reading a command can take as long.
+  let read: { input: JsonObject; commands: readonly JudgedCommand[] } | undefined;
   return {
     async judge(input) {
       const loaded = await loadRules();
-      const judgeAs = (name: string): Ruling =>
-        toRuling(judgeTool({ tool: name, input, context }, loaded), { loaded, folder: '' });
-      const [own, other] = [judgeAs(tool), alias === undefined ? undefined : judgeAs(alias)];
+      if (read === undefined || !isDeepStrictEqual(read.input, input))
+        read = { input, commands: readOwnCall({ tool, input }) };
+      const source = { loaded, folder: '' };
+      const own = toRuling(judgeOwnCall({ tool, input, context }, loaded, read.commands), source);
+      const other =
+        alias === undefined ? undefined : toRuling(judgeTool({ tool: alias, input, context }, loaded), source);
       // The second name only restricts. If no line names it, the tool's own lines decide.
       const isRestricted =
         other !== undefined && other.rule !== '' && !isUnrestricted(other) && other.line !== own.line;

@@ -2,6 +2,7 @@ import { parseSource } from '../code/source.ts';
 import { ruleMatch, type RuleMatch } from '../../../judge/rules.ts';
 import { getOptionValue, getProgramName } from '../../../judge/shell/arguments.ts';
 import type { Invocation } from '../shell/visitor.ts';
+import { changesDatabase, splitStatements } from './sql-statements.ts';
 import { classifyDatabase, type Target } from './target.ts';
 
 const CLIENTS =
@@ -23,8 +24,16 @@ export function findRiskyDatabaseCommands({ words, scope, input }: Invocation): 
     return [...args, input].flatMap((text) => findMassDeletion(parseSource(text, 'ruby').code, target));
   if (MONGO.test(name)) return judgeMongoScript(parseSource([...args, input].join('\n'), 'javascript').code, target);
   if (name === 'pg_restore') return findPgRestoreOverwrite(args, target);
-  const texts = [...args.map((arg) => arg.replace(/^(?:--?\w+=|-[ceq])/, '')).filter((arg) => /\s/.test(arg)), input];
-  return texts.flatMap((text) => judgeSqlText(text, target));
+  return listClientTexts(args, input).flatMap((text) => judgeSqlText(text, target));
+}
+
+/** Returns whether a program is a database client that gets a statement which changes something. */
+export function sendsChangingSql({ words: [program = '', ...args], input }: Invocation): boolean {
+  return CLIENTS.test(getProgramName(program)) && listClientTexts(args, input).some(changesDatabase);
+}
+
+function listClientTexts(args: readonly string[], input: string): readonly string[] {
+  return [...args.map((arg) => arg.replace(/^(?:--?\w+=|-[ceq])/, '')).filter((arg) => /\s/.test(arg)), input];
 }
 
 function findPgRestoreOverwrite(args: readonly string[], target: Target): readonly RuleMatch[] {
@@ -35,13 +44,7 @@ function findPgRestoreOverwrite(args: readonly string[], target: Target): readon
 }
 
 export function judgeSqlText(text: string, target: Target): readonly RuleMatch[] {
-  const statements = text
-    .slice(0, 200_000)
-    .replaceAll(/--[^\n]*/g, ' ')
-    .replaceAll(/\/\*(?:[^*]|\*(?!\/))*\*\//g, ' ')
-    .replaceAll(/'(?:[^']|'')*'/g, "''")
-    .split(';')
-    .map((statement) => statement.replaceAll(/\s+/g, ' ').trim());
+  const statements = splitStatements(text);
   // A transaction that ends with ROLLBACK changes nothing.
   const last = statements.findLast((statement) => statement !== '' && !/^(?:\\q|exit)$/i.test(statement)) ?? '';
   if (/^ROLLBACK\b/i.test(last) && !statements.some((statement) => /^COMMIT\b/i.test(statement))) return [];
