@@ -109,6 +109,8 @@ export type RelayStep =
       readonly permit: RunPermit;
       readonly edits?: JsonObject | undefined;
       readonly isReversible: boolean;
+      /** Whether the arguments would change something, although the tool claims to only read. */
+      readonly showsChange?: boolean;
     }
   | { readonly do: 'continue'; readonly name: string; readonly exactInput: string; readonly continues: ContinuedCall };
 

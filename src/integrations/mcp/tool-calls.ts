@@ -144,7 +144,7 @@ export class ToolCaller {
     const { packet, signal } = request;
     const { permit, edits, isReversible } = run;
     const { name, input, definition } = call;
-    const isReading = definition !== undefined && isReadingTool(definition);
+    const isReading = definition !== undefined && isReadingTool(definition) && run.showsChange !== true;
     const isHarmless = isReversible || isReading;
     const asked = { kind: name, payload: [input, edits] };
     const end = async (outcome: RunOutcome, answer: Packet): Promise<Packet> => {

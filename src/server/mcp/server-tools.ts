@@ -1,4 +1,5 @@
 import { createServerToolEntrance } from '../../integrations/calls/entrances/mcp.ts';
+import { showsChange } from '../../integrations/coding-judge/visible-change.ts';
 import { isUnrestricted } from '../../integrations/calls/ruling.ts';
 import { readKnownServer } from '../../config/mcp/files.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
@@ -22,7 +23,8 @@ export async function decideServerTool(
 ): Promise<RelayStep> {
   const { session, agent } = exchange;
   const { folder, shared } = session;
-  const isReading = definition !== undefined && isReadingTool(definition);
+  const claimsToRead = definition !== undefined && isReadingTool(definition);
+  const isReading = claimsToRead && !showsChange({ server: target.name, name }, input);
   const concern = definition && describeNewDefinition(session, target.id, definition);
   const tool = `${target.name}/${name}`;
   const serverTool = {
@@ -65,7 +67,9 @@ export async function decideServerTool(
   const step = await governCall(call, exchange, continues);
   if (step.do === 'run' && definition !== undefined && concern !== undefined)
     pinDefinition(session, target.id, definition);
-  return step;
+  if (step.do !== 'run' || !claimsToRead) return step;
+  // An approver may have edited a query into a change.
+  return { ...step, showsChange: showsChange(serverTool, { ...input, ...step.edits }) };
 }
 
 /** Returns whether people restrict a tool of a server, for which a name that it does not list could be an alias. */
