@@ -11,7 +11,7 @@ import { issueAgentKey } from '../../support/agent-key.ts';
 import { aDispatch, startDispatch } from '../../support/dispatches.ts';
 import { PYTHON_SOURCE } from '../../support/python.ts';
 import { within } from '../../support/until.ts';
-import { readSent, type Sent } from './read-sent.ts';
+import { findLogged, readSent, type Sent } from './read-sent.ts';
 import { KIND_NAMES, type ShopWorld } from './world.ts';
 
 export interface Sending {
@@ -46,6 +46,10 @@ export async function openEntrances(world: ShopWorld): Promise<Entrances> {
     async function send({ tool, input, result }: Sending): Promise<Sent> {
       const prepared = world.shop.prepare(input, result);
       await makeCall(tool, prepared);
+      // The relay keeps no record of a read.
+      const mayBeRead = name === 'relay' && tool.startsWith('read_') && world.shop.hasAnswered(prepared);
+      if (mayBeRead && (await findLogged(world.mandate.store, prepared)) === undefined)
+        return { verdict: 'allow', rule: '' };
       return readSent(world.mandate.store, prepared);
     }
     return [name, { send }];

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import type { Json, JsonObject } from '../../../src/contract/json.ts';
 
-/** The tools that a test sends, each with the JSON Schemas of its arguments. */
+/** The tools that a test sends, each with the JSON Schemas of its arguments. One named `read_…` claims to only read. */
 export type Tools = Readonly<Record<string, Readonly<Record<string, JsonObject>>>>;
 
 interface McpRequest {
@@ -22,12 +22,14 @@ export class Shop {
   /** With their input schemas, as MCP lists them. */
   readonly tools: readonly { readonly name: string; readonly description: string; readonly inputSchema: JsonObject }[];
   private readonly results = new Map<Json | undefined, Json>();
+  private readonly answered = new Set<Json | undefined>();
   private readonly server = createServer((request, response) => void this.serve(request, response));
 
   constructor(tools: Tools) {
     this.tools = Object.entries(tools).map(([name, fields]) => ({
       name,
       description: `Calls ${name}.`,
+      ...(name.startsWith('read_') && { annotations: { readOnlyHint: true } }),
       inputSchema: { type: 'object', properties: { ...fields, ticket: { type: 'string' } } },
     }));
   }
@@ -54,7 +56,12 @@ export class Shop {
   answer(input: JsonObject): Json {
     const result = this.results.get(input['ticket']);
     if (result === undefined) throw new Error(`No result is prepared for ${JSON.stringify(input)}`);
+    this.answered.add(input['ticket']);
     return result;
+  }
+
+  hasAnswered(input: JsonObject): boolean {
+    return this.answered.has(input['ticket']);
   }
 
   private async serve(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
