@@ -35,6 +35,7 @@ const QUERY_FIELDS = /^(?!.*sql).*(?:query|queries|statement)|^q$/i;
 const GENERAL_FIELDS = /^(?:input|text|code|script|command)$/;
 const COMMAND_FIELDS = /^(?:\w*_)?(?:commands?|cmds?|script)$/i;
 const CODE_FIELDS = /sql|quer|statement|command|cmd|(?<!de)script|^(?:q|input|text|url|code|keys|args|arguments)$/i;
+const SLOW_FIELDS = /command|cmd|(?<!de)script|^(?:input|url|code|keys|args|arguments)$/i;
 
 const SENTENCE_START = /^\p{Lu}\p{Ll}*[,:.!?]? /u;
 const SHELL_SYNTAX = /[/\\|<>`~=]|&&|\$[({a-z]|\s-+\w/i;
@@ -59,6 +60,12 @@ export function unwrapArguments(input: Input): Input {
 /** Returns false if the names of a call's fields rule out SQL, commands, code and URLs. */
 export function mayHaveCode(input: Input): boolean {
   return Object.keys(unwrapArguments(input)).some((field) => CODE_FIELDS.test(field));
+}
+
+/** Returns whether a call is short and has at most SQL to read, so that judging it needs no time limit. */
+export function isQuickToRead(input: Input): boolean {
+  const isSlow = Object.keys(unwrapArguments(input)).some((field) => SLOW_FIELDS.test(field));
+  return !isSlow && JSON.stringify(input).length <= 500;
 }
 
 /** Returns the texts in the fields with such a name, also from lists and from the objects in these. */

@@ -1,6 +1,6 @@
 import { quoteForShell } from '../../values/plain-text.ts';
 import type { Context } from '../../judge/context.ts';
-import { listTexts, mayHaveCode, toToolName } from './arguments.ts';
+import { isQuickToRead, listTexts, toToolName } from './arguments.ts';
 import { judgeArguments } from './judge-arguments.ts';
 import { judgeCommand, type JudgedCommand } from './judge.ts';
 import { ruleMatch, type RuleName } from '../../judge/rules.ts';
@@ -37,9 +37,9 @@ const BROWSERS = /browser|playwright|puppeteer|selenium|chrome|firefox|webdriver
 
 const FILE_SERVERS = /^(?:filesystem|fs|files?|desktop[\w-]*|editor|serena|text[\w-]*)$/i;
 
-/** Returns whether a call of an MCP tool is short and has no code to read, so that judging it is quick. */
+/** Returns whether a call of an MCP tool is short and has no command to read, so that judging it is quick. */
 export function isPlainMcpCall(tool: string, input: Input): boolean {
-  return tool.startsWith('mcp__') && !mayHaveCode(input) && JSON.stringify(input).length <= 500;
+  return tool.startsWith('mcp__') && isQuickToRead(input);
 }
 
 /** Judges a call of an MCP server, or of a tool that is not known, by its name and its arguments. */
