@@ -5,7 +5,7 @@
  */
 export type Warning = { readonly text: string } & (
   | PossibleDuplicates
-  | { readonly code: 'already_ran' | 'may_have_run'; readonly at: string }
+  | { readonly code: 'already_ran' | 'may_have_run'; readonly at: string; readonly cause?: OutdatedCause }
   /** An identical MCP call has run and its answer was lost, or it had no answer yet. */
   | { readonly code: 'answer_lost' | 'unanswered' }
   /** An identical MCP call has ended with an error. `erred` leaves its outcome open. */
@@ -32,6 +32,9 @@ export type Warning = { readonly text: string } & (
   /** Stored without a code, by 0.5.0 or earlier. */
   | { readonly code: 'legacy' }
 );
+
+/** Why the stored result of an identical call may no longer apply. */
+export type OutdatedCause = 'age' | 'other_arguments' | 'other_facts';
 
 export interface PossibleDuplicates {
   readonly code: 'possible_duplicate';

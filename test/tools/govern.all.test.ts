@@ -87,14 +87,13 @@ describe('duplicate calls', () => {
     expect(spy).toHaveBeenCalledTimes(2);
   });
 
-  it('tells the model and the developer that a later call may have replaced the result', async () => {
-    const [warnings, options] = [catchWarnings(), access()];
-    const notes = [];
-    for (const seat of ['12A', '14C', '12A'])
-      notes.push((await runCall({ tool: 'ping', input: { seat } }, () => seat, options)).note);
+  it('holds back a result that a later call may have replaced', async () => {
+    const options = { ...access(), waitSeconds: 0 };
+    const pick = (seat: string) => runCall({ tool: 'ping', input: { seat } }, () => seat, options);
+    await pick('12A');
+    await pick('14C');
 
-    expect(notes).toEqual([undefined, undefined, expect.stringMatching(/Already ran.*may have replaced/)]);
-    expect(warnings).toEqual([expect.stringContaining('repeatable')]);
+    expect(await errorOf(pick('12A'))).toMatchObject({ status: 'waiting' });
   });
 
   it('joins calls with one key across sessions, and refuses other arguments', async () => {

@@ -2,8 +2,11 @@ import type { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject, Json } from '../../../src/contract/json.ts';
 import type { RecordedCall, RecordedStatus } from './types.ts';
 
-/** What has become of the call that a model may have duplicated. `open`: it hasn't started. */
-export type EarlierCall = 'done' | 'running' | 'unknown' | 'open' | 'rejected';
+/**
+ * What has become of the call that a model may have duplicated. `open`: it hasn't started. `outdated`: it has run, but
+ * its result may no longer apply.
+ */
+export type EarlierCall = 'done' | 'running' | 'unknown' | 'open' | 'rejected' | 'outdated';
 
 /** When a call was made. `order` is on the clock of `tick`. */
 export interface Moment {
@@ -31,6 +34,10 @@ export interface Action {
   earlier?: EarlierCall | undefined;
   /** Set if an identical call had run, or may have, when its request was opened. */
   mayRepeat?: boolean;
+  /** The execution that it would repeat, because the result of that may no longer apply. */
+  outdated?: Action | undefined;
+  /** The IDs of the calls that have received its result. */
+  answeredIds?: readonly string[];
   /** The changes that the test has requested, and when, on the clock of `tick`. */
   sentBack?: { readonly guidance: string; readonly at: number };
   /** For the developer. */
@@ -140,6 +147,10 @@ export function isEqualCall(one: ToolCall, other: ToolCall): boolean {
   return one.key !== undefined || (one.session === other.session && isSame(one.input, other.input));
 }
 
+export function isSibling({ call }: Action, { session, tool }: ToolCall): boolean {
+  return call.session === session && call.tool === tool;
+}
+
 /** Compares JSON. Node's own comparison would tell Jest's objects from others. */
 export function isSame(one: unknown, other: unknown): boolean {
   return toSortedJson(one) === toSortedJson(other);
@@ -158,26 +169,21 @@ export function findChanges(before: JsonObject, after: JsonObject): JsonObject |
   return changes.length === 0 ? undefined : Object.fromEntries(changes);
 }
 
-interface Known {
+export interface Known {
   /** The action for which the call has waited so far. */
   readonly joined: Action | undefined;
   /** The action of a poller's due call. */
   readonly own?: Action | undefined;
 }
 
-/** Returns the action that answers a call, or undefined if it needs a new one. */
-export function findAction(actions: readonly Action[], call: ToolCall, { joined, own }: Known): Action | undefined {
+/** Returns the action of a duplicate call that would answer this one. */
+export function chooseAction(actions: readonly Action[], call: ToolCall, { joined, own }: Known): Action | undefined {
   const equal = listEqual(actions, call);
   const ofId = equal.filter(({ callId }) => callId === call.callId).reverse();
   const open = equal.filter((each) => isUnclaimed(each) || each.status === 'running' || each.status === 'unknown');
   const latest = equal.slice(-1);
   const candidates = call.repeatable === false ? latest : [...ofId, ...open, ...(joined ? [joined] : []), ...latest];
-  const chosen = own ?? candidates.find((each) => answers(each, call, joined));
-  if (call.key !== undefined || (chosen !== undefined && !isUnclaimed(chosen))) return chosen;
-
-  // An approver has lowered a refund from 90 to 9, and the agent then asks for 9.
-  const executions = listExecutions(actions, { ...call, input: chosen ? getArguments(chosen) : call.input });
-  return executions.find(({ status }) => call.repeatable === false || status === 'unknown') ?? chosen;
+  return own ?? candidates.find((each) => answers(each, call, joined));
 }
 
 export function listEqual(actions: readonly Action[], call: ToolCall): Action[] {

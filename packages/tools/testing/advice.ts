@@ -1,5 +1,6 @@
 import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
 import type { Action } from './actions.ts';
+import { hasRunSince, needsCurrentResult } from './outdated.ts';
 
 // The server's advice for the developer, who should read it in a test and not in production.
 
@@ -8,21 +9,14 @@ const MAX_NAMED = 5;
 export function addAdvice(actions: readonly Action[], call: ToolCall, answer: CallAnswer): CallAnswer {
   if (call.key !== undefined || call.dueId !== undefined) return answer;
   const { tool } = call;
-  if (answer.status !== 'done' || answer.isReplay || !hasRunSince(actions, answer.id, call)) return answer;
+  if (answer.status !== 'done' || answer.isReplay || needsCurrentResult(call)) return answer;
+  const run = actions.find(({ id }) => id === answer.id);
+  if (run === undefined || !hasRunSince(actions, run, call)) return answer;
   return {
     ...answer,
     note: `A later call of ${tool} may have replaced that result.`,
-    warning: `${tool} was not executed again, although it has run with other arguments since. If it sets a value, such as a seat, set the option repeatable. Never set it for a payment, which would then run twice.`,
+    warning: `${tool} was not executed again, although it has run with other arguments since. If a model makes its calls, pass their callId. If it sets a value, such as a seat, set the option repeatable. Never set it for a payment, which would then run twice.`,
   };
-}
-
-/** Returns whether the tool has run again in the session: seat 12A, then 14C, and the model now asks for 12A. */
-function hasRunSince(actions: readonly Action[], id: string, { session, tool }: ToolCall): boolean {
-  const since = actions.find((each) => each.id === id)?.claimedAt ?? 0;
-  return actions.some(
-    ({ status, call, claimedAt = 0 }) =>
-      status === 'done' && call.session === session && call.tool === tool && claimedAt > since,
-  );
 }
 
 /** Returns advice if a fact has changed twice in a row, as the time does, so that no approval could ever be used. */

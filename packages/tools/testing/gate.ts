@@ -27,6 +27,7 @@ import {
 import { findCorrection } from './corrections.ts';
 import { awaitsTurn } from './due.ts';
 import { listChangedFacts } from './facts.ts';
+import { findLastRun, needsCurrentResult } from './outdated.ts';
 import { listReworded, overtakes, summarizeEarlier } from './remarks.ts';
 import { findKeyReservation, isRetryDelayed } from './retry.ts';
 import type { State } from './state.ts';
@@ -70,10 +71,10 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
   if (found === undefined && action.edits !== undefined) return passGate(state, call, { found: action });
   action = renewRequest(state, call, action, ruling);
   const reworded = listReworded(state.actions, call, action);
-  action.mayRepeat = watched !== undefined || (call.repeatable === 'ask' && hasRun(state, call));
+  action.mayRepeat = (watched ?? action.outdated) !== undefined || (call.repeatable === 'ask' && hasRun(state, call));
   const hasChanged = listChangedFacts(action, call, ruling).length > 0;
   const needsPerson = ruling.verdict === 'ask' || reworded.length > 0 || action.mayRepeat || hasChanged;
-  const earlier = summarizeEarlier(reworded);
+  const earlier = summarizeEarlier(action, reworded);
   if (call.attempt !== undefined && !(hasChanged && action.status === 'waiting')) action.context = call.context;
   if (needsPerson && action.approvedAt === undefined) state.ask(action, ruling, reworded);
   if (action.status === 'waiting') return describeReview(action, call, earlier);
@@ -84,20 +85,27 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
 
 /** Returns the action, or a new one if the approver has not seen what the call would do now. */
 function renewRequest(state: State, call: ToolCall, action: Action, ruling: Ruling): Action {
-  const isOvertaken = listReworded(state.actions, call, action).some((other) => overtakes(other, action));
+  const outdated = needsCurrentResult(call) ? findLastRun(state.actions, call, action) : undefined;
+  const isAsked = action.status === 'waiting' || action.approvedAt !== undefined;
+  // The test has changed the arguments to ones that ran before, and wasn't told.
+  const isUnwarned = isAsked && outdated !== undefined && outdated !== action.outdated;
+  if (!isAsked) action.outdated = outdated;
+  const isOvertaken = isUnwarned || listReworded(state.actions, call, action).some((other) => overtakes(other, action));
   // A poll may repeat old facts, and another session has other facts.
   const isFresh = call.attempt !== undefined && action.call.session === call.session;
   const isCompared = action.status === 'waiting' ? isFresh : action.approvedAt !== undefined;
   const changedFacts = isCompared ? listChangedFacts(action, call, ruling) : [];
   if (!isOvertaken && changedFacts.length === 0) return action;
 
-  const cause = isOvertaken ? 'A reworded call has started in the meantime' : 'The facts of this call have changed';
+  let cause = isOvertaken ? 'A reworded call has started in the meantime' : 'The facts of this call have changed';
+  if (isUnwarned) cause = 'These arguments have already run';
   state.withdraw(action, `${cause}, so a new request asks again.`);
   // A model that cancels flight B while the cancellation of flight A waits has made another call.
   const isOtherCall = !isOvertaken && call.dueId === undefined;
   action.isSuperseded = isOtherCall;
   const renewed = isOtherCall ? state.add(call, 'approved') : state.replace(action, call);
   renewed.edits = action.edits;
+  renewed.outdated = outdated;
   renewed.changedFacts = changedFacts;
   renewed.warning = adviseOnFacts(changedFacts, action.changedFacts);
   state.ask(renewed, ruling, listReworded(state.actions, call, renewed));
@@ -132,6 +140,8 @@ function answerClaimed({ actions }: State, call: ToolCall, action: Action): Call
   if (action.status === 'expired' && reachesModel) action.holder ??= call.attempt ?? '';
   const isOwnTry = action.callId === call.callId && call.contextFailed !== true;
   if (hasEndedWithdrawn(action) && isOwnTry) action.toldTo ??= call.attempt;
+  if (action.status === 'done' && call.callId !== undefined && call.dueId === undefined)
+    action.answeredIds = [...(action.answeredIds ?? []), call.callId];
   const correction = findCorrection(actions, action);
   return correction === undefined ? describeAction(action, call) : describeSentBack(action, correction);
 }
@@ -173,15 +183,17 @@ function createAction(state: State, call: ToolCall, before: Action | undefined):
   const action = state.replace(before, { ...call, session });
   action.approvedAt = before.approvedAt;
   action.warnedOf = before.warnedOf;
+  action.outdated = before.outdated;
   action.context = before.context;
   return action;
 }
 
-function claim(action: Action, call: ToolCall, { irreversible }: Ruling): CallAnswer {
+function claim(action: Action, call: ToolCall, { irreversible, show }: Ruling): CallAnswer {
   const owner = getSession(action);
   if (owner !== call.session && !action.waiters.has(owner)) action.waiters.set(owner, action.call);
   action.status = 'running';
   action.claimer = call;
+  action.show ??= show;
   action.holder = call.attempt;
   action.callId = call.callId ?? '';
   action.claimedAt = tick();

@@ -1,6 +1,5 @@
 import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
 import {
-  findAction,
   getMoment,
   isEqualCall,
   isReplaceable,
@@ -11,6 +10,7 @@ import {
   type Action,
 } from './actions.ts';
 import { describeLeft, NOT_DUE, OTHER_CALL } from './answers.ts';
+import { findAction } from './find-action.ts';
 import { passGate } from './gate.ts';
 import { findInterrupted } from './retry.ts';
 import type { DueCall, State } from './state.ts';

@@ -1,9 +1,11 @@
 import type { ToolCall } from '../../../src/contract/call/call.ts';
 import type { Json, JsonObject } from '../../../src/contract/json.ts';
+import { selectRivals, type CallVersion } from '../shared/rival-corrections.ts';
 import {
   getArguments,
   isEqualCall,
   isReplaceable,
+  isSibling,
   isUnclaimed,
   mayHaveRun,
   toSortedJson,
@@ -52,24 +54,52 @@ export function isRecord(value: Json | undefined): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
+export function hasOnlyRemarks({ input, remarks }: ToolCall): boolean {
+  return Object.keys(splitRemarks(input, remarks).gist).length === 0;
+}
+
+export function comparesRemarks({ key, repeatable, later, remarks = later === true || [] }: ToolCall): boolean {
+  return key === undefined && repeatable !== true && (remarks === true || remarks.length > 0);
+}
+
 /** Returns the gists of the requested and of the edited arguments, or none if the call is not compared. */
 function listGists(call: ToolCall, edited: JsonObject): string[] {
-  const { session, tool, input, key, repeatable, remarks = true } = call;
-  const hasRemarks = remarks === true || remarks.length > 0;
-  if (key !== undefined || repeatable === true || !hasRemarks) return [];
+  const { session, tool, input, remarks = true } = call;
+  if (!comparesRemarks({ ...call, remarks })) return [];
   return [input, edited].map((each) => toSortedJson([session, tool, splitRemarks(each, remarks).gist]));
 }
 
-/** Returns the actions from which a call differs only in remarks. `own` is its action. */
+/** Returns the actions from which a call differs only in remarks, or that correct the same draft. `own` is its action. */
 export function listAlike(actions: readonly Action[], call: ToolCall, own: Action): Action[] {
   const gists = listGists(call, getArguments(own));
+  const corrections = listOtherCorrections(actions, call, own);
   return actions.filter((other) => {
     const edited = getArguments(other);
     if (isEqualCall(other.call, call) || isEqualCall({ ...other.call, input: edited }, call)) return false;
-    if (!listGists(other.call, edited).some((gist) => gists.includes(gist))) return false;
-    const keepsApproval = isReplaceable(other) && other.approvedAt !== undefined;
-    return mayHaveRun(other) || isUnclaimed(other) || other.status === 'rejected' || keepsApproval;
+    const isReworded = listGists(other.call, edited).some((gist) => gists.includes(gist));
+    return (isReworded && canBeRepeated(other)) || corrections.includes(other);
   });
+}
+
+function canBeRepeated(action: Action): boolean {
+  const keepsApproval = isReplaceable(action) && action.approvedAt !== undefined;
+  return mayHaveRun(action) || isUnclaimed(action) || action.status === 'rejected' || keepsApproval;
+}
+
+function listOtherCorrections(actions: readonly Action[], call: ToolCall, own: Action): Action[] {
+  if (call.key !== undefined || call.repeatable === true) return [];
+  const siblings = actions.filter((other) => other !== own && isSibling(other, call) && canBeRepeated(other));
+  if (siblings.every(({ sentBack }) => sentBack === undefined)) return [];
+  const rivals = selectRivals<Version>({ ...toVersion(own), sentBackAt: undefined }, siblings.map(toVersion));
+  return rivals.map(({ action }) => action);
+}
+
+type Version = CallVersion & { readonly action: Action };
+
+function toVersion(action: Action): Version {
+  const { call, made, sentBack } = action;
+  const input = splitRemarks(call.input).gist;
+  return { action, input, madeAtMs: made.atMs, order: made.order, sentBackAt: sentBack?.at };
 }
 
 /** Returns those that the call may repeat. The first call does not become a repeat because a second one waits. */
@@ -90,7 +120,9 @@ export function overtakes(other: Action, own: Action): boolean {
 }
 
 /** Returns the state that matters most to the user, among those of the calls that a model may have duplicated. */
-export function summarizeEarlier(others: readonly Action[]): EarlierCall | undefined {
-  const states = others.map((other) => (mayHaveRun(other) || other.status === 'rejected' ? other.status : 'open'));
-  return BY_IMPORTANCE.find((state) => states.includes(state));
+export function summarizeEarlier(own: Action, others: readonly Action[]): EarlierCall | undefined {
+  const states: string[] = others.map((other) =>
+    mayHaveRun(other) || other.status === 'rejected' ? other.status : 'open',
+  );
+  return BY_IMPORTANCE.find((state) => states.includes(state)) ?? (own.outdated && 'outdated');
 }

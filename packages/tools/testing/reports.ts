@@ -8,6 +8,7 @@ import type {
 } from '../../../src/contract/call/call.ts';
 import { isEqualCall, type Action } from './actions.ts';
 import { ERRORS, TESTER } from './answers.ts';
+import { isWatchedOutdated, wouldHaveRun } from './outdated.ts';
 import { planRetry } from './retry.ts';
 import type { State } from './state.ts';
 
@@ -81,14 +82,12 @@ export function recordWatched(state: State, call: ToolCall & WatchedCall): Watch
 
 function addWatched(state: State, call: ToolCall & WatchedCall): Action {
   const ruling = call.contextFailed === true ? undefined : state.judge(call, call.input);
-  const earlier = state.actions.findLast(
-    ({ would, watchedOutcome, call: other }) =>
-      (would === 'allow' || would === 'ask') && watchedOutcome !== 'failed' && isEqualCall(other, call),
-  );
+  const earlier = state.actions.findLast((each) => wouldHaveRun(each) && isEqualCall(each.call, call));
+  const isOutdated = earlier !== undefined && isWatchedOutdated(state.actions, call, earlier, ruling?.show);
+  const mayRunAgain = call.repeatable !== false || isOutdated;
   const isRepeat =
-    earlier !== undefined &&
-    (call.repeatable === false || earlier.watchedOutcome === 'unknown' || earlier.callId === call.callId);
-  const asksAgain = earlier !== undefined && call.repeatable === 'ask' && ruling?.verdict === 'allow';
+    earlier !== undefined && (!mayRunAgain || earlier.watchedOutcome === 'unknown' || earlier.callId === call.callId);
+  const asksAgain = earlier !== undefined && call.repeatable !== true && ruling?.verdict === 'allow';
 
   const action = state.add(call, 'watched');
   action.would = asksAgain ? 'ask' : (ruling?.verdict ?? 'fail');

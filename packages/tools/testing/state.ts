@@ -125,7 +125,7 @@ export class State {
     if (action.status === 'waiting') return;
     action.status = 'waiting';
     action.show = show;
-    action.earlier = summarizeEarlier(reworded);
+    action.earlier = summarizeEarlier(action, reworded);
     action.warnedOf = reworded
       .filter(({ status }) => status !== 'waiting' && status !== 'rejected')
       .map(({ call }) => call);

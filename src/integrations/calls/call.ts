@@ -183,7 +183,10 @@ export function hasArguments(draft: CallDraft, { input }: ToolCall): boolean {
 
 /** Returns the identity of a call with the arguments of its action, if approvers have changed them. */
 export function identifyEdited(call: Call, draft: CallDraft): string | undefined {
-  const edits = isIdentifiedByArguments(call) ? findEdits(draft) : undefined;
+  return isIdentifiedByArguments(call) ? identifyWithEdits(call, findEdits(draft)) : undefined;
+}
+
+export function identifyWithEdits(call: Call, edits: JsonObject | undefined): string | undefined {
   return edits && identifyCall(call.agent, { ...call.given, input: { ...call.given.input, ...edits } });
 }
 
@@ -214,8 +217,9 @@ export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repeti
   const inputSchema = ruling.terms.editable?.length ? call.entrance.inputSchema : undefined;
   const warned = { concerns, note, concern: joinWarnings(concerns ?? []) };
   const judged = { rules, serverTool, followsApplied, hookTerms, doneAt, offersSession, alias: given.alias };
-  const { earlier, warning, shownFacts } = ruling;
-  const compared = omitUndefined({ ...describeGist(call, ruling), earlier, warning, shownFacts });
+  const { earlier, warning, shownFacts, outdated, mayCorrect } = ruling;
+  const related = { earlier, outdated, mayCorrect, firstCallId: given.callId };
+  const compared = omitUndefined({ ...describeGist(call, ruling), ...related, warning, shownFacts });
   const ruled = {
     ...citeRuling(ruling),
     ...warned,

@@ -1,8 +1,9 @@
 import type { FactChange } from '../../contract/approval/request.ts';
 import type { CodedReason } from '../../contract/call/grounds.ts';
-import type { Warning } from '../../contract/warning.ts';
+import type { OutdatedCause, Warning } from '../../contract/warning.ts';
 import { MAY_BE_DUPLICATE } from '../../judge/grounds.ts';
 import { isEarlierRun } from '../../policy/approval/warnings.ts';
+import { toCorrection } from '../../policy/call/match-correction.ts';
 import { isOvertaken } from '../../policy/call/overtaken.ts';
 import { hasOnlyRemarks } from '../../policy/call/remarks.ts';
 import {
@@ -21,6 +22,7 @@ import {
   toDuplicateWarning,
 } from '../../policy/call/possible-repeat.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { readOtherCorrections, type OtherCorrections } from '../../store/call/corrections.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { describeGist, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
@@ -44,11 +46,13 @@ export async function addConcerns(
 ): Promise<Ruling> {
   const { watched } = situation;
   const doneAt = call.given.repeatable === 'ask' ? findExecution(situation) : undefined;
-  const { duplicates, ...repeat } = await findPossibleRepeat(call, judged, input, situation.action?.state, deps);
+  const { duplicates, ...repeat } = await findPossibleRepeat(call, judged, input, situation, deps);
+  const outdated = situation.outdated ?? situation.action?.state.draft.call.outdated;
   const changed = await findChangedFacts(call, judged, situation, deps);
 
   const concerns = [...(judged.concerns ?? [])];
   if (doneAt !== undefined) concerns.push(warnOfExecution(doneAt));
+  else if (outdated !== undefined) concerns.push(warnOfExecution(outdated.at, outdated.cause));
   else if (watched !== undefined) concerns.push(describeWatchedRun(watched));
   if (duplicates !== undefined) concerns.push(duplicates);
   if (changed !== undefined) concerns.push(warnOfChanges(changed.changedFacts));
@@ -58,18 +62,21 @@ export async function addConcerns(
     ...repeat,
     ...changed,
     ...omitUndefined({ doneAt }),
+    ...(outdated !== undefined && { outdated, earlier: repeat.earlier ?? ('outdated' as const) }),
     ...(concerns.length > 0 && { concerns }),
   };
   if (ruling.verdict !== 'allow') return ruling;
-  if (duplicates !== undefined || judged.concerns?.some(isEarlierRun)) return { ...ruling, ...MAY_BE_DUPLICATE };
+  const mayBeDuplicate = duplicates !== undefined || outdated !== undefined || judged.concerns?.some(isEarlierRun);
+  if (mayBeDuplicate) return { ...ruling, ...MAY_BE_DUPLICATE };
   return changed === undefined ? ruling : { ...ruling, ...FACTS_CHANGED };
 }
 
-export function warnOfExecution(at: string): Warning {
+export function warnOfExecution(at: string, cause?: OutdatedCause): Warning {
   return {
     code: 'already_ran',
     text: `An equal call was already executed at ${at}. An approval executes it again.`,
     at,
+    ...omitUndefined({ cause }),
   };
 }
 
@@ -89,20 +96,26 @@ async function findPossibleRepeat(
   call: Call,
   judged: Ruling,
   input: JsonObject,
-  own: CallRequest | undefined,
-  { store }: CallDeps,
-): Promise<Pick<Ruling, 'seenGists' | 'earlier' | 'isOvertaken'> & { readonly duplicates?: Warning }> {
+  situation: Known,
+  deps: CallDeps,
+): Promise<Pick<Ruling, 'seenGists' | 'mayCorrect' | 'earlier' | 'isOvertaken'> & { readonly duplicates?: Warning }> {
+  const own = situation.action?.state;
   const { agent, given, identity } = call;
   const { session, tool } = given;
   const gists = [...new Set([given.input, input].flatMap((each) => describeGist(call, judged, each).gist ?? []))];
-  if (gists.length === 0) return {};
+  const corrections = await findOtherCorrections(call, judged, situation, deps);
+  if (gists.length === 0 && corrections.seen === undefined) return {};
   // Two edited calls that are claimed at once each move to the other's group, so check the one being left too.
   const storedGist = own?.draft.call.retryGroup === undefined ? undefined : digestEditedGist(own.draft);
   if (storedGist !== undefined && !gists.includes(storedGist)) gists.push(storedGist);
-  const alike = (await store.toolCalls.listOfGists(gists)).map(({ state }) => state);
-  const seenGists = { gists, startedIds: alike.filter(hasStarted).map(({ requestId }) => requestId) };
+  const alike = (await deps.store.toolCalls.listOfGists(gists)).map(({ state }) => state);
+  const startedIds = alike.filter(hasStarted).map(({ requestId }) => requestId);
+  const seen = {
+    seenGists: { gists, startedIds, session: corrections.seen },
+    ...(corrections.seen !== undefined && { mayCorrect: true as const }),
+  };
 
-  const others = selectRepeatable(alike, Date.now()).filter((other) => {
+  const others = selectRepeatable([...alike, ...corrections.others], Date.now()).filter((other) => {
     if (other.draft.call.identity === identity) return false;
     // An approver has changed the other call into this one, so the two are duplicate calls.
     if (identifyCall(agent, { session, tool, input: getArguments(other.draft) }) === identity) return false;
@@ -110,15 +123,29 @@ async function findPossibleRepeat(
     // The first call does not become a repeat because a second one waits.
     return own === undefined || other.createdAtMs < own.createdAtMs || hasStarted(other);
   });
-  if (others.length === 0) return { seenGists };
+  if (others.length === 0) return seen;
   // The model is only told about calls from its own conversation.
   const inSession = others.filter(({ draft }) => draft.call.sessionId === call.sessionId);
   return {
-    seenGists,
+    ...seen,
     duplicates: toDuplicateWarning(others),
     earlier: inSession.length === 0 ? undefined : summarizeEarlier(inSession),
     isOvertaken: own !== undefined && getCallStatus(own) === 'approved' && isOvertaken(own, others),
   };
+}
+
+/** A key and `repeatable: true` say in their own way what may run twice. The relay's keys only name its messages. */
+async function findOtherCorrections(
+  { given, question }: Call,
+  { retryGroup }: Ruling,
+  { action, followsDraft }: Known,
+  { store }: CallDeps,
+): Promise<OtherCorrections> {
+  const isCompared = retryGroup !== undefined || (given.key === undefined && given.repeatable !== true);
+  const mayCorrect = followsDraft === true || action?.state.draft.call.mayCorrect === true;
+  if (!isCompared || !mayCorrect) return { others: [] };
+  const own = action === undefined ? { input: given.input, madeAtMs: Date.now() } : toCorrection(action.state);
+  return readOtherCorrections({ ...own, run: question.run ?? '', tool: given.tool }, store.toolCalls);
 }
 
 /** Compares the facts of a call with those on which its approval rests, or will rest. */

@@ -26,5 +26,7 @@ export async function chooseForm(current: Call, former: Call, deps: CallDeps): P
 
 async function findStoredAction(call: Call, deps: CallDeps): Promise<StoredCall | undefined> {
   const found = await findAction(call, START, deps);
-  return found === 'gone' ? undefined : found.action;
+  if (found === 'gone') return undefined;
+  // An outdated result doesn't answer the call, but under the other name it would run without approval.
+  return found.action ?? (found.outdated && deps.store.toolCalls.get(found.outdated.id));
 }

@@ -7,15 +7,18 @@ import {
   isUnclaimed,
   type CallRequest,
 } from '../../policy/call/call-request.ts';
-import { getCallStatus, isReplaceable } from '../../policy/call/call-status.ts';
+import { getCallStatus, hasStarted, isReplaceable } from '../../policy/call/call-status.ts';
 import { chooseCall, isRejectedByPeople } from '../../policy/call/choose-call.ts';
 import { preventsRepetition, isSameEdit, listExecutions } from '../../policy/call/executed-arguments.ts';
+import { needsCurrentResult } from '../../policy/call/outdated-result.ts';
+import { isSentBack } from '../../policy/call/sent-back.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import { findRestoreObstacle } from '../../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import { hasArguments, isIdentifiedByArguments, isPoll, identifyEdited, waitsAlone, type Call } from './call.ts';
 import { addConcerns } from './concerns.ts';
 import type { CallDeps } from './deps.ts';
+import { checkEarlierRuns } from './earlier-run.ts';
 import { isGivenBack } from './give-back.ts';
 import { explainLapse } from './lapsed-approval.ts';
 import { isFromOtherSession, judgeAccess } from './other-session.ts';
@@ -105,11 +108,12 @@ async function judge(call: Call, situation: Omit<Judged, 'ruling'>, deps: CallDe
 }
 
 /** Returns the action that answers a call, if any, and the earlier actions from which a new one would inherit. */
-export async function findAction(call: Call, { joinedId }: Progress, deps: CallDeps): Promise<Found | 'gone'> {
+export async function findAction(call: Call, progress: Progress, deps: CallDeps): Promise<Found | 'gone'> {
+  const { joinedId } = progress;
   const { identity, callId, attemptDigest, sessionId, given, entrance } = call;
   const { store } = deps;
   const { stop } = await store.agentSessions.getStatus(sessionId);
-  const related = await store.toolCalls.listDuplicates(identity, callId, joinedId);
+  const related = await store.toolCalls.listDuplicates(identity, callId, joinedId, call.question.run);
   const duplicates = related.filter(({ state }) => state.draft.call.identity === identity);
   const mayReuseId = entrance.mayReuseId ?? (entrance.awaitsSettlement && hadNoEffect(duplicates.at(-1)));
   const repeatable = given.repeatable !== false;
@@ -127,15 +131,25 @@ export async function findAction(call: Call, { joinedId }: Progress, deps: CallD
   const latest = duplicates.at(-1);
   const retrying =
     action === undefined && latest !== undefined && (await reservesKey(latest.state, call, deps)) ? latest : undefined;
-  const found = { stop, action, latest, retrying, sessionApproval, due, replaced };
-  if (!isIdentifiedByArguments(call) || (action !== undefined && !isUnclaimed(action.state))) return found;
+  const followsDraft = related.some(({ state }) => isSentBack(state, given.tool));
+  const found = { stop, action, latest, retrying, sessionApproval, due, replaced, followsDraft };
+  if (!isIdentifiedByArguments(call)) return found;
   const edited = action && identifyEdited(call, action.state.draft);
+  const mayHaveRun = related.some(({ state }) => followsRun(state));
+  if (mayHaveRun && needsCurrentResult(given))
+    return { ...found, ...(await checkEarlierRuns(call, action, progress, store)) };
+  if (action !== undefined && !isUnclaimed(action.state)) return found;
   const executions = listExecutions(
     edited ? await store.toolCalls.listDuplicates(edited, '') : related,
     edited ?? identity,
   );
   const answering = executions.find(({ state }) => preventsRepetition(state, lookup));
   return { ...found, action: answering ?? action, sameArguments: executions.at(-1) };
+}
+
+/** Returns whether an action has started, or is about an earlier one that has, perhaps through edited arguments. */
+function followsRun(action: CallRequest): boolean {
+  return hasStarted(action) || action.draft.call.outdated !== undefined || findEdits(action.draft) !== undefined;
 }
 
 /**

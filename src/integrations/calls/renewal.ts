@@ -91,8 +91,15 @@ type Renewal = Omit<Extract<CallStep, { do: 'withdraw' }>, 'do' | 'action' | 'ed
 function findRenewal(
   { attemptDigest, given }: Call,
   request: CallRequest,
-  { ruling, progress, access }: Judged,
+  { ruling, progress, access, outdated }: Judged,
 ): Renewal | undefined {
+  // An approver has changed the arguments to ones that ran before, and wasn't told.
+  if (outdated !== undefined)
+    return {
+      code: 'duplicate_started',
+      reason: 'These arguments have already run, so a new request asks again.',
+      terms: OVERTAKEN,
+    };
   if (ruling.isOvertaken === true)
     return {
       code: 'duplicate_started',

@@ -46,6 +46,8 @@ export interface Ruling extends Pick<
   | 'hookTerms'
   | 'isVisitor'
   | 'doneAt'
+  | 'outdated'
+  | 'mayCorrect'
   | 'offersSession'
 > {
   readonly verdict: Permission;
@@ -77,7 +79,7 @@ export interface Ruling extends Pick<
   readonly changedFacts?: readonly FactChange[];
   /** Set if a possible repeat has started, and the approvers may not have known that. */
   readonly isOvertaken?: boolean;
-  /** Set if reworded calls are compared. The claim checks that no other one has started since. */
+  /** Set if reworded calls or corrections are compared. The claim checks that no other one has started since. */
   readonly seenGists?: SeenGists;
 }
 

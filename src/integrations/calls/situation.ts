@@ -1,4 +1,5 @@
 import type { CallRequest } from '../../policy/call/call-request.ts';
+import type { OutdatedRun } from '../../policy/call/call-state.ts';
 import type { LaterCall } from '../../policy/call/later-call.ts';
 import type { ClaimFacts, RestoreObstacle } from '../../policy/dispatch/obstacle.ts';
 import type { SessionStatus } from '../../store/agent/agent-sessions.ts';
@@ -60,6 +61,10 @@ export interface Found {
   readonly sessionApproval?: CallRequest | undefined;
   /** The latest action that has executed the same arguments. */
   readonly sameArguments?: StoredCall | undefined;
+  /** Set if the same arguments have run, and neither their result nor a request about that run answers the call. */
+  readonly outdated?: OutdatedRun | undefined;
+  /** Set if a call of the same tool was sent back in the session. */
+  readonly followsDraft?: boolean | undefined;
   /** Set for the call of a poller. */
   readonly due?: LaterCall | undefined;
   /** The action of `due`, or the call's own last attempt, if a new action must replace it. */

@@ -2,6 +2,7 @@ import type { ToolCall, WatchAnswer, WatchedCall } from '../../contract/call/cal
 import { digestOf } from '../../contract/canonical.ts';
 import type { Warning } from '../../contract/warning.ts';
 import { deriveCallId } from '../../policy/call/call-request.ts';
+import { dependsOnFacts, hasOtherFacts, isResultOld, needsCurrentResult } from '../../policy/call/outdated-result.ts';
 import type { WatchRecord } from '../../store/call/watched-calls.ts';
 import { createCall, type Call, type Entrance } from './call.ts';
 import type { CallDeps } from './deps.ts';
@@ -36,16 +37,33 @@ export async function watchCall(
   return { status: 'recorded', id, ...verdict };
 }
 
+/** Returns whether the gate would have asked people instead of returning the result of `earlier`. */
+async function hasOutdatedResult(
+  { given, identity, callId }: Call,
+  judged: Ruling | undefined,
+  { earlier, place }: { readonly earlier: Pick<WatchRecord, 'id' | 'time'>; readonly place: Place },
+  { store: { watchedCalls, callLog } }: CallDeps,
+): Promise<boolean> {
+  if (!needsCurrentResult(given) || (await watchedCalls.isReplay({ id: place.id, identity, callId }))) return false;
+  if (isResultOld(Date.parse(earlier.time), Date.now())) return true;
+  if (await watchedCalls.hasRunSince({ agent: place.agent, identity, time: earlier.time }, given)) return true;
+  if (!dependsOnFacts(given)) return false;
+  const [logged] = await callLog.listByIds([earlier.id]);
+  return hasOtherFacts(given, logged?.context, judged?.shownFacts);
+}
+
 /** Assumes that people would have approved each request. */
 async function foresee(call: Call, judged: Ruling | undefined, place: Place, deps: CallDeps): Promise<Verdict> {
   const { watchedCalls, budgets } = deps.store;
   const { repeatable } = call.given;
   const earlier = await watchedCalls.findExecuted(call.identity, place.id);
-  if (earlier !== undefined && (!repeatable || earlier.outcome === 'unknown' || earlier.callId === call.callId))
+  const isOutdated = earlier !== undefined && (await hasOutdatedResult(call, judged, { earlier, place }, deps));
+  const mayRunAgain = repeatable !== false || isOutdated;
+  if (earlier !== undefined && (!mayRunAgain || earlier.outcome === 'unknown' || earlier.callId === call.callId))
     return { would: 'repeat', rule: '', because: 'an equal call has run, so this one would not be executed' };
   if (judged === undefined) return NO_FACTS;
   const concerns: Warning[] =
-    earlier !== undefined && repeatable === 'ask' ? [{ code: 'other', text: 'An equal call has run.' }] : [];
+    earlier !== undefined && repeatable !== true ? [{ code: 'other', text: 'An equal call has run.' }] : [];
   const { verdict, rule, because, budget } = raiseRuling({ ...judged, concerns }, call.action, deps.approvalRules);
   if (verdict !== 'allow' || budget === undefined) return { would: verdict, rule, because };
   const charges = await budgets.toCharges(budget);

@@ -4,7 +4,7 @@ import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import type { ApproverSet } from '../../contract/approval/terms.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
-import type { Warning } from '../../contract/warning.ts';
+import type { OutdatedCause, Warning } from '../../contract/warning.ts';
 import type { Remarks } from './remarks.ts';
 
 /** What people are asked if a call needs them. Without `approvers`, the approval rules must name some. */
@@ -32,8 +32,20 @@ export interface HookTerms {
   readonly hasCopy?: boolean;
 }
 
-/** What has become of the call that a model may have duplicated. `open`: it hasn't started. */
-export type EarlierCall = 'done' | 'running' | 'unknown' | 'open' | 'rejected';
+/**
+ * What has become of the call that a model may have duplicated. `open`: it hasn't started. `outdated`: it has run, but
+ * its result may no longer apply.
+ */
+export type EarlierCall = 'done' | 'running' | 'unknown' | 'open' | 'rejected' | 'outdated';
+
+/** An execution whose result may no longer apply, so that people decide whether it happens again. */
+export interface OutdatedRun {
+  readonly id: string;
+  /** The identity of the arguments that would run again. */
+  readonly identity: string;
+  readonly at: string;
+  readonly cause: OutdatedCause;
+}
 
 export interface JoinedCall {
   readonly callId: string;
@@ -50,6 +62,8 @@ interface CallOrigin {
   readonly sessionId: string;
   readonly folder: string;
   readonly callId: string;
+  /** The ID of the call that has requested the action. A claim replaces `callId` with that of its own call. */
+  readonly firstCallId?: string | undefined;
   /** Whether the result is stored. */
   readonly store: boolean;
   /** The approvers' changes in an earlier request, which the arguments of this action already contain. */
@@ -119,6 +133,9 @@ interface CallJudgement extends VerdictReason {
   readonly contextDigest?: string | undefined;
   /** When a duplicate call was executed, if people decide about each repetition. */
   readonly doneAt?: string | undefined;
+  readonly outdated?: OutdatedRun | undefined;
+  /** Set if a call of the same tool was sent back in the session, so that this one is compared with its corrections. */
+  readonly mayCorrect?: true | undefined;
   /** Set if approvers can allow the tool for the rest of the session. */
   readonly offersSession?: true | undefined;
 }

@@ -11,6 +11,18 @@ function getExecutedIdentity({ draft: { call } }: CallRequest): string {
   return call.editedIdentity ?? call.identity;
 }
 
+/** Returns when an action that has started was claimed. */
+export function getRunMs({ draft, createdAtMs }: CallRequest): number {
+  return draft.begunAtMs ?? createdAtMs;
+}
+
+/** Returns what only one action may claim: its arguments, or their repetition after one earlier run. */
+export function getSoleIdentity(action: CallRequest): string {
+  const identity = getExecutedIdentity(action);
+  const { outdated } = action.draft.call;
+  return outdated?.identity === identity ? digestOf([identity, outdated.id]) : identity;
+}
+
 /** Returns the claimed actions that have executed the arguments with this identity, or may have. */
 export function listExecutions<Action extends { readonly state: CallRequest }>(
   actions: readonly Action[],

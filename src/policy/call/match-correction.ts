@@ -1,11 +1,19 @@
+import {
+  listWords,
+  measureOverlap,
+  MIN_OVERLAP,
+  selectRivals,
+  type CallVersion,
+} from '../../../packages/tools/shared/rival-corrections.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import type { CallRequest } from './call-request.ts';
 import { getCallStatus } from './call-status.ts';
-import { getDecidedAtMs, isSibling } from './sent-back.ts';
+import { selectRepeatable } from './possible-repeat.ts';
+import { splitRemarks } from './remarks.ts';
+import { getDecidedAtMs, isSibling, readGuidance } from './sent-back.ts';
 
-// A call doesn't say which draft it corrects. This is a guess for the approver's page, and no check depends on it.
-
-const MIN_OVERLAP = 0.3;
-const MAX_WORDS = 1_000;
+// A call doesn't say which draft it corrects, so these are guesses. `matchSentBack` chooses a draft to show beside a call,
+// where a wrong guess costs nothing. `selectOtherCorrections` makes a call need approval, so it's stricter.
 
 export function mayCorrect(call: CallRequest, sentBack: CallRequest): boolean {
   return isSibling(call, sentBack) && call.createdAtMs >= getDecidedAtMs(sentBack);
@@ -34,7 +42,7 @@ export function matchSentBack(
 }
 
 export function resembles(call: CallRequest, sentBack: CallRequest): boolean {
-  return measureOverlap(call, sentBack) >= MIN_OVERLAP;
+  return compareWords(call, sentBack) >= MIN_OVERLAP;
 }
 
 function isAbandoned(call: CallRequest): boolean {
@@ -44,22 +52,45 @@ function isAbandoned(call: CallRequest): boolean {
 function findClosest(call: CallRequest, sentBack: readonly CallRequest[]): CallRequest | undefined {
   const scored = sentBack
     .filter((each) => mayCorrect(call, each))
-    .map((each) => ({ each, score: measureOverlap(call, each) }));
+    .map((each) => ({ each, score: compareWords(call, each) }));
   return scored.toSorted((a, b) => b.score - a.score)[0]?.each;
 }
 
-const WORDS = new WeakMap<CallRequest, ReadonlySet<string>>();
-
-function listWords(call: CallRequest): ReadonlySet<string> {
-  const words =
-    WORDS.get(call) ?? new Set(JSON.stringify(call.draft.request.action.payload).split(/[\s",:{}[\]]+/, MAX_WORDS));
-  WORDS.set(call, words);
-  return words;
+function compareWords(call: CallRequest, sentBack: CallRequest): number {
+  return measureOverlap(listWords(call.draft.request.action.payload), listWords(sentBack.draft.request.action.payload));
 }
 
-/** Returns the share of words that two calls have in common. */
-function measureOverlap(call: CallRequest, sentBack: CallRequest): number {
-  const [one, other] = [listWords(call), listWords(sentBack)];
-  const shared = [...one].filter((word) => other.has(word)).length;
-  return shared / (one.size + other.size - shared);
+/** A call that may correct a draft. It has no ID until its action exists. */
+export interface PossibleCorrection {
+  readonly requestId?: string | undefined;
+  readonly input: JsonObject;
+  readonly madeAtMs: number;
+}
+
+export function toCorrection({ requestId, createdAtMs, draft }: CallRequest): PossibleCorrection {
+  return { requestId, input: draft.request.action.payload, madeAtMs: createdAtMs };
+}
+
+/** Returns those of the calls `since` the first of a tool's `drafts` that correct the same draft as `own`. */
+export function selectOtherCorrections(
+  own: PossibleCorrection,
+  drafts: readonly CallRequest[],
+  since: readonly CallRequest[],
+): CallRequest[] {
+  const siblings = selectRepeatable(since, Date.now()).filter(
+    (call) => readGuidance(call) === undefined && drafts.some((draft) => isSibling(call, draft)),
+  );
+  const others = [...drafts, ...siblings].filter(({ requestId }) => requestId !== own.requestId);
+  const versions = others.map((call) => ({
+    ...toVersion(toCorrection(call)),
+    sentBackAt: drafts.includes(call) ? getDecidedAtMs(call) : undefined,
+    call,
+  }));
+  return selectRivals<Version>(toVersion(own), versions).flatMap(({ call }) => call ?? []);
+}
+
+type Version = CallVersion & { readonly call?: CallRequest };
+
+function toVersion({ input, madeAtMs }: PossibleCorrection): CallVersion {
+  return { input: splitRemarks(input).others, madeAtMs, order: madeAtMs };
 }

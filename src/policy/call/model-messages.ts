@@ -15,6 +15,7 @@ const MAX_LISTED_CALLS = 20;
 
 const PROMISE_NOTHING = 'and promise nothing until you are told the result.';
 const SECOND_IS_CHECKED = 'a person will check whether a second one was meant.';
+const MAY_BE_OUTDATED = 'The same call ran earlier in this conversation, but its result may no longer apply.';
 const NO_REPEAT = 'Do not repeat the call.';
 const REPEAT = 'Continue with other work, and make exactly the same call again later.';
 const REPEAT_IF_MEANT = 'Only if a second one was meant, make exactly the same call again later.';
@@ -33,6 +34,7 @@ const REVIEWS: Readonly<Record<EarlierCall | 'first', string>> = {
   unknown: `Outcome unknown: the same call was started earlier in this conversation, and may or may not have been done. It was not started a second time; ${SECOND_IS_CHECKED} Tell the user only that it is being checked, ${PROMISE_NOTHING}`,
   open: `Still pending. Nothing has been done yet. The same call was made earlier in this conversation, and ${SECOND_IS_CHECKED} Tell the user only that it is still pending, ${PROMISE_NOTHING}`,
   rejected: `Pending review. Nothing has been done. A person declined the same call earlier in this conversation, and may decline it again. Tell the user only that it is under review again, ${PROMISE_NOTHING}`,
+  outdated: `Pending review. Nothing has been done this time. ${MAY_BE_OUTDATED} A person will check whether it should run again. Tell the user only that it is under review, ${PROMISE_NOTHING}`,
 };
 
 const NO_WORKER = `Pending review. Nothing has been done yet, and nobody can review this until a worker of Mandate is running and connected. Tell the user only that it is waiting for a review, ${PROMISE_NOTHING}`;
@@ -97,6 +99,8 @@ export function explainFailed(call: string): string {
 /** Says what to tell the user about a rejection. That of a duplicate doesn't undo the first call. */
 export function adviseOnRejection(earlier: EarlierCall | undefined): string {
   if (earlier === undefined || earlier === 'rejected') return `Tell the user that it was declined, and ${NO_OTHER_WAY}`;
+  if (earlier === 'outdated')
+    return `${MAY_BE_OUTDATED} Tell the user that it was declined this time, and ${NO_OTHER_WAY}`;
   const first = earlier === 'done' ? 'The earlier one has run.' : 'This does not affect the earlier one.';
   return `The same call was made earlier in this conversation. ${first} Tell the user that only the second one was declined, and ${NO_OTHER_WAY}`;
 }

@@ -9,18 +9,19 @@ import { getApprovalId, getArguments, type CallRequest } from './call-request.ts
 import type { EarlierCall } from './call-state.ts';
 import { getCallStatus, hasStarted, keepsApproval } from './call-status.ts';
 
-// A possible repeat differs only in remarks from another call of its session. It may be a retry, or a second broken mug,
-// so a person decides.
+// A possible repeat differs only in remarks from another call of its session, or corrects the same draft. It may be a
+// retry, or a second broken mug, so a person decides.
 
 const MAX_NAMED = 3;
 const MAX_ARGUMENTS_LENGTH = 300;
 const RETRY_WARNINGS: readonly Warning['code'][] = ['answer_lost', 'unanswered', 'erred'];
 
-/** Returns those of the actions with one gist that another call can repeat. */
+/** Returns those of some similar actions that another call can repeat, each once. */
 export function selectRepeatable(alike: readonly CallRequest[], nowMs: number): CallRequest[] {
   // The approval of an interrupted action has passed to its successor, whose state is the one that matters.
   const replacedIds = new Set(alike.map(({ draft }) => draft.call.replaces));
-  return alike.filter((other) => !replacedIds.has(other.requestId) && canBeRepeated(other, nowMs));
+  const distinct = [...new Map(alike.map((other) => [other.requestId, other])).values()];
+  return distinct.filter((other) => !replacedIds.has(other.requestId) && canBeRepeated(other, nowMs));
 }
 
 /** Returns whether an action has had its effect, may have, or may yet have, or whether people have rejected it. */
@@ -71,7 +72,9 @@ const BY_IMPORTANCE: readonly EarlierCall[] = ['done', 'unknown', 'running', 'op
 
 /** Returns the state that matters most to the user. `others` isn't empty. */
 export function summarizeEarlier(others: readonly CallRequest[]): EarlierCall {
-  const states = others.map((other) => (hasStarted(other) || isRejected(other) ? getCallStatus(other) : 'open'));
+  const states: string[] = others.map((other) =>
+    hasStarted(other) || isRejected(other) ? getCallStatus(other) : 'open',
+  );
   return BY_IMPORTANCE.find((state) => states.includes(state)) ?? 'rejected';
 }
 

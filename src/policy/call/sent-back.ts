@@ -8,7 +8,7 @@ import { getCallStatus } from './call-status.ts';
 import { splitRemarks } from './remarks.ts';
 
 // A tool call or a run's action is sent back by a rejection whose reason starts with "Request changes:". The model then
-// makes a corrected call. That has other arguments, so no check for duplicates connects it to the first one.
+// makes a corrected call. That has other arguments, so it's no duplicate of the first one.
 
 const MAY_HAVE_RUN: readonly Warning['code'][] = [
   'already_ran',
@@ -49,6 +49,10 @@ function listGists({ draft }: ActionRequest): string[] {
 export function readGuidance({ draft }: ActionRequest): string | undefined {
   const { code, rejections = [] } = draft.errorCause ?? {};
   return code === 'rejected' ? joinRequestedChanges(rejections) : undefined;
+}
+
+export function isSentBack(call: CallRequest, tool: string): boolean {
+  return getTool(call.draft) === tool && readGuidance(call) !== undefined;
 }
 
 export function getDecidedAtMs({ question }: ActionRequest): number {

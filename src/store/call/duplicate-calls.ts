@@ -1,7 +1,12 @@
+import { digestOf } from '../../contract/canonical.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 
 type DuplicateCall = Tables['duplicate_calls'];
+
+export function identifyDuplicate(session: string, callId: string): string {
+  return digestOf({ session, call: callId });
+}
 
 /** A duplicate has no action or ledger entry of its own, so nothing else shows that the agent made the call. */
 export function createDuplicateCalls(database: Database) {
@@ -15,6 +20,19 @@ export function createDuplicateCalls(database: Database) {
           .onConflict((conflict) => conflict.doNothing())
           .execute(),
       );
+    },
+
+    /** Returns those of the actions whose result a duplicate has received. */
+    async selectAnswering(actionIds: readonly string[], id: string): Promise<string[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('duplicate_calls')
+          .select('actionId')
+          .where('actionId', 'in', actionIds)
+          .where('id', '=', id)
+          .execute(),
+      );
+      return rows.map(({ actionId }) => actionId);
     },
 
     /** Newest first. */

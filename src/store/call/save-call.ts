@@ -8,6 +8,7 @@ import {
   type CallDraft,
   type CallRequest,
 } from '../../policy/call/call-request.ts';
+import { getSoleIdentity } from '../../policy/call/executed-arguments.ts';
 import type { CallRecord } from '../../policy/call/logged-call.ts';
 import { hasDraftEnded, isFinalStatus, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import type { RecordedCall } from '../agent/agent-sessions.ts';
@@ -27,11 +28,11 @@ const AWAIT_RETRY_MS = 300_000;
 export async function saveCall(
   database: Database,
   tx: Transaction<Tables>,
-  request: CallRequest,
+  action: CallRequest,
   before: DraftState | undefined,
   records: readonly CallRecord[],
 ): Promise<RecordedCall | undefined> {
-  const { requestId: id, draft, question } = request;
+  const { requestId: id, draft, question } = action;
   database.runAfterCommit(tx, () => CHANGED_CALLS.emit(id));
   for (const record of records) await saveCallRecord(tx, record);
   const { status, begunAtMs, call } = draft;
@@ -52,7 +53,7 @@ export async function saveCall(
     ...(keptUntilMs !== undefined && { keptUntil: new Date(keptUntilMs).toISOString() }),
     ...(isShared && { isShared: 1 }),
     // Only the gate writes a running claim, so restoring a lost one never conflicts with another.
-    ...(status === 'executing' && call.isSole === true && { soleIdentity: call.editedIdentity ?? identity }),
+    ...(status === 'executing' && call.isSole === true && { soleIdentity: getSoleIdentity(action) }),
     ...(isFinalStatus(status) && status !== 'completed' && { soleIdentity: null }),
   };
   const upsert = tx
@@ -60,7 +61,7 @@ export async function saveCall(
     .values({ id, identity, repetition, ...columns })
     .onConflict((conflict) => conflict.column('id').doUpdateSet(columns));
   await send(tx, upsert);
-  if (call.hasTurn === true && status !== before?.status) await saveTurn(database, tx, request);
+  if (call.hasTurn === true && status !== before?.status) await saveTurn(database, tx, action);
   if (before?.call === undefined && call.replaces !== undefined) await moveLaterCalls(tx, call.replaces, id);
   if (status !== before?.status && isRefunded(draft, before)) await refundBudget(database, tx, id);
   if (begunAtMs === undefined || before?.begunAtMs !== undefined) return undefined;

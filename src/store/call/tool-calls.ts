@@ -1,12 +1,14 @@
 import { sql, type Kysely } from 'kysely';
+import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { Json } from '../../contract/json.ts';
 import type { RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
+import { getRunMs } from '../../policy/call/executed-arguments.ts';
 import type { StoredRequest } from '../approval/requests.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { CallWatch, readControls, type WatchedAction } from './call-watch.ts';
-import { selectIdsOfGists } from './gists.ts';
+import { HAS_STARTED, mentionsTool, selectIdsOfGists } from './gists.ts';
 import { findSuccessorId, SuccessionRace } from './successors.ts';
 import { HAS_NO_SUCCESSOR } from './unused-approvals.ts';
 
@@ -22,7 +24,11 @@ export const NO_WORKFLOW = '';
 // A literal condition, because databases do not use a partial index for parameters.
 const OPEN = sql<boolean>`tool_calls.ended = 0`;
 
+const MAX_RUNS = 100;
+
 export interface LatestQuery {
+  /** Leaves out most calls of other tools. */
+  readonly tool?: string;
   readonly fromMs?: number;
   readonly beforeMs?: number;
   readonly isRejected?: boolean;
@@ -85,9 +91,9 @@ export function createToolCalls(database: Database) {
 
     /**
      * Returns those actions of an identity that are open, the latest, of this call id or `joinedId`, oldest first. Adds
-     * the actions of other identities that have executed these arguments.
+     * the actions of other identities that have executed these arguments, and those of `run` that may be sent back.
      */
-    listDuplicates: (identity: string, callId: string, joinedId = ''): Promise<StoredCall[]> =>
+    listDuplicates: (identity: string, callId: string, joinedId = '', run = ''): Promise<StoredCall[]> =>
       list(async (db) => {
         // Most identities have one action, so the index of call ids has only the further ones. With `> 0`, SQLite
         // would read all of those through the index of identities.
@@ -103,13 +109,47 @@ export function createToolCalls(database: Database) {
             union select id, repetition from tool_calls where sole_identity = ${identity}
             union select id, repetition from tool_calls where identity = ${identity}
               and repetition = (select max(repetition) from tool_calls where identity = ${identity})
+            union select tool_calls.id, repetition from requests join tool_calls on tool_calls.id = requests.id
+              where run = ${run} and requests.ended = 1 and status = 'rejected'
+                and lower(state) like ${`%${REQUEST_CHANGES.toLowerCase()}%`}
           ) equal on equal.id = requests.id order by repetition`.execute(db);
         return rows;
       }),
 
+    /** Returns the latest actions that have started with these requested or edited arguments, in the order of that. */
+    async listRuns(identity: string): Promise<StoredCall[]> {
+      const runs = await list(async (db) => {
+        const { rows } = await sql<Row>`
+          select version, execution, given, last_call, state from requests join (
+            select id from tool_calls where identity = ${identity}
+            union select id from tool_calls where edited_identity = ${identity}
+          ) equal on equal.id = requests.id where ${HAS_STARTED} order by created_at desc limit ${MAX_RUNS}`.execute(
+          db,
+        );
+        return rows;
+      });
+      return runs.sort((a, b) => getRunMs(a.state) - getRunMs(b.state));
+    },
+
+    /** Returns some actions of a run in the ledger that have started since a time, and may belong to these tools. */
+    async listStartedSince(run: string, tools: readonly string[], fromMs: number): Promise<CallRequest[]> {
+      const calls = await list((db) =>
+        selectCalls(db)
+          .innerJoin('effect_claims', 'effect_claims.draftId', 'requests.id')
+          .where('effect_claims.run', '=', run)
+          .where('effect_claims.claimedAt', '>=', new Date(fromMs).toISOString())
+          .where(HAS_STARTED)
+          .where((eb) => eb.or(tools.map(mentionsTool)))
+          .limit(MAX_RUNS)
+          .execute(),
+      );
+      return calls.map(({ state }) => state);
+    },
+
     /** Returns the actions whose requested or edited arguments have one of these gists. */
     listOfGists: (gists: readonly string[]): Promise<StoredCall[]> =>
       list(async (db) => {
+        if (gists.length === 0) return [];
         const { rows } = await sql<Row>`
           select version, execution, given, last_call, state from requests
           join (${selectIdsOfGists(gists)}) alike on alike.id = requests.id`.execute(db);
@@ -117,10 +157,14 @@ export function createToolCalls(database: Database) {
       }),
 
     /** Returns the actions of a run in the ledger by when they were created, newest first. */
-    async listLatest(run: string, { fromMs = 0, beforeMs, isRejected, limit }: LatestQuery): Promise<CallRequest[]> {
+    async listLatest(
+      run: string,
+      { tool, fromMs = 0, beforeMs, isRejected, limit }: LatestQuery,
+    ): Promise<CallRequest[]> {
       const calls = await list((db) => {
         let query = selectCalls(db).where('run', '=', run).where('createdAt', '>=', new Date(fromMs).toISOString());
         if (beforeMs !== undefined) query = query.where('createdAt', '<', new Date(beforeMs).toISOString());
+        if (tool !== undefined) query = query.where(mentionsTool(tool));
         if (isRejected === true) query = query.where('status', '=', 'rejected');
         return query.orderBy('createdAt', 'desc').limit(limit).execute();
       });

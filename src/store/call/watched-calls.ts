@@ -25,6 +25,8 @@ export interface WatchRecord {
 
 export type WatchedRun = Pick<WatchRecord, 'time' | 'outcome'>;
 
+const WOULD_HAVE_RUN = sql<boolean>`(would in ('allow', 'ask') and outcome <> 'failed')`;
+
 /** The calls that agents have executed without permission, and only reported. */
 export function createWatchedCalls(database: Database) {
   return {
@@ -48,19 +50,60 @@ export function createWatchedCalls(database: Database) {
       }),
 
     /** Returns the latest other call of this identity that the gate would have let run, and that may have had an effect. */
-    findExecuted: (identity: string, id: string): Promise<Pick<WatchRecord, 'callId' | 'outcome'> | undefined> =>
+    findExecuted: (
+      identity: string,
+      id: string,
+    ): Promise<Pick<WatchRecord, 'id' | 'time' | 'callId' | 'outcome'> | undefined> =>
       database.read((db) =>
         db
           .selectFrom('watched_calls')
-          .select(['callId', 'outcome'])
+          .select(['id', 'time', 'callId', 'outcome'])
           .where('identity', '=', identity)
           .where('id', '<>', id)
-          .where('would', 'in', ['allow', 'ask'])
-          .where('outcome', '<>', 'failed')
+          .where(WOULD_HAVE_RUN)
           .orderBy('time', 'desc')
           .limit(1)
           .executeTakeFirst(),
       ),
+
+    /** Returns whether another call with this identity and call ID would have run, or received a result. */
+    async isReplay({ id, identity, callId }: Pick<WatchRecord, 'id' | 'identity' | 'callId'>): Promise<boolean> {
+      const row = await database.read((db) =>
+        db
+          .selectFrom('watched_calls')
+          .select('id')
+          .where('identity', '=', identity)
+          .where('callId', '=', callId)
+          .where('id', '<>', id)
+          .where((eb) => eb.or([eb('would', '=', 'repeat'), WOULD_HAVE_RUN]))
+          .limit(1)
+          .executeTakeFirst(),
+      );
+      return row !== undefined;
+    },
+
+    /** Returns whether the gate would have let a session run a tool with other arguments since a call. */
+    async hasRunSince(
+      { agent, identity, time }: Pick<WatchRecord, 'agent' | 'identity' | 'time'>,
+      { session, tool }: Pick<WatchedCall, 'session' | 'tool'>,
+    ): Promise<boolean> {
+      // The session has no column.
+      const member = `"session":${JSON.stringify(session)}`;
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('watched_calls')
+          .innerJoin('call_log', 'call_log.id', 'watched_calls.id')
+          .select('content')
+          .where('watched_calls.agent', '=', agent)
+          .where('watched_calls.time', '>=', time)
+          .where('identity', '<>', identity)
+          .where(WOULD_HAVE_RUN)
+          .where(sql<boolean>`replace(content, ${member}, '') <> content`)
+          .execute(),
+      );
+      const calls = rows.map(({ content }) => JSON.parse(content) as LoggedCall);
+      return calls.some((call) => call.session === session && call.tool === tool);
+    },
 
     /** Returns a call of this identity that has had an effect, or else may have had one, whatever the rules said. */
     findRun: (identity: string): Promise<WatchedRun | undefined> =>

@@ -29,6 +29,18 @@ it('asks for a corrected call, unless a copy has already run', async () => {
   expect(await sendBack(9)).toEqual(saying('do not try to do the same', true));
 });
 
+it('needs approval for a second correction of a call', async () => {
+  const project = world.addProject('allow:\n  - { tool: bank/pay, when: input.amount < 10 }\n');
+  const session = await project.connect();
+  const pay = (amount: number) => session.call('pay', { to: 'ivy', amount });
+  await Promise.all([pay(90), world.decide('ivy', 'reject', '--reason', 'Request changes: Pay less')]);
+  await pay(9);
+
+  const [second] = await Promise.all([pay(8), world.decide('ivy', 'reject')]);
+
+  expect(second).toEqual(saying('only the second one was declined', true));
+});
+
 it('executes an approved call with its edits, and not a rejected one', async () => {
   const project = world.addProject('ask:\n  - { tool: bank/pay, editable: [amount] }\n');
   const session = await project.connect();

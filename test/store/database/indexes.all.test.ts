@@ -76,6 +76,9 @@ describeOnSqlite('the time that a list takes', (fresh) => {
       (database) => createLedger(database).listEntries({ run: 'one', type: 'plan.clarified' }),
     ],
     ['tool_calls_by_call', (database) => createToolCalls(database).listDuplicates('identity', 'call-1')],
+    ['requests_by_run', (database) => createToolCalls(database).listDuplicates('identity', 'call-1', '', 'one')],
+    ['effect_claims_by_run', (database) => createToolCalls(database).listStartedSince('one', ['seat'], 0)],
+    ['tool_calls_by_edit', (database) => createToolCalls(database).listRuns('identity')],
   ])('searches the index %s', async (index, work) => {
     const created = await fresh();
     await (await created.open()).migrate();

@@ -12,13 +12,84 @@ import {
   throws,
   waits,
   worded,
+  type Call,
   type Situations,
 } from './steps.ts';
 
 const SEND_BACK = { reject: 'request changes: Pay 9' };
 const SENT_BACK = 'rejected: Pay 9';
+const DRAFT = [ASK, waits(), SEND_BACK, ALLOW];
+const refund = (order: number, amount: number, call: Call = {}): Call => ({ input: { order, amount }, ...call });
+const mail = (to: string, text: string): Call => ({ input: { to, text: `Dear customer, ${text}` } });
 
 export const CORRECTION_SITUATIONS: Situations = {
+  'a call is corrected twice': [...DRAFT, runs(LOW), waits(refund(7, 19)), APPROVE, runs(refund(7, 19))],
+  'a call is corrected again while its correction waits': [
+    ASK,
+    waits(),
+    SEND_BACK,
+    waits(LOW),
+    ALLOW,
+    waits(refund(7, 19)),
+    { reject: 'one is enough' },
+    gets('rejected', refund(7, 19)),
+  ],
+  'two corrections are approved': [
+    ASK,
+    waits(),
+    SEND_BACK,
+    waits(LOW),
+    waits(refund(7, 19)),
+    APPROVE,
+    { ...APPROVE, of: 2 },
+    runs(refund(7, 19)),
+    waits(LOW),
+  ],
+  'a correction fails and is corrected': [...DRAFT, { call: LOW, gets: 'run', ends: 'failed' }, runs(refund(7, 19))],
+  'a correction is sent back and corrected twice': [
+    ASK,
+    waits(),
+    SEND_BACK,
+    waits(refund(7, 50)),
+    SEND_BACK,
+    gets(SENT_BACK, refund(7, 50)),
+    ALLOW,
+    runs(LOW),
+    waits(refund(7, 19)),
+  ],
+  'other orders are refunded around a correction': [
+    ...DRAFT,
+    runs(refund(8, 50)),
+    runs(refund(9, 30)),
+    runs(LOW),
+    runs(refund(10, 9)),
+    runs(refund(7, 19, { session: 'b' })),
+  ],
+  'a call with one argument is corrected twice': [
+    ASK,
+    waits({ input: { amount: 90 } }),
+    SEND_BACK,
+    ALLOW,
+    runs({ input: { amount: 9 } }),
+    waits({ input: { amount: 19 } }),
+  ],
+  'two similar emails are sent back': [
+    ASK,
+    waits(mail('lea', 'take 40% off')),
+    SEND_BACK,
+    waits(mail('tom', 'take 40% off')),
+    SEND_BACK,
+    ALLOW,
+    runs(mail('lea', 'take 10% off')),
+    waits(mail('lea', 'we can offer you a small discount')),
+    runs(mail('tom', 'take 10% off')),
+    runs(mail('eve', 'take 10% off')),
+  ],
+  'a repeatable call is corrected twice': [
+    ...DRAFT,
+    runs(refund(7, 9, { repeatable: true })),
+    runs(refund(7, 19, { repeatable: true })),
+  ],
   'a call is sent back, and the rules judge its correction': [
     ASK,
     waits(),

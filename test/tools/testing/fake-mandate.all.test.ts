@@ -33,6 +33,16 @@ afterEach(() => mandate.stop());
 const aRefund = (options: GovernOptions<Refund, string> = {}) =>
   govern(async ({ amount }: Refund) => `paid ${amount}`, { name: 'refund', session: 'chat', ...options });
 
+it('asks about a repeat once its result is over a day old', async () => {
+  mandate.allow('refund');
+  const refund = aRefund({ waitSeconds: 0 });
+  await refund(INPUT, { callId: 'first' });
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 86_401_000);
+  onTestFinished(() => now.mockRestore());
+
+  expect(await errorOf(refund(INPUT, { callId: 'second' }))).toMatchObject({ status: 'waiting' });
+});
+
 it('lists each call with its status, and lets the latest choice count', async () => {
   mandate.deny(undefined, { because: 'closed' });
   mandate.judge(({ input, context }) => (input['amount'] <= context['limit'] ? 'allow' : undefined));

@@ -1,6 +1,7 @@
 import { CORRECTION_SITUATIONS } from './correction-situations.ts';
 import { LATER_SITUATIONS } from './later-situations.ts';
 import { ORDER_SITUATIONS } from './order-situations.ts';
+import { OUTDATED_SITUATIONS } from './outdated-situations.ts';
 import { RETRY_SITUATIONS } from './retry-situations.ts';
 import {
   ALLOW,
@@ -182,7 +183,6 @@ export const SITUATIONS: Situations = {
     waits({ key: '8' }),
   ],
 
-  'a result may be outdated': [ALLOW, runs(), runs(LOW), gets('done'), gets('done', LOW)],
   'a reworded repeat asks': [
     ALLOW,
     runs(worded('wet box')),
@@ -320,4 +320,5 @@ export const SITUATIONS: Situations = {
   ...WAITING_SITUATIONS,
   ...ORDER_SITUATIONS,
   ...CORRECTION_SITUATIONS,
+  ...OUTDATED_SITUATIONS,
 };

@@ -4,6 +4,7 @@ import asyncio
 import os
 import subprocess
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -33,6 +34,16 @@ def status_of(call, *arguments):
     with pytest.raises(CallError) as raised:
         call(*arguments)
     return raised.value.status
+
+
+def test_asks_about_a_repeat_once_its_result_is_over_a_day_old(mandate, monkeypatch):
+    mandate.allow("refund")
+    governed = a_refund(remarks=True, wait_seconds=0)
+    governed(7, 90)
+    tomorrow = time.time() + 86_401
+    monkeypatch.setattr(time, "time", lambda: tomorrow)
+
+    assert status_of(governed, 7, 90) == "waiting"
 
 
 def test_lists_each_call_and_lets_the_latest_choice_count(mandate):

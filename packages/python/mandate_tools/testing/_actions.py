@@ -58,6 +58,9 @@ class ToolCall:
             return False
         return self.key is not None or (self.session == other.session and is_same(self.input, other.input))
 
+    def is_sibling(self, other: ToolCall) -> bool:
+        return self.session == other.session and self.tool == other.tool
+
     def with_input(self, arguments: Fields) -> ToolCall:
         return dataclasses.replace(self, input=arguments)
 
@@ -83,6 +86,10 @@ class Action:
     """The state of the call that this one may duplicate, when its request was opened."""
     may_repeat: bool = False
     """Set if an identical call had run, or may have, when its request was opened."""
+    outdated: Action | None = None
+    """The execution that it would repeat, because the result of that may no longer apply."""
+    answered_ids: list[str] = dataclasses.field(default_factory=list)
+    """The IDs of the calls that have received its result."""
     guidance: str | None = None
     """The changes that the test has requested."""
     rejected_at: int = 0
@@ -129,6 +136,16 @@ class Action:
     @property
     def may_have_run(self) -> bool:
         return self.status in ("running", "unknown", "done")
+
+    @property
+    def would_have_run(self) -> bool:
+        """Whether the gate would have let a watched call run, and it may have had an effect."""
+        return self.would in ("allow", "ask") and self.watched_outcome != "failed"
+
+    @property
+    def can_be_repeated(self) -> bool:
+        keeps_approval = self.is_replaceable and self.approved_at is not None
+        return self.may_have_run or self.is_unclaimed or self.status == "rejected" or keeps_approval
 
     @property
     def has_ended_withdrawn(self) -> bool:
@@ -208,25 +225,14 @@ def find_changes(before: Fields, after: Fields) -> Fields | None:
     } or None
 
 
-def find_action(
-    actions: list[Action], call: ToolCall, joined: Action | None, own: Action | None = None
-) -> Action | None:
-    """Returns the action that answers a call, or None if it needs a new one.
-
-    `joined` is the one for which it has waited so far, and `own` that of a poller's due call.
-    """
+def choose_action(actions: list[Action], call: ToolCall, joined: Action | None) -> Action | None:
+    """Returns the action of a duplicate call that would answer this one."""
     equal = list_equal(actions, call)
     of_id = [each for each in reversed(equal) if each.call_id == call.call_id]
     unended = [each for each in equal if each.is_unclaimed or each.status in ("running", "unknown")]
     latest = equal[-1:]
     candidates = [*of_id, *unended, *([joined] if joined else []), *latest] if call.repeatable else latest
-    chosen = own or next((each for each in candidates if _answers(each, call, joined)), None)
-    if call.key is not None or (chosen and not chosen.is_unclaimed):
-        return chosen
-
-    # An approver has lowered a refund from 90 to 9, and the agent then asks for 9.
-    executions = list_executions(actions, call.with_input(chosen.arguments) if chosen else call)
-    return next((each for each in executions if not call.repeatable or each.status == "unknown"), chosen)
+    return next((each for each in candidates if _answers(each, call, joined)), None)
 
 
 def list_equal(actions: list[Action], call: ToolCall) -> list[Action]:

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 
 from ._actions import Fields, ToolCall
+from ._outdated import has_run_since, needs_current_result
 from ._state import State
 
 _MAX_NAMED = 5
@@ -11,20 +12,17 @@ _MAX_NAMED = 5
 def add_advice(state: State, call: ToolCall, answer: Fields) -> Fields:
     if call.key is not None or call.due_id is not None:
         return answer
-    if answer["status"] != "done" or answer["isReplay"] or not _has_run_since(state, answer["id"], call):
+    if answer["status"] != "done" or answer["isReplay"] or needs_current_result(call):
+        return answer
+    run = state.get(answer["id"])
+    if not run or not has_run_since(state.actions, run, call):
         return answer
     warning = (
-        f"{call.tool} was not executed again, although it has run with other arguments since. If it sets a value, such "
-        "as a seat, set the option repeatable. Never set it for a payment, which would then run twice."
+        f"{call.tool} was not executed again, although it has run with other arguments since. If a model makes its "
+        "calls, pass their callId. If it sets a value, such as a seat, set the option repeatable. Never set it for a "
+        "payment, which would then run twice."
     )
     return {**answer, "note": f"A later call of {call.tool} may have replaced that result.", "warning": warning}
-
-
-def _has_run_since(state: State, action_id: str, call: ToolCall) -> bool:
-    """Returns whether the tool has run again in the session: seat 12A, then 14C, and the model now asks for 12A."""
-    since = next(each.claimed_at for each in state.actions if each.id == action_id)
-    later = (each.call for each in state.actions if each.status == "done" and each.claimed_at > since)
-    return any(other.session == call.session and other.tool == call.tool for other in later)
 
 
 def advise_on_facts(changed: Sequence[str], earlier: Sequence[str]) -> str | None:

@@ -1,25 +1,29 @@
 """An approval is for what the approver saw: the facts under `show`, or each fact if the call has no arguments."""
 
+from collections.abc import Sequence
 from typing import Any
 
-from ._actions import Action, ToolCall, is_same
-from ._remarks import split_remarks
+from ._actions import Action, Fields, ToolCall, is_same
+from ._remarks import has_only_remarks
 from ._types import Verdict
 
 
 def list_changed_facts(action: Action, call: ToolCall, verdict: Verdict) -> list[str]:
     """Returns the paths of the facts that have changed since an action was judged, as far as they count."""
-    before = action.context or {}
     is_asked = action.status == "waiting" or action.approved_at is not None
     if not is_asked and call.due_id is None:
         return []
+    return compare_facts(action.context or {}, call, (*action.show, *verdict.show))
+
+
+def compare_facts(before: Fields, call: ToolCall, show: Sequence[str]) -> list[str]:
+    """Returns the paths at which a call's facts differ from earlier ones, as far as they count."""
     after = call.context or {}
-    paths = [path.removeprefix("context.") for path in (*action.show, *verdict.show) if path.startswith("context.")]
+    paths = [path.removeprefix("context.") for path in show if path.startswith("context.")]
     changed = [each for path in paths for each in _compare(path, _read_fact(before, path), _read_fact(after, path))]
     if paths:
         return list(dict.fromkeys(changed))
-    _, arguments = split_remarks(call.input, call.remarks)
-    return [] if arguments else _compare("", before, after)
+    return _compare("", before, after) if has_only_remarks(call) else []
 
 
 def _read_fact(value: Any, path: str) -> Any:

@@ -19,6 +19,7 @@ from ._answers import (
 from ._corrections import find_correction
 from ._due import awaits_turn
 from ._facts import list_changed_facts
+from ._outdated import find_last_run, needs_current_result
 from ._remarks import list_reworded, overtakes, summarize_earlier
 from ._retry import find_key_reservation, is_retry_delayed
 from ._state import State
@@ -61,10 +62,10 @@ def pass_gate(
         return pass_gate(state, call, action, None)
     action = _renew_request(state, call, action, verdict)
     reworded = list_reworded(state.actions, call, action)
-    action.may_repeat = watched is not None or (call.repeatable == "ask" and _has_run(state, call))
+    action.may_repeat = bool(watched or action.outdated) or (call.repeatable == "ask" and _has_run(state, call))
     has_changed = bool(list_changed_facts(action, call, verdict))
     needs_person = verdict.verdict == "ask" or reworded or action.may_repeat or has_changed
-    earlier = summarize_earlier(reworded)
+    earlier = summarize_earlier(action, reworded)
     if call.attempt is not None and not (has_changed and action.status == "waiting"):
         action.context = call.context
     if needs_person and action.approved_at is None:
@@ -80,7 +81,13 @@ def pass_gate(
 
 def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdict) -> Action:
     """Returns the action, or a new one if the approver has not seen what the call would do now."""
-    is_overtaken = any(overtakes(other, action) for other in list_reworded(state.actions, call, action))
+    outdated = find_last_run(state.actions, call, action) if needs_current_result(call) else None
+    is_asked = action.status == "waiting" or action.approved_at is not None
+    # The test has changed the arguments to ones that ran before, and wasn't told.
+    is_unwarned = is_asked and outdated is not None and outdated is not action.outdated
+    if not is_asked:
+        action.outdated = outdated
+    is_overtaken = is_unwarned or any(overtakes(other, action) for other in list_reworded(state.actions, call, action))
     # A poll may repeat old facts, and another session has other facts.
     is_fresh = call.attempt is not None and action.call.session == call.session
     is_compared = is_fresh if action.status == "waiting" else action.approved_at is not None
@@ -89,12 +96,15 @@ def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdic
         return action
 
     cause = "A reworded call has started in the meantime" if is_overtaken else "The facts of this call have changed"
+    if is_unwarned:
+        cause = "These arguments have already run"
     state.withdraw(action, f"{cause}, so a new request asks again.")
     # A model that cancels flight B while the cancellation of flight A waits has made another call.
     is_other_call = not is_overtaken and call.due_id is None
     action.is_superseded = is_other_call
     renewed = state.add(call, "approved") if is_other_call else state.replace(action, call)
     renewed.edits = action.edits
+    renewed.outdated = outdated
     renewed.changed_facts = changed_facts
     renewed.warning = advise_on_facts(changed_facts, action.changed_facts)
     state.ask(renewed, verdict, list_reworded(state.actions, call, renewed))
@@ -139,6 +149,8 @@ def _answer_claimed(state: State, call: ToolCall, action: Action) -> Fields:
     is_own_try = action.call_id == call.call_id and not call.context_failed
     if action.has_ended_withdrawn and is_own_try and action.told_to is None:
         action.told_to = call.attempt
+    if action.status == "done" and call.call_id is not None and call.due_id is None:
+        action.answered_ids.append(call.call_id)
     correction = find_correction(state.actions, action)
     return correction.to_answer(action) if correction else describe_action(action, call)
 
@@ -182,6 +194,7 @@ def _create_action(state: State, call: ToolCall, before: Action | None) -> Actio
     action = state.replace(before, dataclasses.replace(call, session=requester.session))
     action.approved_at = before.approved_at
     action.warned_of = before.warned_of
+    action.outdated = before.outdated
     action.context = before.context
     return action
 
@@ -191,6 +204,7 @@ def _claim(action: Action, call: ToolCall, verdict: Verdict) -> Fields:
         action.waiters.setdefault(action.session, action.call)
     action.status = "running"
     action.claimer = call
+    action.show = action.show or verdict.show
     action.holder = call.attempt
     action.call_id = call.call_id
     action.claimed_at = tick()

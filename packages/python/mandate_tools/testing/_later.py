@@ -1,7 +1,8 @@
 """What the gate does for calls with `later`."""
 
-from ._actions import Action, Fields, Moment, ToolCall, find_action, is_same, list_equal
+from ._actions import Action, Fields, Moment, ToolCall, is_same, list_equal
 from ._answers import NOT_DUE, OTHER_CALL, describe_left
+from ._find_action import find_action
 from ._gate import pass_gate
 from ._retry import find_interrupted
 from ._state import DueCall, State

@@ -5,6 +5,7 @@ from ._actions import Fields, to_json_text
 _PROMISE_NOTHING = "and promise nothing until you are told the result."
 _MAX_LISTED_CALLS = 20
 _SECOND_IS_CHECKED = "a person will check whether a second one was meant."
+_MAY_BE_OUTDATED = "The same call ran earlier in this conversation, but its result may no longer apply."
 _NO_REPEAT = "Do not repeat the call."
 _REPEAT = "Continue with other work, and make exactly the same call again later."
 _REPEAT_IF_MEANT = "Only if a second one was meant, make exactly the same call again later."
@@ -29,6 +30,8 @@ _REVIEWS = {
     f"{_SECOND_IS_CHECKED} Tell the user only that it is still pending, {_PROMISE_NOTHING}",
     "rejected": "Pending review. Nothing has been done. A person declined the same call earlier in this conversation, "
     f"and may decline it again. Tell the user only that it is under review again, {_PROMISE_NOTHING}",
+    "outdated": f"Pending review. Nothing has been done this time. {_MAY_BE_OUTDATED} A person will check whether it "
+    f"should run again. Tell the user only that it is under review, {_PROMISE_NOTHING}",
 }
 
 # The bad news comes first.
@@ -85,6 +88,8 @@ def advise_on_rejection(earlier: str | None) -> str:
     """Says what to tell the user about a rejection. That of a duplicate doesn't undo the first call."""
     if earlier in (None, "rejected"):
         return f"Tell the user that it was declined, and {NO_OTHER_WAY}"
+    if earlier == "outdated":
+        return f"{_MAY_BE_OUTDATED} Tell the user that it was declined this time, and {NO_OTHER_WAY}"
     first = "The earlier one has run." if earlier == "done" else "This does not affect the earlier one."
     return (
         f"The same call was made earlier in this conversation. {first} "

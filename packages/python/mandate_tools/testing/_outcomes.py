@@ -5,6 +5,7 @@ import time
 
 from ._actions import Action, Fields, ToolCall, format_time
 from ._answers import TESTER, UNSTARTED, refuse
+from ._outdated import is_watched_outdated
 from ._retry import plan_retry
 from ._state import State
 
@@ -87,14 +88,15 @@ def record_watched(state: State, call: ToolCall, outcome: str) -> Fields:
 
 def _add_watched(state: State, call: ToolCall, outcome: str) -> Action:
     verdict = None if call.context_failed else state.judge(call, call.input)
-    permitted = (each for each in reversed(state.actions) if each.would in ("allow", "ask"))
-    earlier = next((each for each in permitted if each.watched_outcome != "failed" and each.call.equals(call)), None)
+    earlier = next((each for each in reversed(state.actions) if each.would_have_run and each.call.equals(call)), None)
+    is_outdated = earlier and is_watched_outdated(state.actions, call, earlier, verdict.show if verdict else ())
+    may_run_again = call.repeatable or is_outdated
 
     action = state.add(call, "watched")
     action.would = verdict.verdict if verdict else "fail"
-    if earlier and call.repeatable == "ask" and action.would == "allow":
+    if earlier and call.repeatable is not True and action.would == "allow":
         action.would = "ask"
-    if earlier and (not call.repeatable or earlier.watched_outcome == "unknown" or earlier.call_id == call.call_id):
+    if earlier and (not may_run_again or earlier.watched_outcome == "unknown" or earlier.call_id == call.call_id):
         action.would = "repeat"
     is_harmless = outcome == "unknown" and verdict is not None and verdict.irreversible is False
     action.watched_outcome = "failed" if is_harmless else outcome

@@ -3,6 +3,7 @@
 import re
 
 from ._actions import Action, Fields, ToolCall, to_sorted_json
+from ._rivals import select_rivals
 
 _EXPLANATIONS = ("reason", "justification", "rationale", "explanation", "memo")
 _BESIDE_AMOUNT = ("note", "comment", "description", "summary", "message", "details")
@@ -36,27 +37,47 @@ def _split_words(name: str) -> list[str]:
     return [word.lower() for word in re.split(r"[\s_-]+|(?<=[a-z\d])(?=[A-Z])", name)]
 
 
+def has_only_remarks(call: ToolCall) -> bool:
+    return not split_remarks(call.input, call.remarks)[1]
+
+
+def compares_remarks(call: ToolCall, by_default: bool = False) -> bool:
+    remarks = (by_default or call.later) if call.remarks is None else call.remarks
+    return call.key is None and call.repeatable is not True and bool(remarks)
+
+
 def _list_gists(call: ToolCall, edited: Fields) -> set[str]:
     """Returns the gists of the requested and of the edited arguments, or none if the call is not compared."""
-    remarks = True if call.remarks is None else call.remarks
-    if call.key is not None or call.repeatable is True or not remarks:
+    if not compares_remarks(call, by_default=True):
         return set()
-    return {to_sorted_json([call.session, call.tool, split_remarks(each, remarks)[1]]) for each in (call.input, edited)}
+    gists = (split_remarks(each, call.remarks)[1] for each in (call.input, edited))
+    return {to_sorted_json([call.session, call.tool, gist]) for gist in gists}
 
 
 def list_alike(actions: list[Action], call: ToolCall, own: Action) -> list[Action]:
-    """Returns the actions from which a call differs only in remarks. `own` is its action."""
+    """Returns the actions from which a call differs only in remarks, or that correct the same draft.
+
+    `own` is the call's action.
+    """
     gists = _list_gists(call, own.arguments)
+    corrections = _list_other_corrections(actions, call, own)
 
     def is_alike(other: Action) -> bool:
         if other.call.equals(call) or other.call.with_input(other.arguments).equals(call):
             return False
-        if not gists & _list_gists(other.call, other.arguments):
-            return False
-        keeps_approval = other.is_replaceable and other.approved_at is not None
-        return other.may_have_run or other.is_unclaimed or other.status == "rejected" or keeps_approval
+        is_reworded = bool(gists & _list_gists(other.call, other.arguments))
+        return (is_reworded and other.can_be_repeated) or other in corrections
 
-    return [other for other in actions if is_alike(other)] if gists else []
+    return [other for other in actions if is_alike(other)] if gists or corrections else []
+
+
+def _list_other_corrections(actions: list[Action], call: ToolCall, own: Action) -> list[Action]:
+    if call.key is not None or call.repeatable is True:
+        return []
+    siblings = [each for each in actions if each is own or (each.call.is_sibling(call) and each.can_be_repeated)]
+    if all(each.guidance is None for each in siblings):
+        return []
+    return select_rivals(own, {each: split_remarks(each.call.input)[1] for each in siblings})
 
 
 def list_reworded(actions: list[Action], call: ToolCall, own: Action) -> list[Action]:
@@ -78,7 +99,7 @@ def overtakes(other: Action, own: Action) -> bool:
     return other.approved_at is None or not was_alike
 
 
-def summarize_earlier(others: list[Action]) -> str | None:
+def summarize_earlier(own: Action, others: list[Action]) -> str | None:
     """Returns the state that matters most to the user, among those of the calls that a model may have duplicated."""
     states = [other.status if other.may_have_run or other.status == "rejected" else "open" for other in others]
-    return next((state for state in _BY_IMPORTANCE if state in states), None)
+    return next((state for state in _BY_IMPORTANCE if state in states), "outdated" if own.outdated else None)

@@ -141,7 +141,7 @@ class State:
         if action.status != "waiting":
             action.status = "waiting"
             action.show = verdict.show
-            action.earlier = summarize_earlier(reworded)
+            action.earlier = summarize_earlier(action, reworded)
             action.warned_of = [other.call for other in reworded if other.status not in ("waiting", "rejected")]
             self._opened.append(action)
 
