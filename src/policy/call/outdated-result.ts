@@ -14,7 +14,9 @@ const RESULT_LASTS_MS = 86_400_000;
  */
 export function needsCurrentResult(given: ToolCall): boolean {
   if (given.key !== undefined || given.repeatable !== false) return false;
-  return Boolean(given.callId) || findComparedRemarks(given) !== undefined;
+  // The libraries send the attempt in place of a missing call ID.
+  const hasCallId = Boolean(given.callId) && given.callId !== given.attempt;
+  return hasCallId || findComparedRemarks(given) !== undefined;
 }
 
 export function isResultOld(ranAtMs: number, nowMs: number): boolean {
