@@ -284,12 +284,17 @@ export class Chat {
     const needsApproval = this.setup.verdict === 'ask' || approval !== undefined;
     const repeated = this.setup.isReworded ? started : [];
 
-    if (this.holders.has(caller.id) || started.some(isDuplicateCall)) this.faults.push('double');
+    // With other facts, or after a rewording has run, an approver who is told of the last run can have it repeated.
+    const isToldOfRun = question?.warnings?.some(({ code }) => code === 'already_ran') === true;
+    const mayRunAgain = this.setup.isReworded && isToldOfRun;
+
+    if (this.holders.has(caller.id) || (started.some(isDuplicateCall) && !mayRunAgain)) this.faults.push('double');
     if (repeated.some((id) => approval?.started.includes(id) !== true)) this.faults.push('unasked repeat');
     for (const id of repeated) {
       const otherId = getApprovalId(await this.read(id));
       const approvedBoth = this.approvals.get(otherId)?.by === approval?.by;
-      const wasWarned = this.known.get(question?.approvedIn ?? caller.id)?.includes(otherId) === true;
+      const wasNamed = this.known.get(question?.approvedIn ?? caller.id)?.includes(otherId) === true;
+      const wasWarned = wasNamed || (isToldOfRun && isDuplicateCall(id));
       if (!approvedBoth && !wasWarned) this.faults.push('unwarned repeat');
     }
     if (needsApproval && approval?.flight !== context?.['flight']) this.faults.push('unseen facts');
