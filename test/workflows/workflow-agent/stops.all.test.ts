@@ -116,7 +116,7 @@ describe.concurrent('a workflow agent', () => {
     fresh.call(repeat(call));
 
     expect((await run.nextInTurn(2)).results).toMatchObject([{ outcome: 'completed' }]);
-    expect(await run.effects()).toEqual(['scale', 'finish', 'give_up']);
+    expect(await run.effects()).toEqual(['scale']);
   });
 
   it('may use an ID from a reviewer, but not one from its own final answer', async () => {
@@ -133,7 +133,7 @@ describe.concurrent('a workflow agent', () => {
     (await run.nextInTurn(3)).call(scale('web-999'));
 
     expect((await run.nextInTurn(4)).turn.prompt).toMatch(/An earlier turn was stopped.*web-999/s);
-    expect(await run.effects()).toEqual(['scale', 'finish', 'give_up']);
+    expect(await run.effects()).toEqual(['scale']);
   });
 
   it('holds its task until it ends, and gets another round after a failed check', async () => {

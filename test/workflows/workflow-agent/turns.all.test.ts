@@ -61,7 +61,7 @@ describe.concurrent('a workflow agent', () => {
     (await run.next()).finish('Checkout is fast again.');
 
     expect(await run.result()).toMatchObject({ status: 'completed', summary: 'Checkout is fast again.' });
-    expect(await run.effects()).toEqual(['scale', 'post_status', 'finish', 'give_up']);
+    expect(await run.effects()).toEqual(['scale', 'post_status']);
     expect((await run.entries('phase.entered')).map(({ phase }) => phase)).toEqual(
       'BOOTSTRAP PREFLIGHT PLAN EXECUTE VERIFY PACKAGE REPORT EXIT'.split(' '),
     );
