@@ -105,8 +105,9 @@ export class CallWorld {
     });
   }
 
-  /** Sends a call with a new attempt, unless it has one or `undefined`. */
+  /** Sends a call with a new attempt, unless it has one or `undefined`. It doesn't wait for its tool's turn. */
   async call(call: ToolCallInput, signal?: AbortSignal): Promise<CallAnswer> {
+    if (call.context !== undefined) await this.clearTurns();
     return CallAnswer.parse(await this.send('/calls', { attempt: randomUUID(), ...call }, signal));
   }
 
