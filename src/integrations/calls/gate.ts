@@ -47,7 +47,7 @@ import { recordDuplicate } from './record-duplicate.ts';
 import { findCall, markOverdue, markUnknown, reportOutcome, readCallAnswer } from './report.ts';
 import { findSavedActionId, prepareForPollers } from './save-later.ts';
 import type { CallStep } from './step.ts';
-import { Turn } from './turn.ts';
+import { CallTurn } from './turn.ts';
 import { reportToolError, type ToolError } from './tool-error.ts';
 import { Wait } from './wait.ts';
 import { listWaiting } from './waiting.ts';
@@ -178,7 +178,7 @@ async function passGate(call: Call, deps: CallDeps): Promise<Partial<Answered> &
   const tooLarge = validateActionSize(call.action);
   if (tooLarge !== undefined) return { answer: { status: 'denied', message: `Not done. ${tooLarge}` } };
   const wait = new Wait(call, deps);
-  const turn = new Turn(call, deps.store);
+  const turn = new CallTurn(call, deps.store);
   let savedActionId: string | undefined;
   try {
     for (let progress = START; ;) {

@@ -21,7 +21,7 @@ export function takesTurns({ given }: Call, { readsFacts, isIrreversible }: Ruli
 }
 
 /** The part of one request to the gate in the turns of its tool. `tool-turn.ts` says what they are for. */
-export class Turn {
+export class CallTurn {
   private readonly call: Call;
   private readonly turns: Store['toolTurns'];
   private readonly calledAtMs = Date.now();

@@ -69,11 +69,11 @@ export function isQuickToRead(input: Input): boolean {
 }
 
 /** Returns the texts in the fields with such a name, also from lists and from the objects in these. */
-export function listTexts(input: Input, field: RegExp): readonly string[] {
+export function listFieldTexts(input: Input, field: RegExp): readonly string[] {
   return Object.entries(input).flatMap(([key, value]) =>
     (field.test(key) ? [value].flat() : []).flatMap((each: unknown) => {
       if (typeof each === 'string') return [each];
-      return typeof each === 'object' && each !== null ? listTexts(each as Input, field) : [];
+      return typeof each === 'object' && each !== null ? listFieldTexts(each as Input, field) : [];
     }),
   );
 }
@@ -83,14 +83,14 @@ export function listTexts(input: Input, field: RegExp): readonly string[] {
  * names of a tool and a field say, the more the text has to look like code.
  */
 export function listSql({ server, own, words }: ToolName, input: Input): readonly string[] {
-  const declared = listTexts(input, SQL_FIELDS);
-  const queries = listTexts(input, QUERY_FIELDS);
+  const declared = listFieldTexts(input, SQL_FIELDS);
+  const queries = listFieldTexts(input, QUERY_FIELDS);
   const isDatabase = DATABASE_TOOLS.test(`${server}/${own}`);
   // People also search the web, their issues and their code for a statement.
   if (SEARCH_TOOLS.test(words)) return isDatabase ? [...declared, ...queries.filter(isWrittenAsSql)] : declared;
 
   const runsQueries = QUERY_TOOLS.test(words) || (isDatabase && EXECUTING_TOOLS.test(words));
-  const general = runsQueries ? listTexts(input, GENERAL_FIELDS).filter(changesDatabase) : [];
+  const general = runsQueries ? listFieldTexts(input, GENERAL_FIELDS).filter(changesDatabase) : [];
   if (isDatabase && runsQueries) return [...declared, ...queries, ...general];
   return [...declared, ...queries.filter(isDatabase || runsQueries ? changesDatabase : isWrittenAsSql), ...general];
 }
@@ -103,8 +103,8 @@ function isWrittenAsSql(text: string): boolean {
 
 /** Returns the command lines that a call passes to a shell. */
 export function listCommandLines({ own, words }: ToolName, input: Input): readonly string[] {
-  const lines = listTexts(input, COMMAND_FIELDS);
-  if (isShellTool(own)) return [...lines, ...listTexts(input, /^input$/)];
+  const lines = listFieldTexts(input, COMMAND_FIELDS);
+  if (isShellTool(own)) return [...lines, ...listFieldTexts(input, /^input$/)];
   // The `script` of a video may well say "Shutdown is at noon".
   return RUNS_CODE.test(words) ? lines : lines.filter((line) => !SENTENCE_START.test(line) || SHELL_SYNTAX.test(line));
 }
@@ -112,15 +112,15 @@ export function listCommandLines({ own, words }: ToolName, input: Input): readon
 /** Returns the shell commands with the same effect as a call's commands, code and keystrokes. */
 export function listCommands(name: ToolName, input: Input): readonly string[] {
   const toolWords = name.words;
-  const [language = toolWords] = listTexts(input, /^(?:language|lang|runtime)$/);
+  const [language = toolWords] = listFieldTexts(input, /^(?:language|lang|runtime)$/);
   // Claude Code's `executeCode` runs a cell of a Jupyter notebook.
   const named = language === 'execute code' ? 'python' : language.toLowerCase();
   const interpreter = INTERPRETERS.find(([names]) => names.test(named))?.[1];
   const runsCode = RUNS_CODE.test(toolWords) && (interpreter !== undefined || language === toolWords);
-  const code = runsCode ? listTexts(input, /^code$/) : [];
+  const code = runsCode ? listFieldTexts(input, /^code$/) : [];
   const lines = listCommandLines(name, input);
   // A list is either several commands, or one program with its arguments.
-  const words = [...lines, ...listTexts(input, /^(?:args|arguments)$/)];
+  const words = [...lines, ...listFieldTexts(input, /^(?:args|arguments)$/)];
   const isProgram = words.length > 1 && !/\s/.test(words[0] ?? '');
   const isTerminal = /tmux|terminal|shell/i.test(`${name.server}/${name.own}`);
   return [
@@ -128,6 +128,6 @@ export function listCommands(name: ToolName, input: Input): readonly string[] {
     ...lines,
     ...(language === 'execute code' ? code : []),
     ...(isProgram ? [words.map(quoteForShell).join(' ')] : []),
-    ...(isTerminal ? listTexts(input, /^keys$/) : []),
+    ...(isTerminal ? listFieldTexts(input, /^keys$/) : []),
   ];
 }

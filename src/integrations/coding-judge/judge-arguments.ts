@@ -4,7 +4,7 @@ import {
   listCommandLines,
   listCommands,
   listSql,
-  listTexts,
+  listFieldTexts,
   toToolName,
   unwrapArguments,
   type ToolName,
@@ -58,13 +58,13 @@ export function judgeOwnArguments({ tool, input }: ClientToolCall, context: Cont
 function judgeSql(texts: readonly string[], { server }: ToolName, input: Input, context: Context): RuleMatch[] {
   if (texts.length === 0) return [];
   const scope = new Scope(context.folder ?? context.project, context.home, context.platform);
-  const target = classifyDatabase('', [server, ...listTexts(input, TARGET_FIELDS)], scope);
+  const target = classifyDatabase('', [server, ...listFieldTexts(input, TARGET_FIELDS)], scope);
   return texts.flatMap((text) => judgeSqlText(text, target));
 }
 
 function judgeUrl(input: Input): readonly RuleMatch[] {
-  const [url = ''] = listTexts(input, /^url$/);
+  const [url = ''] = listFieldTexts(input, /^url$/);
   if (!/^https?:/.test(url) || isHarmlessAddress(url)) return [];
-  const [method = 'GET'] = listTexts(input, /^method$/);
+  const [method = 'GET'] = listFieldTexts(input, /^method$/);
   return judgeHttpRequest({ method: method.toUpperCase(), url, body: input['body'] ?? '' });
 }

@@ -1,6 +1,6 @@
 import { quoteForShell } from '../../values/plain-text.ts';
 import type { Context } from '../../judge/context.ts';
-import { isQuickToRead, listTexts, toToolName } from './arguments.ts';
+import { isQuickToRead, listFieldTexts, toToolName } from './arguments.ts';
 import { judgeArguments } from './judge-arguments.ts';
 import { judgeCommand, type JudgedCommand } from './judge.ts';
 import { ruleMatch, type RuleName } from '../../judge/rules.ts';
@@ -62,7 +62,7 @@ export function judgeMcpCall(tool: string, input: Input, context: Context): read
 
 /** Returns the shell commands with the same effect as a file tool. Tools that only read have none. */
 function listFileCommands(toolWords: string, input: Input): readonly string[] {
-  const paths = listTexts(input, /^(?:path|file_?path|relative_path|source)$/i).map(quoteForShell);
+  const paths = listFieldTexts(input, /^(?:path|file_?path|relative_path|source)$/i).map(quoteForShell);
   if (/\b(?:delete|remove)\b/.test(toolWords)) return paths.map((path) => `rm -rf ${path}`);
   if (/\bwrite\b/.test(toolWords)) return paths.map((path) => `: > ${path}`);
   return /\b(?:edit|replace|insert|append|move)\b/.test(toolWords) ? paths.map((path) => `: >> ${path}`) : [];
