@@ -108,8 +108,8 @@ function chooseRemarks(options: GovernOptions, call: Call, key: string | undefin
   if (options.remarks !== undefined) return options.remarks;
   // Both say in their own way what counts as a repeat.
   if (key !== undefined || options.repeatable === true) return undefined;
-  const isFromModel = call.isFromProgram !== true || options.later === true;
-  return isFromModel ? true : undefined;
+  // Mandate compares them either way, and takes `true` for the sign of a model.
+  return call.isFromProgram === true ? undefined : true;
 }
 
 /** Refuses a call whose key is missing, because it could run a second time in another session. */

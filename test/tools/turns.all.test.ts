@@ -41,7 +41,7 @@ function anOrder(
     return 'paid';
   }
   const toTools = (session: string) => govern({ [name]: pay }, { ...access, session, context, ...options });
-  const call = async (session: string, amount: number) => toTools(session)[name]?.({ amount });
+  const call = async (session: string, amount: number) => toTools(session)[name]?.({ amount }, { callId: session });
   const refund = (amount: number) => call(randomUUID(), amount).catch((error: CallError) => error.status);
   return { order, hooks, refund, toTools, call };
 }
@@ -158,6 +158,17 @@ describeOnSharedDatabases('calls whose rules read facts', (useDatabase) => {
 
     expect([delivered.map(({ status }) => status), errors, await running]).toEqual([['done'], [], 'paid']);
     expect(order.mostAtOnce).toBe(1);
+  });
+
+  it('leaves a call with later to runApproved if the tool stays busy', async () => {
+    const { order, hooks, refund, toTools } = anOrder(access(), { later: true });
+    let second;
+    hooks.whileRunning = async (amount) => void (amount === 10 && (second = await refund(20)));
+    await refund(10);
+
+    const { delivered } = await runApproved({ ...access(), tools: toTools, onOutcome: () => {} });
+
+    expect([second, delivered.map(({ status }) => status), order.refunded]).toEqual(['waiting', ['done'], 30]);
   });
 
   it.each([

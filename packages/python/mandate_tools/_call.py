@@ -149,7 +149,7 @@ class Attempt:
             return {"remarks": True if remarks is True else list(remarks or ())}
         if "key" in self.body or self.options.repeatable is True:
             return {}
-        return {"remarks": True} if self.call.is_from_model or self.options.later else {}
+        return {"remarks": True} if self.call.is_from_model else {}
 
     def _describe_hints(self) -> Fields:
         """Refuses a call now that could not be made after its approval, when the user has been promised that."""

@@ -9,7 +9,7 @@ import {
   type Action,
 } from './actions.ts';
 import { compareFacts } from './facts.ts';
-import { comparesRemarks, hasOnlyRemarks } from './remarks.ts';
+import { hasOnlyRemarks } from './remarks.ts';
 
 // A model picks seat 12A, then 14C, then 12A. The stored result no longer applies, so the test decides.
 
@@ -19,7 +19,7 @@ const RESULT_LASTS_MS = 86_400_000;
 export function needsCurrentResult(call: ToolCall): boolean {
   if (call.key !== undefined || call.repeatable !== false) return false;
   // The attempt stands in for a missing call ID.
-  return call.callId !== call.attempt || comparesRemarks(call);
+  return call.callId !== call.attempt || call.remarks === true;
 }
 
 /** Returns the action that answers a model's call. `chosen` is that of the latest duplicate call. */

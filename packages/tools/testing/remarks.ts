@@ -58,14 +58,21 @@ export function hasOnlyRemarks({ input, remarks }: ToolCall): boolean {
   return Object.keys(splitRemarks(input, remarks).gist).length === 0;
 }
 
-export function comparesRemarks({ key, repeatable, later, remarks = later === true || [] }: ToolCall): boolean {
+/** Returns the server's advice for the developer of a possible duplicate. */
+export function adviseOnRemarks({ tool, input, remarks }: ToolCall): string | undefined {
+  const [name] = splitRemarks(input).paths;
+  if (remarks !== undefined || name === undefined) return undefined;
+  return `${tool} needs approval as a possible duplicate, because ${name} doesn't tell calls apart. If it should, set the option remarks to false.`;
+}
+
+function comparesRemarks({ key, repeatable, remarks = true }: ToolCall): boolean {
   return key === undefined && repeatable !== true && (remarks === true || remarks.length > 0);
 }
 
 /** Returns the gists of the requested and of the edited arguments, or none if the call is not compared. */
 function listGists(call: ToolCall, edited: JsonObject): string[] {
-  const { session, tool, input, remarks = true } = call;
-  if (!comparesRemarks({ ...call, remarks })) return [];
+  const { session, tool, input, remarks } = call;
+  if (!comparesRemarks(call)) return [];
   return [input, edited].map((each) => toSortedJson([session, tool, splitRemarks(each, remarks).gist]));
 }
 

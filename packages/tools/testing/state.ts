@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { getMoment, toRecord, type Action, type Moment } from './actions.ts';
-import { summarizeEarlier } from './remarks.ts';
+import { adviseOnRemarks, summarizeEarlier } from './remarks.ts';
 import type { RecordedCall, RecordedStatus } from './types.ts';
 import { findRuling, type Choice, type Ruling } from './verdicts.ts';
 
@@ -125,6 +125,7 @@ export class State {
     if (action.status === 'waiting') return;
     action.status = 'waiting';
     action.show = show;
+    if (reworded.length > 0) action.warning ??= adviseOnRemarks(action.call);
     action.earlier = summarizeEarlier(action, reworded);
     action.warnedOf = reworded
       .filter(({ status }) => status !== 'waiting' && status !== 'rejected')

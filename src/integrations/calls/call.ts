@@ -200,9 +200,9 @@ export function describeGist(
   { retryGroup }: Ruling,
   input = given.input,
 ): Pick<CallState, 'remarks' | 'gist' | 'retryGroup'> {
-  // A client can't always tell that a model writes its calls, as below a framework's decorator.
-  const withDefault: ToolCall = entrance.offersLater === true ? { ...given, remarks: given.remarks ?? true } : given;
-  const remarks = retryGroup === undefined ? findComparedRemarks(withDefault) : true;
+  const isCompared = entrance.offersLater === true || given.remarks !== undefined;
+  const chosen = isCompared ? findComparedRemarks(given) : undefined;
+  const remarks = retryGroup === undefined ? chosen : true;
   if (remarks === undefined) return {};
   return { remarks, retryGroup, gist: digestGist(retryGroup ?? sessionId, given.tool, input, remarks) };
 }

@@ -5,7 +5,7 @@ import { MAY_BE_DUPLICATE } from '../../judge/grounds.ts';
 import { isEarlierRun } from '../../policy/approval/warnings.ts';
 import { toCorrection } from '../../policy/call/match-correction.ts';
 import { isOvertaken } from '../../policy/call/overtaken.ts';
-import { hasOnlyRemarks } from '../../policy/call/remarks.ts';
+import { adviseOnRemarks, hasOnlyRemarks } from '../../policy/call/remarks.ts';
 import {
   digestEditedGist,
   getApprovalId,
@@ -98,7 +98,9 @@ async function findPossibleRepeat(
   input: JsonObject,
   situation: Known,
   deps: CallDeps,
-): Promise<Pick<Ruling, 'seenGists' | 'mayCorrect' | 'earlier' | 'isOvertaken'> & { readonly duplicates?: Warning }> {
+): Promise<
+  Pick<Ruling, 'seenGists' | 'mayCorrect' | 'earlier' | 'isOvertaken' | 'warning'> & { readonly duplicates?: Warning }
+> {
   const own = situation.action?.state;
   const { agent, given, identity } = call;
   const { session, tool } = given;
@@ -128,6 +130,7 @@ async function findPossibleRepeat(
   const inSession = others.filter(({ draft }) => draft.call.sessionId === call.sessionId);
   return {
     ...seen,
+    warning: call.entrance.offersLater && adviseOnRemarks(given),
     duplicates: toDuplicateWarning(others),
     earlier: inSession.length === 0 ? undefined : summarizeEarlier(inSession),
     isOvertaken: own !== undefined && getCallStatus(own) === 'approved' && isOvertaken(own, others),

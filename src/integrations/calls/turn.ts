@@ -1,4 +1,5 @@
 import { digestOf } from '../../contract/canonical.ts';
+import { describeDelay } from '../../policy/call/answer.ts';
 import { findEdits } from '../../policy/call/call-request.ts';
 import { explainBusyTool } from '../../policy/call/model-messages.ts';
 import { identifyTurn, isHeld, LOOK_UP_MS, mayPredate } from '../../policy/call/tool-turn.ts';
@@ -10,6 +11,9 @@ import type { CallStep } from './step.ts';
 
 /** `fresh`: the call has the turn, and its facts count. `stale`: it must look them up again. `busy`: its time is up. */
 type Standing = 'fresh' | 'stale' | 'busy';
+
+// A chat with `later` mustn't hang behind another customer's call whose process has died.
+const LATER_WAIT_SECONDS = 5;
 
 /** After these steps, a call may still claim without waiting. */
 const ON_THE_WAY: readonly CallStep['do'][] = ['create', 'withdraw', 'join', 'repeat claim'];
@@ -23,12 +27,12 @@ export function takesTurns({ given }: Call, { readsFacts, isIrreversible }: Ruli
 /** The part of one request to the gate in the turns of its tool. `tool-turn.ts` says what they are for. */
 export class CallTurn {
   private readonly call: Call;
-  private readonly turns: Store['toolTurns'];
+  private readonly store: Store;
   private readonly calledAtMs = Date.now();
 
-  constructor(call: Call, { toolTurns }: Store) {
+  constructor(call: Call, store: Store) {
     this.call = call;
-    this.turns = toolTurns;
+    this.store = store;
   }
 
   /** Returns the step that the call can take, given the other calls of its tool. */
@@ -46,10 +50,17 @@ export class CallTurn {
     }
     if (step.do === 'answer' && step.answer.status === 'ready') {
       const isBusy = isPoll(call) && (await this.take()) === 'busy';
-      return isBusy ? toBusy(step.answer.id) : step;
+      return isBusy ? this.endPoll(step.answer.id) : step;
     }
     await this.leave();
     return step;
+  }
+
+  /** Leaves a call with `later` to pollers, which need its action to be stored. */
+  private async endPoll(id: string): Promise<CallStep> {
+    const action = this.call.forPollers && (await this.store.toolCalls.get(id));
+    if (action === undefined) return toBusy(id);
+    return { do: 'answer', answer: describeDelay(action.state, true, 'another call of this tool is still running') };
   }
 
   private get id(): string {
@@ -64,28 +75,29 @@ export class CallTurn {
   /** Waits for the turn for as long as the request may wait. */
   private async take(): Promise<Standing> {
     const { call, id, holder, calledAtMs } = this;
+    const waitSeconds = Math.min(call.given.waitSeconds, call.forPollers === undefined ? Infinity : LATER_WAIT_SECONDS);
     for (;;) {
       if (call.connection.signal?.aborted === true) return 'busy';
-      const latest = await this.turns.get(id);
+      const latest = await this.store.toolTurns.get(id);
       const isOwn = latest?.holder === holder;
       if (!isOwn && isHeld(latest, Date.now())) {
-        if (Date.now() >= calledAtMs + call.given.waitSeconds * 1_000) return 'busy';
+        if (Date.now() >= calledAtMs + waitSeconds * 1_000) return 'busy';
         call.connection.beforeWait?.();
-        await this.turns.waitForEnd(id);
+        await this.store.toolTurns.waitForEnd(id);
         continue;
       }
       const isFresh = isOwn || !mayPredate(calledAtMs, latest);
       // The tool has been idle, or takes no turns at all.
       if (isPoll(call) && !mayPredate(calledAtMs, latest)) return 'stale';
       const until = new Date(Date.now() + LOOK_UP_MS).toISOString();
-      if (await this.turns.replace(latest, { id, holder, until })) return isFresh ? 'fresh' : 'stale';
+      if (await this.store.toolTurns.replace(latest, { id, holder, until })) return isFresh ? 'fresh' : 'stale';
     }
   }
 
   private async leave(): Promise<void> {
     const { id, holder } = this;
-    const latest = await this.turns.get(id);
-    if (latest?.holder === holder && isHeld(latest, Date.now())) await this.turns.end(id, holder);
+    const latest = await this.store.toolTurns.get(id);
+    if (latest?.holder === holder && isHeld(latest, Date.now())) await this.store.toolTurns.end(id, holder);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { ToolCall } from '../../contract/call/call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { compareFacts } from './changed-facts.ts';
-import { findComparedRemarks, hasOnlyRemarks } from './remarks.ts';
+import { hasOnlyRemarks } from './remarks.ts';
 
 // A model picks seat 12A, then 14C, then 12A. The stored result would tell it that the seat is 12A, and running the call
 // would pay twice if the tool were a refund. Nothing says which it is, so a person decides.
@@ -10,13 +10,13 @@ const RESULT_LASTS_MS = 86_400_000;
 
 /**
  * Returns whether an outdated result makes a call need approval. A job that restarts repeats all its calls and expects
- * their results, so this only applies to a model's calls, which have a call ID or compare their remarks.
+ * their results, so this only applies to a model's calls, which have a call ID or `remarks: true`.
  */
 export function needsCurrentResult(given: ToolCall): boolean {
   if (given.key !== undefined || given.repeatable !== false) return false;
   // The libraries send the attempt in place of a missing call ID.
   const hasCallId = Boolean(given.callId) && given.callId !== given.attempt;
-  return hasCallId || findComparedRemarks(given) !== undefined;
+  return hasCallId || given.remarks === true;
 }
 
 export function isResultOld(ranAtMs: number, nowMs: number): boolean {

@@ -62,10 +62,16 @@ export function splitWords(name: string): string[] {
 }
 
 /** Returns the remarks in which a call may differ from a possible repeat, or undefined if it is not compared. */
-export function findComparedRemarks({ key, repeatable, remarks, later }: ToolCall): Remarks | undefined {
+export function findComparedRemarks({ key, repeatable, remarks = true }: ToolCall): Remarks | undefined {
   if (key !== undefined || repeatable === true) return undefined;
-  if (remarks === undefined) return later === true ? true : undefined;
   return remarks === true || remarks.length > 0 ? remarks : undefined;
+}
+
+/** Returns advice for the developer of a possible duplicate, unless they have chosen its remarks or a model wrote it. */
+export function adviseOnRemarks({ tool, input, remarks }: ToolCall): string | undefined {
+  const [name] = Object.keys(splitRemarks(input).remarks);
+  if (remarks !== undefined || name === undefined) return undefined;
+  return `${tool} needs approval as a possible duplicate, because ${name} doesn't tell calls apart. If it should, set the option remarks to false.`;
 }
 
 /** Returns the digest that calls in one scope, such as a session, share if they differ only in remarks. */

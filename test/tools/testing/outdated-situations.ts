@@ -129,6 +129,17 @@ export const OUTDATED_SITUATIONS: Situations = {
     gets('done', LOW),
   ],
   'a job without call IDs starts again': [ALLOW, runs(NO_ID), runs({ ...LOW, ...NO_ID }), gets('done', NO_ID)],
+  'a job with later starts again': [
+    ALLOW,
+    runs(NO_ID),
+    runs({ ...LOW, ...NO_ID }),
+    gets('done', { ...NO_ID, later: true }),
+  ],
+  "a job's calls differ only in a remark": [
+    ALLOW,
+    runs({ input: { order: 7, memo: 'Flat 1' } }),
+    waits({ input: { order: 7, memo: 'Flat 2' } }),
+  ],
   'a model has no call IDs': [ALLOW, runs(NO_ID), runs({ ...LOW, ...NO_ID }), waits({ ...NO_ID, remarks: true })],
   'a key is repeated after other arguments': [ALLOW, runs(KEY), runs({ ...LOW, key: '8' }), gets('done', KEY)],
   'a call without arguments is repeated with other facts': [

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from ._actions import Action, ToolCall, list_executions
 from ._facts import compare_facts
-from ._remarks import compares_remarks, has_only_remarks
+from ._remarks import has_only_remarks
 
 _RESULT_LASTS_SECONDS = 86_400
 
@@ -15,7 +15,7 @@ def needs_current_result(call: ToolCall) -> bool:
     if call.key is not None or call.repeatable:
         return False
     # The attempt stands in for a missing call ID.
-    return call.call_id != call.attempt or compares_remarks(call)
+    return call.call_id != call.attempt or call.remarks is True
 
 
 def check_earlier_runs(

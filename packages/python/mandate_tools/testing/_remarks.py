@@ -41,14 +41,24 @@ def has_only_remarks(call: ToolCall) -> bool:
     return not split_remarks(call.input, call.remarks)[1]
 
 
-def compares_remarks(call: ToolCall, by_default: bool = False) -> bool:
-    remarks = (by_default or call.later) if call.remarks is None else call.remarks
-    return call.key is None and call.repeatable is not True and bool(remarks)
+def advise_on_remarks(call: ToolCall) -> str | None:
+    """Returns the server's advice for the developer of a possible duplicate."""
+    paths, _ = split_remarks(call.input)
+    if call.remarks is not None or not paths:
+        return None
+    return (
+        f"{call.tool} needs approval as a possible duplicate, because {paths[0]} doesn't tell calls apart. "
+        "If it should, set the option remarks to false."
+    )
+
+
+def _compares_remarks(call: ToolCall) -> bool:
+    return call.key is None and call.repeatable is not True and (call.remarks is None or bool(call.remarks))
 
 
 def _list_gists(call: ToolCall, edited: Fields) -> set[str]:
     """Returns the gists of the requested and of the edited arguments, or none if the call is not compared."""
-    if not compares_remarks(call, by_default=True):
+    if not _compares_remarks(call):
         return set()
     gists = (split_remarks(each, call.remarks)[1] for each in (call.input, edited))
     return {to_sorted_json([call.session, call.tool, gist]) for gist in gists}

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ._actions import Action, Fields, Moment, ToolCall
-from ._remarks import summarize_earlier
+from ._remarks import advise_on_remarks, summarize_earlier
 from ._types import JudgedCall, Permission, RecordedCall, RecordedStatus, Verdict
 
 Choice = Callable[[JudgedCall], Permission | Verdict | None]
@@ -141,6 +141,8 @@ class State:
         if action.status != "waiting":
             action.status = "waiting"
             action.show = verdict.show
+            if reworded:
+                action.warning = action.warning or advise_on_remarks(action.call)
             action.earlier = summarize_earlier(action, reworded)
             action.warned_of = [other.call for other in reworded if other.status not in ("waiting", "rejected")]
             self._opened.append(action)
