@@ -1,5 +1,5 @@
 version: 2
-extends: built-in # only covers coding agents and wrapped MCP servers, not the tools below
+extends: built-in
 allow:
   - { tool: refund, when: input.amount > 0 && input.amount <= 100 }
 ask:

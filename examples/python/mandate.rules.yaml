@@ -1,5 +1,5 @@
 version: 2
-extends: built-in # only covers coding agents and wrapped MCP servers, not the tools below
+extends: built-in
 deny:
   - { tool: refund, when: input.amount > 5000, because: refunds above 5000 go through accounting }
 allow:

@@ -1,5 +1,5 @@
 version: 2
-extends: built-in # only covers coding agents and wrapped MCP servers, not the tools below
+extends: built-in
 deny:
   - tool: cancel
     when: context.order.user != context.user.id

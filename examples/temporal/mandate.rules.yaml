@@ -1,5 +1,5 @@
 version: 2
-extends: built-in # only covers coding agents and wrapped MCP servers, not the activities below
+extends: built-in
 
 deny:
   - { tool: refund, when: input.amount > 1000, because: refunds above 1000 go through accounting }

@@ -184,7 +184,7 @@ describe('a chat that refunds orders, in a new process for each turn', () => {
     expect(paid).toEqual([{ ...LARGE, amount: 950 }]);
   });
 
-  it('pays what Lea approves in Slack', async () => {
+  it('sends Lea from Slack to the web UI, which shows the facts', async () => {
     const refund = { ...LARGE, order: 'A-slack' };
     await chat(refund);
     const { requestId } = await findRequest();
@@ -192,14 +192,13 @@ describe('a chat that refunds orders, in a new process for each turn', () => {
     const message = await until('the message', () =>
       slack.messages.find(({ blocks }) => JSON.stringify(blocks).includes(refund.order)),
     );
-    await slack.press(message, 'Approve', 'ULEA');
+    await decide(requestId, { verdict: 'reject', reason: 'It has arrived.' });
 
-    await waitForDecision(requestId);
-    await runAgent();
-    expect(paid).toEqual([refund]);
+    expect(JSON.stringify(message.blocks)).toContain(`/requests/${requestId}`);
+    expect(JSON.stringify(message.blocks)).not.toContain('"Approve"');
   });
 
-  it.skipIf(inject('ntfy') === '')('pays what Lea approves on her phone', async () => {
+  it.skipIf(inject('ntfy') === '')('sends Lea from her phone to the web UI', async () => {
     const phone = createPhoneAddress(ntfy!.url, []);
     const link = {
       channel: 'ntfy',
@@ -213,13 +212,12 @@ describe('a chat that refunds orders, in a new process for each turn', () => {
     const { requestId } = await findRequest();
 
     const message = await until('the message', async () =>
-      (await ntfy!.messages(phone.topic)).find((each) => JSON.stringify(each).includes(refund.order)),
+      (await ntfy!.messages(phone.topic)).find((each) => JSON.stringify(each).includes(requestId)),
     );
-    await ntfy!.tap(message, 'Approve');
+    await decide(requestId, { verdict: 'reject', reason: 'It has arrived.' });
 
-    await waitForDecision(requestId);
-    await runAgent();
-    expect(paid).toEqual([refund]);
+    expect(JSON.stringify(message)).toContain(`/requests/${requestId}`);
+    expect(JSON.stringify(message)).not.toContain('"Approve"');
   });
 
   it('pays nothing for an answer after the week, and tells the chat', async () => {

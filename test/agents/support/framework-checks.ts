@@ -210,8 +210,11 @@ export async function checkCommands(agent: RefundAgent, world: World): Promise<v
   await approveAll(agent, world, 1);
 
   expect(await agent.run({ ...options, resume: true })).toMatchObject({ isPaused: false, parts: [5, 250] });
-  // The stored commands answer calls with other ids.
-  expect(await agent.run(options)).toMatchObject({ parts: [5, 250], told: expect.stringMatching(receiptOf(250)) });
+  // The stored command answers a call with another ID.
+  expect(await agent.run({ ...options, amounts: [250] })).toMatchObject({
+    parts: [250],
+    told: expect.stringMatching(receiptOf(250)),
+  });
   expect(amountsOf(agent)).toEqual([5, 250]);
 }
 
