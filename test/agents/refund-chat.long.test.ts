@@ -184,7 +184,7 @@ describe('a chat that refunds orders, in a new process for each turn', () => {
     expect(paid).toEqual([{ ...LARGE, amount: 950 }]);
   });
 
-  it('sends Lea from Slack to the web UI, which shows the facts', async () => {
+  it('offers no approval in Slack, which lacks the facts', async () => {
     const refund = { ...LARGE, order: 'A-slack' };
     await chat(refund);
     const { requestId } = await findRequest();
@@ -194,11 +194,11 @@ describe('a chat that refunds orders, in a new process for each turn', () => {
     );
     await decide(requestId, { verdict: 'reject', reason: 'It has arrived.' });
 
-    expect(JSON.stringify(message.blocks)).toContain(`/requests/${requestId}`);
+    expect(JSON.stringify(message.blocks)).toContain('read the whole request');
     expect(JSON.stringify(message.blocks)).not.toContain('"Approve"');
   });
 
-  it.skipIf(inject('ntfy') === '')('sends Lea from her phone to the web UI', async () => {
+  it.skipIf(inject('ntfy') === '')('offers no approval on her phone', async () => {
     const phone = createPhoneAddress(ntfy!.url, []);
     const link = {
       channel: 'ntfy',
@@ -216,7 +216,7 @@ describe('a chat that refunds orders, in a new process for each turn', () => {
     );
     await decide(requestId, { verdict: 'reject', reason: 'It has arrived.' });
 
-    expect(JSON.stringify(message)).toContain(`/requests/${requestId}`);
+    expect(JSON.stringify(message)).toContain('read the whole request');
     expect(JSON.stringify(message)).not.toContain('"Approve"');
   });
 
