@@ -94,6 +94,11 @@ export function isUnclaimed({ status }: Action): boolean {
   return status === 'waiting' || status === 'approved';
 }
 
+/** A poll continues an earlier wait, which may have been withdrawn since. */
+export function isPoll({ attempt, waitSeconds }: ToolCall): boolean {
+  return attempt === undefined && waitSeconds > 0;
+}
+
 export function mayHaveRun({ status }: Action): boolean {
   return status === 'running' || status === 'unknown' || status === 'done';
 }

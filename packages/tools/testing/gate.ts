@@ -5,6 +5,7 @@ import {
   getSession,
   hasEndedWithdrawn,
   isEqualCall,
+  isPoll,
   isSame,
   isUnclaimed,
   listEqual,
@@ -55,6 +56,10 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
   if (found !== undefined && hasStaleFacts(call, found, joined))
     return found.status === 'approved' ? describeReady(state, call, found) : describeAction(found, call);
 
+  const outdated = found === undefined && isPoll(call) ? findOutdatedRun(state, call) : undefined;
+  // A job sends its attempt as its call ID, so only a request with an attempt tells it from a model.
+  if (outdated !== undefined) return { status: 'ready', id: outdated.id };
+
   const ruling = state.judge(call, found === undefined ? call.input : getArguments(found));
   if (ruling.verdict === 'deny') return deny(state, call, ruling, found);
   const watched = findWatchedRun(state, call);
@@ -83,9 +88,13 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
   return checkTurn(state, call, action, ruling) ?? claim(action, call, ruling);
 }
 
+function findOutdatedRun({ actions }: State, call: ToolCall, open?: Action): Action | undefined {
+  return needsCurrentResult(call) ? findLastRun(actions, call, open) : undefined;
+}
+
 /** Returns the action, or a new one if the approver has not seen what the call would do now. */
 function renewRequest(state: State, call: ToolCall, action: Action, ruling: Ruling): Action {
-  const outdated = needsCurrentResult(call) ? findLastRun(state.actions, call, action) : undefined;
+  const outdated = findOutdatedRun(state, call, action);
   const isAsked = action.status === 'waiting' || action.approvedAt !== undefined;
   // The test has changed the arguments to ones that ran before, and wasn't told.
   const isUnwarned = isAsked && outdated !== undefined && outdated !== action.outdated;
@@ -149,8 +158,7 @@ function answerClaimed({ actions }: State, call: ToolCall, action: Action): Call
 /** Returns whether the facts are about other arguments than the edited ones, or from before a wait. */
 function hasStaleFacts(call: ToolCall, action: Action, joined: Action | undefined): boolean {
   if (call.context === undefined) return false;
-  const isPoll = call.attempt === undefined && call.waitSeconds > 0;
-  return !isSame(call.edits, action.edits) || (action.status === 'approved' && (isPoll || joined !== undefined));
+  return !isSame(call.edits, action.edits) || (action.status === 'approved' && (isPoll(call) || joined !== undefined));
 }
 
 function deny(state: State, call: ToolCall, { because = 'the test denies it' }: Ruling, open?: Action): CallAnswer {

@@ -2,6 +2,7 @@ import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
 import {
   getMoment,
   isEqualCall,
+  isPoll,
   isReplaceable,
   isSame,
   isUnclaimed,
@@ -44,11 +45,6 @@ export function answerAgent(state: State, call: ToolCall, joined: Action | undef
 function recordWait(state: State, call: ToolCall, action: Action): void {
   if (call.later === true) return state.addDue(action, call, getMoment());
   if (!isPoll(call) && !listWaiters(action).includes(call.session)) action.waiters.set(call.session, call);
-}
-
-/** A poll continues an earlier wait, which may have been withdrawn since. */
-function isPoll({ attempt, waitSeconds }: ToolCall): boolean {
-  return attempt === undefined && waitSeconds > 0;
 }
 
 /** Answers the call of a poller. It gets only the due action, or one that takes its place. */

@@ -55,7 +55,12 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
     case 'stale':
       return toLookUp(call, situation, nowMs);
     case 'new':
-      return findRefusal(call, situation) ?? awaitRetry(call, situation, nowMs) ?? toCreation(call, situation, nowMs);
+      return (
+        leaveToAttempt(call, situation) ??
+        findRefusal(call, situation) ??
+        awaitRetry(call, situation, nowMs) ??
+        toCreation(call, situation, nowMs)
+      );
     case 'pending':
       return findRefusal(call, situation) ?? findWithdrawal(call, situation) ?? toWait(call, situation);
     case 'approved':
@@ -82,6 +87,12 @@ function checkFoundAction(call: Call, { action, access, due }: Known): CallStep 
     return { do: 'answer', answer: describeConflict(action.state, access?.mayReadArguments ?? true) };
   if (due !== undefined && takesPlaceOf(due, action.state, call)) return { do: 'follow', action, due };
   return undefined;
+}
+
+/** A job sends its attempt as its call ID. Its poll has no attempt, and so looks like the call of a model. */
+function leaveToAttempt(call: Call, { outdated, progress }: NewSituation): CallStep | undefined {
+  if (outdated === undefined || !isPoll(call) || progress.replaced !== undefined) return undefined;
+  return toReady(outdated.id, undefined);
 }
 
 function findRefusal(call: Call, { ruling, action, access, watched }: Judged): CallStep | undefined {

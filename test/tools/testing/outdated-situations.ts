@@ -23,6 +23,8 @@ import {
 
 const OTHER_ID = { callId: 'other' };
 const NO_ID = { callId: '' };
+// The libraries send their attempt in place of a missing call ID.
+const JOB_CLAIM = { callId: 'the attempt of a job', attempt: 'the attempt of a job' };
 const THIRD = { input: { order: 7, amount: 5 } };
 const OUTDATED = [ALLOW, runs(SAME_ID), runs(LOW)];
 const clock = (flight: number, time: number): Call => ({ input: {}, context: { flight, time } });
@@ -139,6 +141,15 @@ export const OUTDATED_SITUATIONS: Situations = {
     ALLOW,
     runs({ input: { order: 7, memo: 'Flat 1' } }),
     waits({ input: { order: 7, memo: 'Flat 2' } }),
+  ],
+  'a job polls for a duplicate that has ended, and another call has run since': [
+    ALLOW,
+    gets('run', NO_ID),
+    waits(JOB_CLAIM),
+    { report: 'happened', of: 1, gets: 'recorded' },
+    runs({ ...LOW, ...NO_ID }),
+    { ask: { callId: JOB_CLAIM.callId, waitSeconds: 1 }, gets: 'ready' },
+    gets('done', JOB_CLAIM),
   ],
   'a model has no call IDs': [ALLOW, runs(NO_ID), runs({ ...LOW, ...NO_ID }), waits({ ...NO_ID, remarks: true })],
   'a key is repeated after other arguments': [ALLOW, runs(KEY), runs({ ...LOW, key: '8' }), gets('done', KEY)],

@@ -53,6 +53,11 @@ class ToolCall:
         """Whether duplicate calls with other call IDs are separate calls, even while they wait."""
         return self.later and self.repeatable is True and self.key is None
 
+    @property
+    def is_poll(self) -> bool:
+        """A poll continues an earlier wait, which may have been withdrawn since."""
+        return self.attempt is None and self.wait_seconds > 0
+
     def equals(self, other: ToolCall) -> bool:
         if self.tool != other.tool or self.key != other.key:
             return False

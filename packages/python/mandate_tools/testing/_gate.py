@@ -43,6 +43,10 @@ def pass_gate(
     if found and _has_stale_facts(call, found, joined):
         return describe_ready(state, call, found) if found.status == "approved" else describe_action(found, call)
 
+    # A job sends its attempt as its call ID, so only a request with an attempt tells it from a model.
+    if not found and call.is_poll and (outdated := _find_outdated_run(state, call, None)):
+        return {"status": "ready", "id": outdated.id}
+
     verdict = state.judge(call, found.arguments if found else call.input)
     if verdict.verdict == "deny":
         return _deny(state, call, verdict, found)
@@ -79,9 +83,13 @@ def pass_gate(
     return check_turn(state, call, action, verdict) or _claim(action, call, verdict)
 
 
+def _find_outdated_run(state: State, call: ToolCall, unclaimed: Action | None) -> Action | None:
+    return find_last_run(state.actions, call, unclaimed) if needs_current_result(call) else None
+
+
 def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdict) -> Action:
     """Returns the action, or a new one if the approver has not seen what the call would do now."""
-    outdated = find_last_run(state.actions, call, action) if needs_current_result(call) else None
+    outdated = _find_outdated_run(state, call, action)
     is_asked = action.status == "waiting" or action.approved_at is not None
     # The test has changed the arguments to ones that ran before, and wasn't told.
     is_unwarned = is_asked and outdated is not None and outdated is not action.outdated
@@ -159,8 +167,9 @@ def _has_stale_facts(call: ToolCall, action: Action, joined: Action | None) -> b
     """Returns whether the facts are about other arguments than the edited ones, or from before a wait."""
     if call.context is None:
         return False
-    is_poll = call.attempt is None and call.wait_seconds > 0
-    return not is_same(call.edits, action.edits) or (action.status == "approved" and (is_poll or joined is not None))
+    return not is_same(call.edits, action.edits) or (
+        action.status == "approved" and (call.is_poll or joined is not None)
+    )
 
 
 def _deny(state: State, call: ToolCall, verdict: Verdict, unclaimed: Action | None) -> Fields:

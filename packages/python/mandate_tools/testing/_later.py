@@ -12,7 +12,7 @@ from ._withdraw import is_shared
 def answer_agent(state: State, call: ToolCall, joined: Action | None) -> Fields:
     """Answers a call that the agent makes itself, and records what that means for pollers."""
     found = find_action(state.actions, call, joined)
-    if found and _is_poll(call) and found.is_unclaimed and found.waiters.get(call.session) is False:
+    if found and call.is_poll and found.is_unclaimed and found.waiters.get(call.session) is False:
         return describe_left(found)
     answer = pass_gate(state, call, found, joined, find_interrupted(state.actions, call))
     action = state.get(answer.get("id"))
@@ -35,13 +35,8 @@ def _record_wait(state: State, call: ToolCall, action: Action) -> None:
     """A session that waits must be on record, so that another one's withdrawal leaves a shared action open."""
     if call.later:
         state.add_due(action, call, Moment())
-    elif not _is_poll(call) and call.session not in action.list_waiters():
+    elif not call.is_poll and call.session not in action.list_waiters():
         action.waiters[call.session] = call
-
-
-def _is_poll(call: ToolCall) -> bool:
-    """A poll continues an earlier wait, which may have been withdrawn since."""
-    return call.attempt is None and call.wait_seconds > 0
 
 
 def answer_poller(state: State, call: ToolCall, joined: Action | None) -> Fields:
