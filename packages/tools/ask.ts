@@ -13,18 +13,22 @@ const WITHDRAW_SECONDS = 5;
 
 /**
  * Starts or finds the request of a call, and claims nothing. Mandate may take `seconds` longer to answer. `cause` says
- * why the look-up of the context has failed.
+ * why the look-up of the context has failed. With `turnSeconds`, a call with facts is only ready once it has its turn.
  */
 export async function askOnce(
   options: GovernOptions,
   given: Call,
   seconds = 0,
+  turnSeconds = 0,
 ): Promise<Unclaimed & { readonly cause?: unknown }> {
   const call = { ...given, input: copyArguments(given.input) };
   const described = await describe(options, call);
   const found = await findContext(options, call);
-  const answer = (await postCall(options, { ...described, ...found.fields }, { seconds })) as Unclaimed;
-  return { ...answer, cause: found.cause };
+  const body = { ...described, ...found.fields };
+  let answer = await postCall(options, body, { seconds });
+  if (answer.status === 'ready' && options.context !== undefined && turnSeconds > 0)
+    answer = await postCall(options, { ...body, waitSeconds: turnSeconds }, { seconds: seconds + turnSeconds });
+  return { ...(answer as Unclaimed), cause: found.cause };
 }
 
 /** Returns whether a call waits for people or a limit. Refusals are reported when the tool is executed. */

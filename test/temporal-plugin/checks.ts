@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { Client } from '@temporalio/client';
+import { Client, type WorkflowHandle } from '@temporalio/client';
 import type { PayloadCodec } from '@temporalio/common';
 import { describe, expect, it } from 'vitest';
 import { withdraw } from '../../packages/tools/index.ts';
@@ -143,6 +143,22 @@ export function checkActivities(shop: Shop): void {
       const handle = await shop.start([['informed', { amount: 5, fault: 'lost' }]]);
 
       expect(await shop.finish(handle)).toEqual([['found'], ['5']]);
+    });
+
+    it('that is judged with facts waits for its turn without a growing backoff', async () => {
+      const start = () => shop.start([['informed', { amount: 5, fault: 'slow' }]]);
+      const countWaits = async (handle: WorkflowHandle): Promise<number> => {
+        await handle.result();
+        const scheduled = (await handle.fetchHistory()).events?.map(
+          (each) => each.activityTaskScheduledEventAttributes,
+        );
+        return scheduled?.filter((each) => each?.activityType?.name === 'informed.mandateWait').length ?? 0;
+      };
+
+      const waits = await Promise.all(Array.from({ length: 8 }, () => start().then(countWaits)));
+
+      // The workflow sleeps before a third wait.
+      expect(Math.max(...waits)).toBeOneOf([1, 2]);
     });
 
     it('that is watched runs against the rules, and is reported', async () => {

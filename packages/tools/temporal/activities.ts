@@ -29,6 +29,8 @@ type Options = PluginOptions<never>;
 
 // Mandate may need 15 seconds to open a request.
 const ANSWER_SECONDS = 30;
+// Without a turn, all waiting activities would start together, and all but one would make their workflows back off.
+const TURN_SECONDS = 5;
 const UNCONFIRMED_RETRY =
   'Not confirmed. Mandate is unavailable, and an earlier attempt of this activity may have taken effect. Do not try it in another way.';
 const ACTION_CANNOT_WAIT =
@@ -142,9 +144,11 @@ function refuseActivity(error: CallError, { callId, canWait }: PluginCall, given
 async function pollRequest(activityCall: PluginCall, requests: OpenRequests): Promise<void> {
   const { call, callId, options } = activityCall;
   requests.renew(callId);
-  const answer = await askOnce({ ...options, retrySeconds: 0 }, call, ANSWER_SECONDS).catch((error: unknown) => {
-    if (error instanceof AccessError || error instanceof OutageError) keepWaiting(explain(error));
-  });
+  const answer = await askOnce({ ...options, retrySeconds: 0 }, call, ANSWER_SECONDS, TURN_SECONDS).catch(
+    (error: unknown) => {
+      if (error instanceof AccessError || error instanceof OutageError) keepWaiting(explain(error));
+    },
+  );
   // The activity itself reports any other error.
   if (answer === undefined) return;
   const { status, id = '', message = '', cause, edits } = answer;

@@ -40,6 +40,8 @@ from ._timeouts import Heartbeats
 
 # Mandate may need 15 seconds to open a request.
 _ANSWER_SECONDS = 30
+# Without a turn, all waiting activities would start together, and all but one would make their workflows back off.
+_TURN_SECONDS = 5
 _BENIGN = ApplicationErrorCategory.BENIGN
 _UNCONFIRMED_RETRY = (
     "Not confirmed. Mandate is unavailable, and an earlier attempt of this activity may have taken effect. "
@@ -212,18 +214,18 @@ class _PatientConnection(Connection):
         return super().send(path, data, timeout + _ANSWER_SECONDS)
 
 
-async def _ask(call: ActivityCall) -> tuple[Attempt, Answer, BaseException | None]:
+async def _ask(call: ActivityCall, turn_seconds: float = 0) -> tuple[Attempt, Answer, BaseException | None]:
     """Tries once, so that an outage holds no slot."""
     attempt = Attempt(dataclasses.replace(call.options, retry_seconds=0), call.call, asyncio.get_running_loop())
     attempt.connection = _PatientConnection(attempt.options)
-    answer, cause = await in_thread(ask_once, attempt)
+    answer, cause = await in_thread(ask_once, attempt, turn_seconds)
     return attempt, answer, cause
 
 
 async def _poll_request(call: ActivityCall, on_request: Callable[[str], None]) -> None:
     """Fails, and so is retried, until the activity can run or has been refused. It claims nothing."""
     try:
-        attempt, answer, cause = await _ask(call)
+        attempt, answer, cause = await _ask(call, _TURN_SECONDS)
     except Exception as error:
         if isinstance(error, AccessError) or getattr(error, "status", None) == "unreachable":
             raise _keep_waiting(str(error)) from None
