@@ -78,6 +78,8 @@ export async function describe(options: GovernOptions, call: Call, defaultId?: s
       timeoutSeconds,
       remarks: chooseRemarks(options, call, key),
       later: options.later === true ? true : undefined,
+      // A workflow that is retried repeats its activities under new call IDs.
+      fromProgram: (call.isFromProgram && call.isRetried) || undefined,
     }),
   };
   const copy = JSON.parse(toJson(body, MAX_CALL_BYTES)) as Fields;

@@ -116,6 +116,9 @@ class Attempt:
         if not options.watch:
             self.body.update(store=options.store, timeoutSeconds=options.timeout_seconds)
             self.body.update(self._describe_remarks())
+            # A workflow that is retried repeats its activities under new call IDs.
+            if call.is_retried and not call.is_from_model:
+                self.body["fromProgram"] = True
         if options.later and not options.watch:
             self.body.update(self._describe_due(call.due) if call.due else self._describe_hints(), later=True)
 

@@ -84,7 +84,7 @@ async function executeActivity(
     }
   };
   try {
-    const finished = await runCall({ ...call, signal, isRetried: true } as ModelCall<unknown>, run, options);
+    const finished = await runCall({ ...call, signal } as ModelCall<unknown>, run, options);
     return given.forModel === true ? addNote(finished) : finished.result;
   } catch (error) {
     // The activity's own error keeps its type, so that retry policies and compensations work as before.

@@ -60,6 +60,7 @@ export function readActivityCall(tool: string, args: unknown[], given: PluginOpt
     callId: header.callId,
     runtime: context,
     isFromProgram: forModel !== true,
+    isRetried: true,
     getReportMs: () => getReportMs(context.info, startedAt),
   };
   return { ...header, call, options, toArgs };

@@ -76,7 +76,8 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
   if (found === undefined && action.edits !== undefined) return passGate(state, call, { found: action });
   action = renewRequest(state, call, action, ruling);
   const reworded = listReworded(state.actions, call, action);
-  action.mayRepeat = (watched ?? action.outdated) !== undefined || (call.repeatable === 'ask' && hasRun(state, call));
+  const isRisky = action.outdated !== undefined && ruling.irreversible !== false;
+  action.mayRepeat = watched !== undefined || isRisky || (call.repeatable === 'ask' && hasRun(state, call));
   const hasChanged = listChangedFacts(action, call, ruling).length > 0;
   const needsPerson = ruling.verdict === 'ask' || reworded.length > 0 || action.mayRepeat || hasChanged;
   const earlier = summarizeEarlier(action, reworded);

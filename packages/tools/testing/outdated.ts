@@ -17,7 +17,7 @@ const RESULT_LASTS_MS = 86_400_000;
 
 /** Returns whether an outdated result makes a call need approval. A job that restarts expects its results. */
 export function needsCurrentResult(call: ToolCall): boolean {
-  if (call.key !== undefined || call.repeatable !== false) return false;
+  if (call.key !== undefined || call.repeatable !== false || call.fromProgram) return false;
   // The attempt stands in for a missing call ID.
   return call.callId !== call.attempt || call.remarks === true;
 }

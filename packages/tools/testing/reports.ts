@@ -87,7 +87,8 @@ function addWatched(state: State, call: ToolCall & WatchedCall): Action {
   const mayRunAgain = call.repeatable !== false || isOutdated;
   const isRepeat =
     earlier !== undefined && (!mayRunAgain || earlier.watchedOutcome === 'unknown' || earlier.callId === call.callId);
-  const asksAgain = earlier !== undefined && call.repeatable !== true && ruling?.verdict === 'allow';
+  const mayRepeat = call.repeatable === true || (isOutdated && ruling?.irreversible === false);
+  const asksAgain = earlier !== undefined && !mayRepeat && ruling?.verdict === 'allow';
 
   const action = state.add(call, 'watched');
   action.would = asksAgain ? 'ask' : (ruling?.verdict ?? 'fail');

@@ -56,6 +56,8 @@ export const ToolCall = z.strictObject({
   contextFailed: z.boolean().optional(),
   /** The framework's id of the call. Default: `attempt`. */
   callId: Line.max(200).optional(),
+  /** Set if a program wrote the call, although it has a `callId`. Its duplicates always get the stored result. */
+  fromProgram: z.literal(true).optional(),
   /** Random for each invocation. It owns the claim; without it, nothing is claimed. */
   attempt: Attempt.optional(),
   /** Identifies the action across sessions, in place of session and input. */

@@ -23,7 +23,6 @@ import { isFromOtherSession } from './other-session.ts';
 import { markUnknown } from './report.ts';
 import { citeRuling, findBudget, type Ruling } from './ruling.ts';
 import { saveForPollers } from './save-later.ts';
-import { takesTurns } from './turn.ts';
 import { notifyWorkflow } from './workflow.ts';
 
 // If the database takes longer, the call is judged again, since it may have been stopped in the meantime.
@@ -83,13 +82,13 @@ async function saveClaim(
     isClaimedByRepeat: (mayHavePoller && given.dueId === undefined) || undefined,
     waiters: isFromOtherSession(call, state) ? keepFirstWaiter(draft) : draft.call.waiters,
     isReversible: ruling.isIrreversible === false || undefined,
-    hasTurn: takesTurns(call, ruling) || undefined,
+    hasTurn: ruling.turnEndsAtMs !== undefined || undefined,
   };
   const claiming = deps.store.requests.claimRequestEffect(
     {
       ...caller,
       version: action.version,
-      byMs: Math.min(nowMs + CLAIM_WITHIN_MS, draft.expiresAtMs),
+      byMs: Math.min(nowMs + CLAIM_WITHIN_MS, draft.expiresAtMs, ruling.turnEndsAtMs ?? Infinity),
       seenGists: ruling.seenGists,
     },
     claim,

@@ -26,7 +26,7 @@ import { readOtherCorrections, type OtherCorrections } from '../../store/call/co
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { describeGist, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
-import type { Ruling } from './ruling.ts';
+import { isSafeToRepeat, type Ruling } from './ruling.ts';
 import type { Judged, Known } from './situation.ts';
 import { describeWatchedRun } from './watched-key.ts';
 
@@ -52,7 +52,8 @@ export async function addConcerns(
 
   const concerns = [...(judged.concerns ?? [])];
   if (doneAt !== undefined) concerns.push(warnOfExecution(doneAt));
-  else if (outdated !== undefined) concerns.push(warnOfExecution(outdated.at, outdated.cause));
+  else if (outdated !== undefined && !isSafeToRepeat(judged))
+    concerns.push(warnOfExecution(outdated.at, outdated.cause));
   else if (watched !== undefined) concerns.push(describeWatchedRun(watched));
   if (duplicates !== undefined) concerns.push(duplicates);
   if (changed !== undefined) concerns.push(warnOfChanges(changed.changedFacts));

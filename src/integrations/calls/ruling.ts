@@ -75,6 +75,8 @@ export interface Ruling extends Pick<
   readonly facts?: readonly FactPath[];
   /** Set if a condition of these lines reads facts that the caller has looked up. */
   readonly readsFacts?: boolean;
+  /** Set once the call has its tool's turn: when another call may take it. */
+  readonly turnEndsAtMs?: number;
   /** Set if facts have changed on which an approval rests, or would rest. */
   readonly changedFacts?: readonly FactChange[];
   /** Set if a possible repeat has started, and the approvers may not have known that. */
@@ -129,6 +131,11 @@ export function placeBudgets(
 /** Returns the fields by which a call names what has decided about it. */
 export function citeRuling({ rule, line, lines, source, because, grounds }: Ruling): Citation {
   return { rule, line, lines, rulesVersion: source?.loaded.version, ...toCodedReason({ because, grounds }) };
+}
+
+/** Returns whether a call whose stored result is outdated can simply run again, as a read can. */
+export function isSafeToRepeat({ verdict, isIrreversible }: Ruling): boolean {
+  return verdict === 'allow' && isIrreversible === false;
 }
 
 export function hasConcerns({ concerns = [] }: Ruling): boolean {

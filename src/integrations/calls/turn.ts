@@ -19,7 +19,7 @@ const LATER_WAIT_SECONDS = 5;
 const ON_THE_WAY: readonly CallStep['do'][] = ['create', 'withdraw', 'join', 'repeat claim'];
 
 /** Returns whether a call needs its tool's turn. A read is repeatable and reversible, and changes no facts. */
-export function takesTurns({ given }: Call, { readsFacts, isIrreversible }: Ruling): boolean {
+function takesTurns({ given }: Call, { readsFacts, isIrreversible }: Ruling): boolean {
   const isRead = given.repeatable === true && isIrreversible === false;
   return readsFacts === true && given.context !== undefined && !isRead;
 }
@@ -29,6 +29,7 @@ export class CallTurn {
   private readonly call: Call;
   private readonly store: Store;
   private readonly calledAtMs = Date.now();
+  private endsAtMs = 0;
 
   constructor(call: Call, store: Store) {
     this.call = call;
@@ -45,7 +46,7 @@ export class CallTurn {
       if (!takesTurns(call, step.ruling)) return step;
       const { requestId, draft } = step.action.state;
       const standing = await this.take();
-      if (standing === 'fresh') return step;
+      if (standing === 'fresh') return { ...step, ruling: { ...step.ruling, turnEndsAtMs: this.endsAtMs } };
       return standing === 'stale' ? toReady(requestId, findEdits(draft)) : toBusy(requestId);
     }
     if (step.do === 'answer' && step.answer.status === 'ready') {
@@ -89,7 +90,8 @@ export class CallTurn {
       const isFresh = isOwn || !mayPredate(calledAtMs, latest);
       // The tool has been idle, or takes no turns at all.
       if (isPoll(call) && !mayPredate(calledAtMs, latest)) return 'stale';
-      const until = new Date(Date.now() + LOOK_UP_MS).toISOString();
+      this.endsAtMs = Date.now() + LOOK_UP_MS;
+      const until = new Date(this.endsAtMs).toISOString();
       if (await this.store.toolTurns.replace(latest, { id, holder, until })) return isFresh ? 'fresh' : 'stale';
     }
   }

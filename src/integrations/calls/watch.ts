@@ -7,7 +7,7 @@ import type { WatchRecord } from '../../store/call/watched-calls.ts';
 import { createCall, type Call, type Entrance } from './call.ts';
 import type { CallDeps } from './deps.ts';
 import { toLoggedCall } from './log.ts';
-import { raiseRuling, type Ruling } from './ruling.ts';
+import { isSafeToRepeat, raiseRuling, type Ruling } from './ruling.ts';
 
 type Verdict = Pick<WatchAnswer, 'would' | 'rule' | 'because'> & Pick<WatchRecord, 'charges'>;
 type Place = Pick<WatchRecord, 'id' | 'time' | 'agent'>;
@@ -62,8 +62,9 @@ async function foresee(call: Call, judged: Ruling | undefined, place: Place, dep
   if (earlier !== undefined && (!mayRunAgain || earlier.outcome === 'unknown' || earlier.callId === call.callId))
     return { would: 'repeat', rule: '', because: 'an equal call has run, so this one would not be executed' };
   if (judged === undefined) return NO_FACTS;
+  const mayRepeat = repeatable === true || (isOutdated && isSafeToRepeat(judged));
   const concerns: Warning[] =
-    earlier !== undefined && repeatable !== true ? [{ code: 'other', text: 'An equal call has run.' }] : [];
+    earlier !== undefined && !mayRepeat ? [{ code: 'other', text: 'An equal call has run.' }] : [];
   const { verdict, rule, because, budget } = raiseRuling({ ...judged, concerns }, call.action, deps.approvalRules);
   if (verdict !== 'allow' || budget === undefined) return { would: verdict, rule, because };
   const charges = await budgets.toCharges(budget);

@@ -13,7 +13,7 @@ const RESULT_LASTS_MS = 86_400_000;
  * their results, so this only applies to a model's calls, which have a call ID or `remarks: true`.
  */
 export function needsCurrentResult(given: ToolCall): boolean {
-  if (given.key !== undefined || given.repeatable !== false) return false;
+  if (given.key !== undefined || given.repeatable !== false || given.fromProgram) return false;
   // The libraries send the attempt in place of a missing call ID.
   const hasCallId = Boolean(given.callId) && given.callId !== given.attempt;
   return hasCallId || given.remarks === true;

@@ -39,7 +39,8 @@ async function compare(
   job: (job: Job) => Promise<void>,
   normalize = (text: string): string => text,
 ): Promise<void> {
-  const project = world.addProject('allow:\n  - tool: real/*\n');
+  // Otherwise a retry after an error would need approval.
+  const project = world.addProject('allow:\n  - { tool: real/*, irreversible: false }\n');
   const folder = join(project.folder, 'work');
   const env = {
     PATH: process.env['PATH'] ?? '',

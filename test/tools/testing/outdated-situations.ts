@@ -151,6 +151,20 @@ export const OUTDATED_SITUATIONS: Situations = {
     { ask: { callId: JOB_CLAIM.callId, waitSeconds: 1 }, gets: 'ready' },
     gets('done', JOB_CLAIM),
   ],
+  'a workflow is retried': [ALLOW, runs(), runs(LOW), gets('done', { fromProgram: true })],
+  'a read is repeated after another': [
+    { verdict: 'allow', irreversible: false },
+    runs(),
+    runs(LOW),
+    runs(),
+    gets('done'),
+  ],
+  'a watched read is repeated after another': [
+    { verdict: 'allow', irreversible: false },
+    { watch: {}, gets: 'allow' },
+    { watch: LOW, gets: 'allow' },
+    { watch: {}, gets: 'allow' },
+  ],
   'a model has no call IDs': [ALLOW, runs(NO_ID), runs({ ...LOW, ...NO_ID }), waits({ ...NO_ID, remarks: true })],
   'a key is repeated after other arguments': [ALLOW, runs(KEY), runs({ ...LOW, key: '8' }), gets('done', KEY)],
   'a call without arguments is repeated with other facts': [

@@ -41,6 +41,7 @@ class ToolCall:
     edits: Fields | None = None
     repeatable: bool | str = False
     remarks: bool | list[str] | None = None
+    from_program: bool = False
     later: bool = False
     hints: Fields | None = None
     due_id: str | None = None

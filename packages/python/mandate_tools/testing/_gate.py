@@ -66,7 +66,8 @@ def pass_gate(
         return pass_gate(state, call, action, None)
     action = _renew_request(state, call, action, verdict)
     reworded = list_reworded(state.actions, call, action)
-    action.may_repeat = bool(watched or action.outdated) or (call.repeatable == "ask" and _has_run(state, call))
+    is_risky = action.outdated and verdict.irreversible is not False
+    action.may_repeat = bool(watched or is_risky) or (call.repeatable == "ask" and _has_run(state, call))
     has_changed = bool(list_changed_facts(action, call, verdict))
     needs_person = verdict.verdict == "ask" or reworded or action.may_repeat or has_changed
     earlier = summarize_earlier(action, reworded)

@@ -94,7 +94,8 @@ def _add_watched(state: State, call: ToolCall, outcome: str) -> Action:
 
     action = state.add(call, "watched")
     action.would = verdict.verdict if verdict else "fail"
-    if earlier and call.repeatable is not True and action.would == "allow":
+    may_repeat = call.repeatable is True or (is_outdated and verdict and verdict.irreversible is False)
+    if earlier and not may_repeat and action.would == "allow":
         action.would = "ask"
     if earlier and (not may_run_again or earlier.watched_outcome == "unknown" or earlier.call_id == call.call_id):
         action.would = "repeat"

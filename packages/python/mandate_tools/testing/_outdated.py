@@ -15,6 +15,8 @@ def needs_current_result(call: ToolCall) -> bool:
     if call.key is not None or call.repeatable:
         return False
     # The attempt stands in for a missing call ID.
+    if call.from_program:
+        return False
     return call.call_id != call.attempt or call.remarks is True
 
 
