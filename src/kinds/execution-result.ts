@@ -73,7 +73,7 @@ function toRecordableReceipt(value: unknown): JsonObject {
   };
 }
 
-/** The receipt is tested again with its action's name and values, which can only clear it. */
+/** The receipt is tested again with its action's name and values, which may clear it. */
 function mayReportFailure(value: unknown): boolean {
   return looksLikeFailedAction(value, { kind: '' });
 }

@@ -1,6 +1,5 @@
 import { mentionsFailure } from './failure-words.ts';
 import { isEmptyError, isReturnedError } from './is-returned-error.ts';
-import { listStrings } from './list-strings.ts';
 import { isResultObject, listAnswers, unwrapText, type ResultObject } from './result-answers.ts';
 
 // The Python library has a port of this folder. test/values/result-vectors.json keeps the two equal.
@@ -24,10 +23,12 @@ const ANNOUNCED_ERROR = new RegExp(String.raw`^[^\p{L}\d_"'{]*(?!${NONE})(?:${AN
 const ANNOUNCEMENT_LENGTH = 200;
 
 const EXPLANATIONS = ['message', 'error', 'errors', 'detail', 'code'];
-const REPORT = /^(?:message|status|result|outcome|output|detail|text|reason)$/i;
+const REPORT = /^(?:message|msg|status|result|outcome|output|detail|text|reason)$/i;
 // A payment that didn't go through has an ID too. A status such as `rejected` may describe a ticket that was updated.
 const FAILED_ATTEMPT = /fail|declin|error|insufficient/i;
 const ERROR_STATUS = /^(?:[45]\d\d|error)$/i;
+const ERROR_FIELD = /^(?:errors?|error_?(?:message|msg|code))$/i;
+const SUCCESS_STATUS = /^(?:ok|success|successful|succeeded)$/i;
 const OWN_ID = /^id$|(?<!request|trace|correlation|error)(?:_id|Id)$/;
 
 /** Returns whether a result looks like an error, although nothing marks it. A guess never shows that nothing happened. */
@@ -56,24 +57,55 @@ export function looksLikeFailedAction(result: unknown, action: AskedAction): boo
 /** Returns the part of a result that may report a failure. */
 export function findFailedAnswer(result: unknown, { kind, target, payload, adjustments }: AskedAction): unknown {
   if (isResultObject(result) && isReturnedError(result)) return result;
-  const listValues = (): string[] => listStrings([target, payload, adjustments?.inputs]);
+  const listValues = (): string[] => listScalars([target, payload, adjustments?.inputs]);
   return listAnswers(result).find((answer) => {
     if (looksLikeError(answer) || isPlainFalse(answer)) return true;
-    if (isResultObject(answer) && (isReturnedError(answer) || hasErrorWithoutId(answer, listValues))) return true;
-    return listReports(answer).some((text) => mentionsFailure(text.trim(), kind, listValues));
+    const isFailure = (text: string): boolean => mentionsFailure(text.trim(), kind, listValues);
+    if (!isResultObject(answer)) return typeof answer === 'string' && isFailure(answer);
+    if (isReturnedError(answer) || answer['isError'] === true || answer['is_error'] === true) return true;
+    if (claimsSuccess(answer)) return false;
+    if (hasNewId(answer, listValues))
+      return listStatuses(answer).some((text) => FAILED_ATTEMPT.test(text) && isFailure(text));
+    return hasErrorField(answer, listValues) || hasErrorCode(answer) || listReports(answer).some(isFailure);
   });
 }
 
-/** Recognizes `{ data: null, error }`. An ID that's empty, or that repeats an argument, is no sign of an effect. */
-function hasErrorWithoutId(result: ResultObject, listValues: () => readonly unknown[]): boolean {
-  if (isEmptyError(result['error']) || claimsSuccess(result)) return false;
-  const values = listValues();
-  if (values.includes(result['error'])) return false;
-  return !Object.entries(result).some(([name, value]) => OWN_ID.test(name) && value && !values.includes(value));
+/** Includes numbers, because an ID may be one. */
+function listScalars(value: unknown): string[] {
+  if (typeof value === 'string' || typeof value === 'number') return [String(value)];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(listScalars) : [];
+}
+
+/** An ID that's empty, or that repeats an argument, is no sign of an effect. */
+function hasNewId(result: ResultObject, listValues: () => readonly string[]): boolean {
+  return Object.entries(result).some(([name, id]) => {
+    if (!OWN_ID.test(name) || !id) return false;
+    const isScalar = typeof id === 'string' || typeof id === 'number';
+    return !isScalar || !listValues().includes(String(id));
+  });
+}
+
+/** Recognizes `{ data: null, error }` and `{ errors: [...] }`, unless the error is an argument, as for a logger. */
+function hasErrorField(result: ResultObject, listValues: () => readonly string[]): boolean {
+  return Object.entries(result).some(([name, error]) => {
+    if (!ERROR_FIELD.test(name) || isEmptyError(error)) return false;
+    return typeof error !== 'string' || !listValues().includes(error);
+  });
+}
+
+/** Without a message, a `code` may be anything, such as an area code. */
+function hasErrorCode(result: ResultObject): boolean {
+  const code = result['message'] || result['msg'] ? result['code'] : undefined;
+  return [result['status'], result['statusCode'], result['status_code'], code].some(isErrorStatus);
+}
+
+function isErrorStatus(status: unknown): boolean {
+  return (typeof status === 'string' || typeof status === 'number') && ERROR_STATUS.test(String(status));
 }
 
 function claimsSuccess(result: ResultObject): boolean {
-  return result['success'] === true || result['ok'] === true;
+  if (result['success'] === true || result['ok'] === true) return true;
+  return listStatuses(result).some((status) => SUCCESS_STATUS.test(status));
 }
 
 /** A receipt has a plain value as `{ result }`. */
@@ -81,16 +113,19 @@ function isPlainFalse(result: unknown): boolean {
   return result === false || (isResultObject(result) && result['result'] === false && Object.keys(result).length === 1);
 }
 
-/** Returns the texts in which a result says how the call went. */
-function listReports(result: unknown): string[] {
-  if (typeof result === 'string') return [result];
-  if (!isResultObject(result) || claimsSuccess(result)) return [];
-  const hasId = hasOwnId(result);
-  return Object.entries(result).flatMap(([name, value]) => {
-    if (typeof value !== 'string') return [];
-    const isReport = hasId ? /^status$/i.test(name) && FAILED_ATTEMPT.test(value) : REPORT.test(name);
-    return isReport ? value : [];
-  });
+/** Returns the texts in which a result says how the call went. Beside an ID, `text` is the content of a record. */
+function listReports(result: ResultObject): string[] {
+  return listTexts(hasOwnId(result) ? { ...result, text: undefined } : result, REPORT);
+}
+
+function listStatuses(result: ResultObject): string[] {
+  return listTexts(result, /^status$/i);
+}
+
+function listTexts(result: ResultObject, names: RegExp): string[] {
+  return Object.entries(result).flatMap(([name, value]) =>
+    typeof value === 'string' && names.test(name) ? value : [],
+  );
 }
 
 function hasOwnId(result: ResultObject): boolean {
@@ -102,7 +137,5 @@ export function hasErrorShape(result: ResultObject): boolean {
   if (result['object'] === 'error' || result['success'] === false || result['ok'] === false) return true;
   if (hasOwnId(result)) return false;
   const status = result['status'] ?? result['statusCode'] ?? result['status_code'];
-  const hasErrorStatus =
-    (typeof status === 'string' || typeof status === 'number') && ERROR_STATUS.test(String(status));
-  return hasErrorStatus && EXPLANATIONS.some((name) => Boolean(result[name]));
+  return isErrorStatus(status) && EXPLANATIONS.some((name) => Boolean(result[name]));
 }

@@ -14,7 +14,7 @@ import { listLevels } from '../../policy/approval/rights.ts';
 import { listPossibleApprovals } from '../../policy/run/approvals.ts';
 import type { Store } from '../../store/open.ts';
 import { hasFields } from '../../values/omit-null-fields.ts';
-import { listStrings } from '../../../packages/tools/shared/list-strings.ts';
+import { listStrings } from '../../values/list-strings.ts';
 import { findSignedRequest } from './signed-request.ts';
 import { verifyOneDecision, type VerifyDeps } from './verify-decision.ts';
 

@@ -12,7 +12,7 @@ import { isReadingTool } from '../../integrations/mcp/judgement.ts';
 import { listPaths } from '../../policy/run/condition.ts';
 import { describeUnknownWord } from '../../rules/fields.ts';
 import { listProjectFolders } from '../mcp/target.ts';
-import { listStrings } from '../../../packages/tools/shared/list-strings.ts';
+import { listStrings } from '../../values/list-strings.ts';
 import { listUnwrapped } from './unwrapped-facts.ts';
 
 interface PinnedServer {

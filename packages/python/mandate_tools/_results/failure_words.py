@@ -3,8 +3,8 @@
 import re
 from collections.abc import Iterable
 
-# As in JavaScript, `\w`, `\d` and `\b` only know ASCII, unless a group turns on Unicode.
-PATTERN_FLAGS = re.ASCII | re.IGNORECASE
+from .lost_answer import LOST_ANSWER, PATTERN_FLAGS
+
 _LETTER = r"(?u:[^\W\d_])"
 
 _MAX_REPORT_LENGTH = 500
@@ -12,12 +12,19 @@ _MAX_REPORT_LINES = 5
 
 _FAILURE_WORDS = "|".join(
     [
-        "fail(?:ed|ures?)",
+        r"fail(?:ed|ures?)|^fail\Z",
         "errors?|errored|exception",
         "denied|rejected|refused|declined|forbidden|unauthori[sz]ed",
         "unsuccessful|undeliverable|unreachable|insufficient|timed out",
-        "unable to|could not|couldn['\u2019]t",
-        "not (?:found|allowed|permitted|authori[sz]ed|sent|delivered|saved)",
+        "unable to|could not|couldn['\u2019]t|can(?: ?not|['\u2019]t)(?! be undone)",
+        "not (?:found|allowed|permitted|authori[sz]ed|sent|delivered|saved|valid|possible|available|eligible|supported)",
+        "no such|does(?: not|n['\u2019]t) exist|no longer exists",
+        rf"no (?!error|failure|problem)(?:{_LETTER}+ ){{0,2}}{_LETTER}+(?<![^su]s) (?:was )?(?:found|exists)",
+        r"(?<!(?u:[^\W_]) )invalid|(?:is|are|was) invalid|^(?:unknown|unsupported|missing)",
+        "unavailable|exceeded|limit reached|rate[ -]limited|too many|went wrong|try again|^sorry",
+        r"(?:HTTP(?:/[\d.]+)?|status(?: code)?):? [45]\d\d",
+        rf"^[45]\d\d\W{{1,3}}(?:bad|not|conflict|gone|locked|unprocessable|unsupported|{_LETTER}+ required)",
+        LOST_ANSWER,
     ]
 )
 _FAILURE_WORD = re.compile(rf"(?<!(?u:[\w/\\@]))(?:{_FAILURE_WORDS})(?!(?u:[\w/\\@])|\.{_LETTER})", PATTERN_FLAGS)
@@ -33,6 +40,11 @@ _NONE_AFTER = re.compile(
     r"(?: *(?:[\n,;|)\]}]|\.?\Z|\.\s)| +\w+ ?[:=])",
     PATTERN_FLAGS,
 )
+_TIMEOUT_SETTING = re.compile(
+    r"time-?out(?:(?: (?:is|was|has been))? (?:set|updated|changed)\b"
+    r"|(?: to| is|:| ?=) ?\d+(?: ?[a-z]+)?(?:[,;)\n]|\.?\Z))",
+    PATTERN_FLAGS,
+)
 _WORD_ENDING = re.compile(r"(?:ied|y|ed|ures?|e|s)\Z")
 
 
@@ -45,8 +57,10 @@ def mentions_failure(report: str, name: str, values: Iterable[str]) -> bool:
         before, after = text[: found.start()], text[found.end() :]
         if _NONE_BEFORE.search(before) or _NOT_BEFORE.search(before) or _NONE_AFTER.match(after):
             continue
+        if _TIMEOUT_SETTING.match(found[0] + after):
+            continue
         phrase = _to_stems(found[0])
-        if " ".join(phrase) in _to_stems(name):
+        if set(phrase) <= set(_to_stems(name)):
             continue
         previous, following = _to_stems(before)[-1:], _to_stems(after)[:1]
         if not any(_is_repeated_from(_to_stems(value), phrase, previous, following) for value in values):

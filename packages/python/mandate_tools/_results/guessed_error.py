@@ -1,10 +1,12 @@
 """A port of guessed-error.ts and is-returned-error.ts in packages/tools/shared, which have the reasons."""
 
 import re
+from collections.abc import Sequence
 from typing import Any
 
 from .answers import list_answers
-from .failure_words import PATTERN_FLAGS, mentions_failure
+from .failure_words import mentions_failure
+from .lost_answer import PATTERN_FLAGS
 
 _FAILED_SUBJECT = r"(?:(?!(?:no|none|nothing|not|without|set|sent|as)\b|(?!un)[a-z]+[a-df-z]ed\b)[a-z]+ ){0,2}"
 _ANNOUNCEMENTS = "|".join(
@@ -23,9 +25,12 @@ _ANNOUNCED_ERROR = re.compile(rf"(?u:[^\w\"'{{])*(?!{_NO_FAILURE})(?:{_ANNOUNCEM
 _ANNOUNCEMENT_LENGTH = 200
 
 _EXPLANATIONS = ("message", "error", "errors", "detail", "code")
-_REPORT_FIELDS = ("message", "status", "result", "outcome", "output", "detail", "text", "reason")
+_REPORT_FIELDS = ("message", "msg", "status", "result", "outcome", "output", "detail", "text", "reason")
 _FAILED_ATTEMPT = re.compile(r"fail|declin|error|insufficient", PATTERN_FLAGS)
 _ERROR_STATUS = re.compile(r"[45]\d\d|error", PATTERN_FLAGS)
+_ERROR_FIELD = re.compile(r"errors?|error_?(?:message|msg|code)", PATTERN_FLAGS)
+_SUCCESS_STATUSES = ("ok", "success", "successful", "succeeded")
+_STATUS_FIELDS = ("status", "statusCode", "status_code")
 _OWN_ID = re.compile(r"\Aid\Z|(?<!request)(?<!trace)(?<!correlation)(?<!error)(?:_id|Id)\Z")
 
 
@@ -33,7 +38,7 @@ def list_failed_answers(result: Any, tool: str, arguments: Any) -> list[Any]:
     """Returns the parts of a tool's result that may report a failure. The result may repeat its name or arguments."""
     if is_returned_error(result):
         return [result]
-    values = _list_strings(arguments)
+    values = _list_scalars(arguments)
     return [answer for answer in list_answers(result) if _may_report_failure(answer, tool, values)]
 
 
@@ -47,11 +52,17 @@ def _may_report_failure(answer: Any, tool: str, values: list[str]) -> bool:
         return True
     if is_returned_error(answer) or _has_error_shape(answer):
         return True
-    if answer.get("success") is True or answer.get("ok") is True:
-        return False
-    if _has_error_without_id(answer, values):
+    if answer.get("isError") is True or answer.get("is_error") is True:
         return True
-    return any(mentions_failure(text.strip(), tool, values) for text in _list_reports(answer))
+    if _claims_success(answer):
+        return False
+    if _has_new_id(answer, values):
+        reports = [text for text in _list_texts(answer, ["status"]) if _FAILED_ATTEMPT.search(text)]
+    elif _has_error_field(answer, values) or _has_error_code(answer):
+        return True
+    else:
+        reports = _list_reports(answer)
+    return any(mentions_failure(text.strip(), tool, values) for text in reports)
 
 
 def is_returned_error(result: Any) -> bool:
@@ -60,15 +71,14 @@ def is_returned_error(result: Any) -> bool:
         return False
     if is_mcp_error(result):
         return True
-    return _has_error(result) and (len(result) == 1 or _denies_success(result))
+    return _is_filled(result.get("error")) and (len(result) == 1 or _denies_success(result))
 
 
 def is_mcp_error(result: dict[str, Any]) -> bool:
     return "content" in result and result.get("is_error", result.get("isError")) is True
 
 
-def _has_error(result: dict[str, Any]) -> bool:
-    error = result.get("error")
+def _is_filled(error: Any) -> bool:
     return len(error) > 0 if isinstance(error, (dict, list)) else _has_value(error)
 
 
@@ -86,17 +96,35 @@ def _has_error_shape(result: dict[str, Any]) -> bool:
         return True
     if any(map(_OWN_ID.search, result)):
         return False
-    statuses = (result.get(name) for name in ("status", "statusCode", "status_code"))
-    status = next((each for each in statuses if each is not None), None)
-    has_error_status = isinstance(status, (str, int)) and _ERROR_STATUS.fullmatch(str(status)) is not None
-    return has_error_status and any(_has_value(result.get(name)) for name in _EXPLANATIONS)
+    status = next((each for each in map(result.get, _STATUS_FIELDS) if each is not None), None)
+    return _is_error_status(status) and any(_has_value(result.get(name)) for name in _EXPLANATIONS)
 
 
-def _has_error_without_id(result: dict[str, Any], values: list[str]) -> bool:
-    if not _has_error(result) or _is_among(result["error"], values):
-        return False
-    ids = [value for name, value in result.items() if _OWN_ID.search(name)]
-    return not any(_has_value(each) and not _is_among(each, values) for each in ids)
+def _is_error_status(status: Any) -> bool:
+    return isinstance(status, (str, int)) and _ERROR_STATUS.fullmatch(str(status)) is not None
+
+
+def _claims_success(result: dict[str, Any]) -> bool:
+    if result.get("success") is True or result.get("ok") is True:
+        return True
+    return any(status.lower() in _SUCCESS_STATUSES for status in _list_texts(result, ["status"]))
+
+
+def _has_new_id(result: dict[str, Any], values: list[str]) -> bool:
+    ids = [value for name, value in result.items() if _OWN_ID.search(name) and _has_value(value)]
+    # The arguments have passed through JSON, so a UUID among them is a text.
+    return any(str(each) not in values for each in ids)
+
+
+def _has_error_field(result: dict[str, Any], values: list[str]) -> bool:
+    errors = [value for name, value in result.items() if _ERROR_FIELD.fullmatch(name)]
+    return any(_is_filled(each) and not _is_among(each, values) for each in errors)
+
+
+def _has_error_code(result: dict[str, Any]) -> bool:
+    has_message = _has_value(result.get("message")) or _has_value(result.get("msg"))
+    names = (*_STATUS_FIELDS, "code") if has_message else _STATUS_FIELDS
+    return any(_is_error_status(result.get(name)) for name in names)
 
 
 def _is_among(value: Any, texts: list[str]) -> bool:
@@ -105,15 +133,17 @@ def _is_among(value: Any, texts: list[str]) -> bool:
 
 def _list_reports(result: dict[str, Any]) -> list[str]:
     """Returns the texts in which a result says how the call went."""
-    texts = [(name.lower(), value) for name, value in result.items() if isinstance(value, str)]
-    if any(map(_OWN_ID.search, result)):
-        return [text for name, text in texts if name == "status" and _FAILED_ATTEMPT.search(text)]
-    return [text for name, text in texts if name in _REPORT_FIELDS]
+    has_id = any(map(_OWN_ID.search, result))
+    return _list_texts({**result, "text": None} if has_id else result, _REPORT_FIELDS)
 
 
-def _list_strings(value: Any) -> list[str]:
+def _list_texts(result: dict[str, Any], names: Sequence[str]) -> list[str]:
+    return [value for name, value in result.items() if isinstance(value, str) and name.lower() in names]
+
+
+def _list_scalars(value: Any) -> list[str]:
     if isinstance(value, dict):
-        return _list_strings(list(value.values()))
+        return _list_scalars(list(value.values()))
     if isinstance(value, (list, tuple)):
-        return [text for each in value for text in _list_strings(each)]
-    return [value] if isinstance(value, str) else []
+        return [text for each in value for text in _list_scalars(each)]
+    return [str(value)] if isinstance(value, (str, int, float)) and not isinstance(value, bool) else []

@@ -2,10 +2,11 @@
 
 import re
 
-from .failure_words import PATTERN_FLAGS
+# As in JavaScript, `\w`, `\d` and `\b` only know ASCII, unless a group turns on Unicode.
+PATTERN_FLAGS = re.ASCII | re.IGNORECASE
 
 # Few programs ever need these patterns, so they aren't compiled at import.
-_LOST_ANSWER = (
+LOST_ANSWER = (
     r"timed?[ _-]?out|deadline[ _]?exceeded|ECONNRESET|EPIPE|hang up|fetch failed|disconnected|network error"
     r"|broken pipe|unexpected EOF|(?:^|: )(?:EOF|terminated)\Z|: EOF\b|context cancell?ed|operation was aborted"
     r"|transport is closing|forcibly closed|end of file from server|\b50[024] (?:internal )?server error"
@@ -63,4 +64,4 @@ def refusal_reports_lost_answer(error: str) -> bool:
 
 def _reports_lost_answer(error: str) -> bool:
     without_names = re.sub(_MISSING_NAME, "", error, flags=PATTERN_FLAGS)
-    return re.search(_LOST_ANSWER, without_names, PATTERN_FLAGS) is not None
+    return re.search(LOST_ANSWER, without_names, PATTERN_FLAGS) is not None
