@@ -19,10 +19,10 @@ export async function runOnce(options: GovernOptions, call: Call, execute: Execu
   } catch (error) {
     return claim.fail(error);
   }
-  return conclude(claim, call, result);
+  return conclude(options, claim, call, result);
 }
 
-async function conclude(claim: Claim, call: Call, result: unknown): Promise<Finished> {
+async function conclude(options: GovernOptions, claim: Claim, call: Call, result: unknown): Promise<Finished> {
   if (isLazy(result)) return { result: reportAtEnd(claim, call, result), note: claim.note };
   const error = findError({ ...call, input: claim.input }, result);
   if (error === undefined) return claim.finish(result);
@@ -30,7 +30,7 @@ async function conclude(claim: Claim, call: Call, result: unknown): Promise<Fini
     // The returned error would tell the caller that the call is over, although it gets another attempt.
     const isRetried = failure instanceof LaterError || (failure instanceof TemporaryError && call.isRetried === true);
     if (isRetried) throw failure;
-    if (failure instanceof CallError && failure.status === 'unknown') warnOfUnknownResult(call.tool);
+    if (failure instanceof CallError && failure.status === 'unknown') warnOfUnknownResult(options, call.tool, error);
     // A note would change the shape by which a framework recognizes a marked error.
     return { result, note: error instanceof GuessedError ? claim.note : undefined };
   });
@@ -74,6 +74,6 @@ export async function* streamOnce(options: GovernOptions, call: Call, execute: E
   } finally {
     if (isAbandoned) await abandon(claim);
   }
-  const { result } = await conclude(claim, call, last);
+  const { result } = await conclude(options, claim, call, last);
   if (parts === undefined || result !== last) yield result;
 }

@@ -9,6 +9,7 @@ import { warnOnce } from './warnings.ts';
 
 const UNOPENED_CONNECTION: readonly unknown[] = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT'];
 const MAX_CAUSES = 10;
+const MAX_QUOTE = 200;
 
 /** Like `classifyFailure`, but a timeout wins: `throw new NothingHappened(error.message)` also passes on one after the effect. */
 export function classifyToolError(
@@ -47,8 +48,17 @@ export function toReportedText({ store }: GovernOptions, error: unknown): string
 }
 
 /** The caller gets the result as usual, so nothing else tells the developer. */
-export function warnOfUnknownResult(tool: string): void {
+export function warnOfUnknownResult(options: GovernOptions, tool: string, error: Error): void {
+  const problem = `${tool} returned what looks like an error, so its outcome is unknown until an operator reconciles it.`;
+  const success = "If it's a success, return an object with ok: true.";
+  // nothingHappened can't clear a lost answer.
+  if (reportsLoss(error)) return warnOnce(`${problem} ${success}`);
+
+  const text = toText(error);
+  const isQuotable = options.store !== false && text.length <= MAX_QUOTE;
+  const option = `nothingHappened: (error) => error.message === ${JSON.stringify(isQuotable ? text : 'THE WHOLE TEXT')}`;
   warnOnce(
-    `${tool} returned what looks like an error, so its outcome is unknown until an operator reconciles it. If such a result means that nothing changed, pass an option like nothingHappened: (error) => error.message.includes('not found'). If it's a success, return an object with ok: true.`,
+    `${problem} If this result means that nothing changed, pass the option ${option}. Match the whole text, because a success may contain the same words. ${success}`,
+    `unknown result of ${tool}`,
   );
 }

@@ -10,8 +10,9 @@ export function warn(text: string): void {
   console.error(`Mandate: ${text.replaceAll(/\p{Cc}+/gu, ' ')}`);
 }
 
-export function warnOnce(text: string): void {
-  if (warned.size < MAX_WARNINGS && warned.size < warned.add(text).size) warn(text);
+/** Warnings with the same `topic` count as one. */
+export function warnOnce(text: string, topic = text): void {
+  if (warned.size < MAX_WARNINGS && warned.size < warned.add(topic).size) warn(text);
 }
 
 /** Warns once about one call. A poller runs for months, so these warnings must not use up those of `warnOnce`. */

@@ -21,7 +21,12 @@ approvers: [ana]
 allow: [{ tool: "cancel_order*" }, { tool: search, irreversible: false }]
 ask: [{ tool: refund, editable: [amount] }]
 `;
-const NOT_FOUND = ['Order not found', { success: false, message: 'Order not found' }, { error: 'Order not found' }];
+const NOT_FOUND = [
+  'Order not found',
+  { status: 'not_found' },
+  { success: false, message: "It's gone" },
+  { error: 'No order' },
+];
 
 let world: CallWorld;
 beforeAll(async () => {
@@ -148,20 +153,34 @@ describe('a result that looks like an error', () => {
 });
 
 describe('ordinary work', () => {
-  const nothingHappened = (error: Error) => error.message.includes('not found');
-
-  it('tells the developer once which line clears "not found"', async () => {
+  it('tells the developer once about a tool, even if its results differ', async () => {
     const warnings = catchWarnings();
-    const { call } = aTool('cancel_order_once', {}, () => 'Order not found');
+    const { call } = aTool('cancel_order_once', {}, () => `Order ${crypto.randomUUID()} not found`);
     await call({ order: 1 });
     await call({ order: 2 });
 
-    expect(warnings).toEqual([
-      expect.stringContaining("nothingHappened: (error) => error.message.includes('not found')"),
-    ]);
+    expect(warnings).toEqual([expect.stringContaining('nothingHappened: (error) => error.message === "Order ')]);
   });
 
-  it.each(NOT_FOUND)('leaves an operator nothing to do after %j with that line', async (result) => {
+  it('prints no result with store: false', async () => {
+    const warnings = catchWarnings();
+    await aTool('cancel_order_unstored', { store: false }, () => 'Card 4242 was declined').call({});
+
+    expect(warnings).toEqual([expect.not.stringContaining('4242')]);
+  });
+
+  it('suggests no line for a timeout, which it could not clear', async () => {
+    const warnings = catchWarnings();
+    await aTool('cancel_order_slow', {}, () => 'Gateway Timeout').call({});
+
+    expect(warnings).toEqual([expect.not.stringContaining('nothingHappened')]);
+  });
+
+  it.each(NOT_FOUND)('leaves an operator nothing to do after %j with the suggested line', async (result) => {
+    const warnings = catchWarnings();
+    await aTool(`cancel_order_${NOT_FOUND.indexOf(result)}`, {}, () => result).call({});
+    const [, quote = ''] = /error\.message === (".*")\. Match/.exec(warnings.join()) ?? [];
+    const nothingHappened = (error: Error) => error.message === JSON.parse(quote);
     const before = await countUnknown();
 
     expect(await repeat(() => result, { nothingHappened })).toBe('ran again');

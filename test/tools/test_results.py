@@ -16,7 +16,12 @@ from mandate_tools._results.lost_answer import refusal_reports_lost_answer
 from mandate_tools.testing import FakeMandate
 
 VECTORS = json.loads((pathlib.Path(__file__).parents[1] / "values/result-vectors.json").read_text("utf-8"))
-NOT_FOUND = ["Order not found", {"success": False, "message": "Order not found"}, {"error": "Order not found"}]
+NOT_FOUND = [
+    "Order not found",
+    {"status": "not_found"},
+    {"success": False, "message": "It's gone"},
+    {"error": "Order not found"},
+]
 
 
 class Status(enum.Enum):
@@ -45,6 +50,12 @@ def repeat(tool, read=lambda result: result, **options):
         if len(runs) == 1:
             return error.status
     return "ran again" if len(runs) == 2 else "done"
+
+
+def read_warning(result, **options):
+    with contextlib.redirect_stderr(io.StringIO()) as printed:
+        governed(lambda: result, **options)()
+    return printed.getvalue()
 
 
 def raising(error, cause=None):
@@ -79,14 +90,16 @@ class Results(unittest.TestCase):
             with self.subTest(result):
                 self.assertEqual(repeat(lambda: result), "unknown")  # noqa: B023
 
-    def test_the_line_in_the_warning_clears_not_found(self):
-        with contextlib.redirect_stderr(io.StringIO()) as printed:
-            governed(lambda: "Order not found", name="cancel_order_once")()
-        self.assertIn('nothing_happened=lambda error: "not found" in str(error)', printed.getvalue())
-        for result in NOT_FOUND:
+    def test_the_line_in_the_warning_clears_the_result(self):
+        for index, result in enumerate(NOT_FOUND):
             with self.subTest(result):
-                again = repeat(lambda: result, nothing_happened=lambda error: "not found" in str(error))  # noqa: B023
-                self.assertEqual(again, "ran again")
+                warning = read_warning(result, name=f"cancel_order_{index}")
+                line = warning.partition("nothing_happened=")[2].partition(". Match")[0]
+                self.assertEqual(repeat(lambda: result, nothing_happened=eval(line)), "ran again")  # noqa: B023
+
+    def test_the_warning_has_no_result_without_store(self):
+        warning = read_warning("Card 4242 was declined", name="cancel_order_unstored", store=False)
+        self.assertEqual(("nothing_happened" in warning, "4242" in warning), (True, False))
 
     def test_nothing_happened_can_read_the_result(self):
         again = repeat(lambda: {"ok": False, "found": 0}, nothing_happened=lambda error: error.result["found"] == 0)

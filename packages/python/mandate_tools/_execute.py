@@ -254,7 +254,7 @@ class _Execution:
             raise failure
         if failure.status == "unknown":
             self.has_unknown_result = True
-            warn_of_unknown_result(self.attempt.tool)
+            warn_of_unknown_result(self.attempt, error)
 
     def follow(self, work: Any) -> CallResult:
         """Reports the outcome only when the work has ended. Its errors reach the caller as they are."""

@@ -16,9 +16,11 @@ from ._texts import (
     describe_unconfirmed_delay,
     describe_unknown,
 )
-from ._warnings import warn_once
+from ._warnings import warn, warn_once
 
 _MAX_CAUSES = 10
+_MAX_QUOTE = 200
+_advised_tools: set[str] = set()
 
 
 def report_tool_error(
@@ -98,11 +100,23 @@ def to_reported_text(error: BaseException, *, stores_results: bool) -> str:
     return "The result looks like an error." if is_guessed and not stores_results else to_text(error)
 
 
-def warn_of_unknown_result(tool: str) -> None:
+def warn_of_unknown_result(attempt: Attempt, error: Exception) -> None:
     """The caller gets the result as usual, so nothing else tells the developer."""
-    warn_once(
-        f"{tool} returned what looks like an error, so its outcome is unknown until an operator reconciles it. "
-        "If such a result means that nothing changed, pass an option like "
-        'nothing_happened=lambda error: "not found" in str(error). '
-        'If it\'s a success, return a dictionary with "ok": True.'
+    tool = attempt.tool
+    problem = f"{tool} returned what looks like an error, so its outcome is unknown until an operator reconciles it."
+    success = 'If it\'s a success, return a dictionary with "ok": True.'
+    # nothing_happened can't clear a lost answer.
+    if _reports_loss(error):
+        warn_once(f"{problem} {success}")
+        return
+    if tool in _advised_tools:
+        return
+    _advised_tools.add(tool)
+
+    text = to_text(error)
+    quote = text if attempt.options.store and len(text) <= _MAX_QUOTE else "THE WHOLE TEXT"
+    warn(
+        f"{problem} If this result means that nothing changed, "
+        f"pass the option nothing_happened=lambda error: str(error) == {quote!r}. "
+        f"Match the whole text, because a success may contain the same words. {success}"
     )

@@ -27,7 +27,7 @@ export function adviseOnUnknown(stored: StoredError, isFromMcp: boolean): string
   if (isFromMcp) return code === 'report_overdue' ? undefined : reversible;
   return code === 'report_overdue'
     ? 'If the tool needs longer, raise the timeoutSeconds option of govern. The lookUp option can recover lost results.'
-    : `If this error proves that nothing happened, accept it in the nothingHappened option of govern, as in (error) => error.message.includes('not found'), or in Python, nothing_happened=lambda error: "not found" in str(error). ${reversible}`;
+    : `If this error proves that nothing happened, match its whole text in the nothingHappened option of govern, as in (error) => error.message === 'Order not found', or in Python, nothing_happened=lambda error: str(error) == "Order not found". If the tool returned a success, add ok: true to its result. ${reversible}`;
 }
 
 /** Groups the unknown outcomes that block no agent, the largest group first. */
