@@ -96,14 +96,71 @@ export function requireKnownOptions(caller: string, options: object, known: read
     throw new TypeError(`${caller}: the option ${unknown} is unknown. The options: ${known.join(', ')}.`);
 }
 
-/** Throws if an option is unknown, or contradicts another. */
+interface OptionType {
+  readonly accepts: (value: unknown) => boolean;
+  readonly expected: string;
+}
+
+const BOOLEAN: OptionType = { accepts: (value) => typeof value === 'boolean', expected: 'true or false' };
+const SECONDS: OptionType = {
+  accepts: (value) => typeof value === 'number' && !Number.isNaN(value),
+  expected: 'a number',
+};
+const FUNCTION: OptionType = {
+  accepts: (value) => value === null || typeof value === 'function',
+  expected: 'a function',
+};
+
+// The other options are checked where they're used.
+const OPTION_TYPES: Readonly<Partial<Record<keyof GovernOptions, OptionType>>> = {
+  watch: BOOLEAN,
+  later: BOOLEAN,
+  withdrawOnAbort: BOOLEAN,
+  store: BOOLEAN,
+  waitSeconds: SECONDS,
+  timeoutSeconds: SECONDS,
+  retrySeconds: SECONDS,
+  key: FUNCTION,
+  lookUp: FUNCTION,
+  nothingHappened: {
+    accepts: (value) => FUNCTION.accepts(value) && !isErrorClass(value),
+    expected: 'a function that tests an error, such as (error) => error.status === 404',
+  },
+  pause: {
+    accepts: (value) => BOOLEAN.accepts(value) || FUNCTION.accepts(value),
+    expected: "true, false or LangGraph's interrupt",
+  },
+  repeatable: { accepts: (value) => BOOLEAN.accepts(value) || value === 'ask', expected: "true, false or 'ask'" },
+  remarks: {
+    accepts: (value) => BOOLEAN.accepts(value) || isListOfNames(value),
+    expected: 'true, false or a list of argument names',
+  },
+};
+
+function isErrorClass(value: unknown): boolean {
+  return value === Error || (typeof value === 'function' && value.prototype instanceof Error);
+}
+
+function isListOfNames(value: unknown): boolean {
+  return Array.isArray(value) && value.every((each) => typeof each === 'string');
+}
+
+function describeValue(value: unknown): string {
+  if (typeof value === 'function') return isErrorClass(value) ? 'a class' : 'a function';
+  if (value instanceof RegExp) return 'a regular expression';
+  if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'a list' : 'an object';
+  return typeof value === 'string' ? JSON.stringify(value) : String(value);
+}
+
+/** Throws if an option is unknown, has the wrong type, or contradicts another. */
 export function requireValidOptions(options: GovernOptions): void {
   requireKnownOptions('govern', options, GOVERN_OPTIONS);
-  const { later, pause, watch, remarks } = options;
-  if (watch === true) return;
-  if (later === true && Boolean(pause))
+  for (const [name, { accepts, expected }] of Object.entries(OPTION_TYPES)) {
+    const value = options[name as keyof GovernOptions];
+    if (value !== undefined && !accepts(value))
+      throw new TypeError(`govern: ${name} is ${describeValue(value)}. Pass ${expected}.`);
+  }
+  const { later, pause, watch } = options;
+  if (watch !== true && later === true && Boolean(pause))
     throw new TypeError('govern: later and pause cannot be used together. Use later for a chat, and pause for a job.');
-  const isList = Array.isArray(remarks) && remarks.every((each) => typeof each === 'string');
-  if (remarks !== undefined && typeof remarks !== 'boolean' && !isList)
-    throw new TypeError(`govern: remarks is ${JSON.stringify(remarks)}. Pass true, false or a list of argument names.`);
 }

@@ -101,6 +101,12 @@ class Results(unittest.TestCase):
         warning = read_warning("Card 4242 was declined", name="cancel_order_unstored", store=False)
         self.assertEqual(("nothing_happened" in warning, "4242" in warning), (True, False))
 
+    def test_an_option_of_the_wrong_type_is_refused(self):
+        wrong = [("nothing_happened", ["not found"]), ("nothing_happened", ("not found",)), ("later", "true")]
+        for name, value in [*wrong, ("watch", "false"), ("key", "order"), ("wait_seconds", "5"), ("repeatable", 1)]:
+            with self.subTest(name):
+                self.assertRaisesRegex(TypeError, f"the option {name} is", governed, str, **{name: value})
+
     def test_nothing_happened_can_read_the_result(self):
         again = repeat(lambda: {"ok": False, "found": 0}, nothing_happened=lambda error: error.result["found"] == 0)
         self.assertEqual(again, "ran again")

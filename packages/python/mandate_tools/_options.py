@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import math
 import uuid
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Literal, TypedDict
@@ -105,17 +106,49 @@ class Options:
         return "final" if answer is True else None
 
 
+def _is_boolean(value: object) -> bool:
+    return isinstance(value, bool)
+
+
+def _is_number(value: object) -> bool:
+    return isinstance(value, (int, float)) and not isinstance(value, bool) and not math.isnan(value)
+
+
+def _is_optional_function(value: object) -> bool:
+    return value is None or callable(value)
+
+
+def _is_error_test(value: object) -> bool:
+    if isinstance(value, tuple):
+        return all(isinstance(each, type) for each in value)
+    return _is_optional_function(value)
+
+
+# The other options are checked where they're used.
+_OPTION_TYPES: dict[str, tuple[Callable[[Any], bool], str]] = {
+    **dict.fromkeys(["watch", "later", "withdraw_on_abort", "store", "raises"], (_is_boolean, "True or False")),
+    **dict.fromkeys(["wait_seconds", "timeout_seconds"], (_is_number, "a number")),
+    **dict.fromkeys(["key", "look_up"], (_is_optional_function, "a function")),
+    "retry_seconds": (lambda value: value is None or _is_number(value), "a number"),
+    "nothing_happened": (_is_error_test, "a class of errors, a tuple of them, or a function that tests an error"),
+    "pause": (lambda value: _is_boolean(value) or _is_optional_function(value), "True, False or LangGraph's interrupt"),
+    "repeatable": (lambda value: _is_boolean(value) or value == "ask", 'True, False or "ask"'),
+}
+
+
 def read_options(given: Mapping[str, Any]) -> Options:
-    """Refuses an unknown option, because a misspelt `key` would let an action run twice."""
+    """Refuses an option that's unknown or of the wrong type. A misspelt `key` would let an action run twice."""
     names = [each.name for each in dataclasses.fields(Options)]
     for name in given:
         if name not in names:
             raise TypeError(f"govern: the option {name} is unknown. The options: {', '.join(names)}.")
+    for name, (accepts, expected) in _OPTION_TYPES.items():
+        if name in given and not accepts(given[name]):
+            raise TypeError(f"govern: the option {name} is {given[name]!r}, and must be {expected}.")
     if given.get("later") and given.get("pause"):
         raise TypeError("govern: later and pause cannot be used together. Use later for a chat, and pause for a job.")
     return dataclasses.replace(
         Options(**given),
-        watch=given.get("watch") is True,
         ignore=_read_names("ignore", given.get("ignore")),
         remarks=_read_remarks(given.get("remarks")),
     )

@@ -68,7 +68,7 @@ function isFrameworkContext(value: unknown): boolean {
 function refuse(name: string, member: string): TypeError {
   const advice =
     findActivity() === undefined
-      ? 'Move it into the first one, which rules and approvers see.'
+      ? `That takes only these options: ${CALL_OPTIONS.join(', ')}. Anything else belongs in the first one, which rules and approvers see.`
       : 'To govern an activity, use the MandatePlugin of mandate-tools/temporal.';
   return new TypeError(`${name} is governed, so it would not get ${member} from its second argument. ${advice}`);
 }
