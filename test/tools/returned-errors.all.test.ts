@@ -152,6 +152,29 @@ describe('a result that looks like an error', () => {
   });
 });
 
+describe('the message of a later call that had no effect', () => {
+  async function readMessage(run: () => unknown): Promise<string | undefined> {
+    const options = { ...access(), later: true, nothingHappened: () => true };
+    const tools = govern({ refund: (_input: Input) => run() }, options);
+    const { actionId = '' } = await errorOf(tools.refund({ amount: 9 }));
+    await approve(actionId);
+    const { url, agentKey } = options;
+    const { delivered } = await runApproved({ url, agentKey, tools, onOutcome: () => undefined });
+    return delivered.find((each) => each.actionId === actionId)?.message;
+  }
+
+  it('quotes an error that the tool has returned', async () => {
+    expect(await readMessage(() => 'Order not found')).toMatch(/had no effect.* Result: Order not found$/);
+  });
+
+  it('leaves out an error that the tool has thrown', async () => {
+    const message = await readMessage(() => Promise.reject(new Error('Order not found')));
+
+    expect(message).toContain('had no effect');
+    expect(message).not.toContain('Order not found');
+  });
+});
+
 describe('ordinary work', () => {
   it('tells the developer once about a tool, even if its results differ', async () => {
     const warnings = catchWarnings();

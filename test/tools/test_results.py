@@ -10,7 +10,7 @@ import pathlib
 import unittest
 import uuid
 
-from mandate_tools import CallError, NothingHappened, govern
+from mandate_tools import CallError, NothingHappened, govern, run_approved
 from mandate_tools._results.guessed_error import list_failed_answers
 from mandate_tools._results.lost_answer import refusal_reports_lost_answer
 from mandate_tools.testing import FakeMandate
@@ -145,6 +145,16 @@ class Results(unittest.TestCase):
 
     def test_a_connection_that_never_opened_is_no_lost_answer(self):
         self.assertEqual(repeat(raising(NothingHappened("Connection error"), ConnectionRefusedError())), "ran again")
+
+    def test_the_message_of_a_later_call_quotes_only_a_returned_error(self):
+        for tool, is_quoted in [(lambda: "Order not found", True), (raising(OSError("Order not found")), False)]:
+            with self.subTest(is_quoted), FakeMandate() as fake:
+                fake.ask()
+                call = governed(tool, later=True, raises=False, nothing_happened=Exception)
+                call()
+                fake.approve()
+                [outcome] = run_approved([call], id).delivered
+                self.assertEqual((outcome.status, "Order not found" in outcome.message), ("failed", is_quoted))
 
     def test_the_fake_records_such_a_result_as_unknown(self):
         with FakeMandate() as fake:

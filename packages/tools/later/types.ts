@@ -18,7 +18,7 @@ export interface LaterOutcome {
   readonly edits?: Readonly<Record<string, unknown>>;
   /**
    * Names the call and says how it ended, for the conversation. It quotes the result as the model would have read it
-   * after a direct call, but never an error of the tool.
+   * after a direct call, but never an error that the tool has thrown.
    */
   readonly message: string;
   /** With `done`, if the result is stored, or if this pass has executed the call. */
