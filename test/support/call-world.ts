@@ -61,7 +61,11 @@ export class CallWorld {
   /** Makes all tools idle, so that the next call with facts neither waits nor has to look them up again. */
   async clearTurns(): Promise<void> {
     const database = await openDatabase(getStoreLocation(this.mandate.config));
-    await database.write((tx) => tx.deleteFrom('tool_turns').execute()).finally(() => database.close());
+    try {
+      await database.write((tx) => tx.deleteFrom('tool_turns').execute());
+    } finally {
+      await database.close();
+    }
   }
 
   /** Starts the server, at the same address after `stopServer`. */

@@ -46,7 +46,7 @@ class Turn:
     """The latest action of a tool whose calls take turns."""
 
     action: Action
-    known_to: set[tuple[str, str]] = dataclasses.field(default_factory=set)
+    known_to: set[tuple[str, str | None]] = dataclasses.field(default_factory=set)
     """The calls that were sent to look up their facts after it had ended."""
 
 
