@@ -16,7 +16,7 @@ deny:
   - { tool: refund*, when: input.amount + context.refunded > 80, because: that is more than the order cost }
 allow:
   - { tool: refund*, when: input.amount != 7 }
-  - { tool: read, when: context.refunded >= 0, irreversible: false }
+  - { tool: read|undoable, when: context.refunded >= 0, irreversible: false }
   - { tool: tip, budget: { sum: input.amount, max: 100, per: 24h, by: context.refunded } }
 `;
 
@@ -169,6 +169,32 @@ describeOnSharedDatabases('calls whose rules read facts', (useDatabase) => {
     const { delivered } = await runApproved({ ...access(), tools: toTools, onOutcome: () => {} });
 
     expect([second, delivered.map(({ status }) => status), order.refunded]).toEqual(['waiting', ['done'], 30]);
+  });
+
+  it('does not leave an aborted call to runApproved', async () => {
+    const { order, hooks, refund, toTools } = anOrder(access(), { name: 'refund_aborted', later: true });
+    hooks.whileRunning = async () => {
+      const aborted = toTools('aborted')['refund_aborted']?.({ amount: 20 }, { signal: AbortSignal.timeout(1_000) });
+      await aborted?.catch(() => sleep(1_000));
+    };
+    await refund(10);
+
+    const { delivered } = await runApproved({ ...access(), tools: toTools, onOutcome: () => {} });
+
+    expect([delivered, order.refunded]).toEqual([[], 10]);
+  });
+
+  it("does not deliver an earlier execution as a waiting call's outcome", async () => {
+    const name = 'undoable';
+    const { order, hooks, refund, toTools } = anOrder(access(), { name, later: true });
+    const set = (amount: number) => toTools('seats')[name]?.({ amount }, { callId: randomUUID() });
+    await set(1);
+    await set(2);
+    hooks.whileRunning = (amount) => sleep(amount === 10 ? 6_000 : 0);
+    const running = refund(10);
+    await until('the other call', () => order.running === 1);
+
+    expect([await set(1), await running, order.refunded]).toEqual(['paid', 'paid', 14]);
   });
 
   it.each([

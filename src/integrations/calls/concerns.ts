@@ -63,6 +63,8 @@ export async function addConcerns(
     ...repeat,
     ...changed,
     ...omitUndefined({ doneAt }),
+    // A budget or an approval rule may still need an approver.
+    ...(outdated !== undefined && isSafeToRepeat(judged) && { note: warnOfExecution(outdated.at, outdated.cause) }),
     ...(outdated !== undefined && { outdated, earlier: repeat.earlier ?? ('outdated' as const) }),
     ...(concerns.length > 0 && { concerns }),
   };

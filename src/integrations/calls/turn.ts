@@ -1,6 +1,6 @@
 import { digestOf } from '../../contract/canonical.ts';
 import { describeDelay } from '../../policy/call/answer.ts';
-import { findEdits } from '../../policy/call/call-request.ts';
+import { findEdits, isUnclaimed } from '../../policy/call/call-request.ts';
 import { explainBusyTool } from '../../policy/call/model-messages.ts';
 import { identifyTurn, isHeld, LOOK_UP_MS, mayPredate } from '../../policy/call/tool-turn.ts';
 import type { Store } from '../../store/open.ts';
@@ -59,8 +59,11 @@ export class CallTurn {
 
   /** Leaves a call with `later` to pollers, which need its action to be stored. */
   private async endPoll(id: string): Promise<CallStep> {
-    const action = this.call.forPollers && (await this.store.toolCalls.get(id));
-    if (action === undefined) return toBusy(id);
+    const { forPollers, connection } = this.call;
+    if (forPollers === undefined || connection.signal?.aborted === true) return toBusy(id);
+    const action = await this.store.toolCalls.get(id);
+    // The ID may be that of an earlier execution, whose result pollers would deliver as this call's.
+    if (action === undefined || !isUnclaimed(action.state)) return toBusy(id);
     return { do: 'answer', answer: describeDelay(action.state, true, 'another call of this tool is still running') };
   }
 
