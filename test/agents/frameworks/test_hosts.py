@@ -404,7 +404,7 @@ class EachHost:
 
     async def test_an_outcome_ends_with_what_a_direct_call_shows(self):
         def wire(wanted: str) -> Receipt:
-            return Receipt(status="rejected")
+            return Receipt(status="queued")
 
         direct = await self.host.call(self.host.make(wire), {"wanted": "{}"})
         text = direct if isinstance(direct, str) else direct.model_dump_json()
