@@ -7,10 +7,11 @@ const WRITTEN = /^(?:\d{1,10}|(?:\d{1,9}(?:\.\d{1,3})? ?[a-z]+ ?)+)$/;
 /** Returns the schema of a setting in seconds, which may also be written as a duration. */
 export function createSecondsSchema(min: number, max: number): z.ZodType<number, number | string> {
   const message = `the time must be a number of seconds or ${DURATION_EXAMPLES}, from ${formatWholeUnits(min)} to ${formatWholeUnits(max)}`;
-  const count = z.int().min(min, { abort: true }).max(max, { abort: true });
+  const refusal = { error: message, abort: true };
+  const count = z.int(message).min(min, refusal).max(max, refusal);
   // Uses an overwrite, because JSON Schemas lose the defaults of a transform.
   const written = z
-    .union([count, z.string().regex(WRITTEN, { abort: true })], message)
+    .union([count, z.string().regex(WRITTEN, refusal)], message)
     .overwrite((value) => (typeof value === 'string' ? coerceSeconds(value) : value))
     .refine((value) => count.safeParse(value).success, message);
   return written as z.ZodType<unknown, number | string> as z.ZodType<number, number | string>;
