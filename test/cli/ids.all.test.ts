@@ -132,7 +132,7 @@ it('rejects, reconciles, withdraws and revokes by a prefix', async () => {
   expect(await type('reject', requestId, '--reason', 'no')).toMatchObject({ requestId, status: 'rejected' });
   expect(await type('ask-again', requestId)).toMatchObject({ requestId });
   expect(await type('reconcile', draftId, 'happened')).toMatchObject({ draftId });
-  expect(await type('standing', 'withdraw', standing.id, '--reason', 'over')).toMatchObject({
+  expect(await type('standing withdraw', standing.id, '--reason', 'over')).toMatchObject({
     id: standing.id,
     outcome: 'withdrawn',
   });

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { takeOverEarlierCalls } from '../../src/server/mcp/earlier-calls.ts';
 import { createMandate, proveDecision, proveSettlement, type Mandate as Client } from '../../src/client.ts';
 import { signOrder } from '../../src/client/prove-order.ts';
 import { getMcpPath, saveJson } from '../../src/config/mcp/files.ts';
@@ -160,6 +161,7 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
       const call = { key: 'old', scope: '["mcp","bank"]', digest: 'old', session: 's', tool: 'bank/pay', message: 'm' };
       const input = { input: { to: marker }, exactInput: JSON.stringify({ to: marker }) };
       saveJson(getMcpPath(world.mandate.folder, 'calls', 'old.json'), { ...call, ...input, changedMs: Date.now() });
+      await takeOverEarlierCalls(world.mandate.folder, world.mandate.store);
     },
   };
 
