@@ -4,6 +4,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { JsonSchemaReader, SchemaIssue } from '../../lib/json-schema/read.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
+import { isRecord } from '../../values/own-value.ts';
 
 /** Returns why an MCP tool's input schema refuses an edit of the `given` arguments, or undefined. */
 export type SchemaCheck = (given: JsonObject, edited: JsonObject) => string | undefined;
@@ -17,7 +18,7 @@ export async function loadSchemaCheck(inputSchema: JsonObject | undefined): Prom
     if (changed.length === 0) return undefined;
     let reader: JsonSchemaReader;
     try {
-      reader = readToolSchema(inputSchema);
+      reader = readToolSchema(admitGiven(inputSchema, given));
     } catch (error) {
       return `the change can't be checked, because the tool's input schema is invalid (${errorMessage(error)})`;
     }
@@ -31,6 +32,14 @@ export async function loadSchemaCheck(inputSchema: JsonObject | undefined): Prom
     const faults = issues.map(({ path, message }) => ({ path: formatPath(path), segments: path, message }));
     return `the tool doesn't accept this change (${summarizeFaults(faults)})`;
   };
+}
+
+/** The reader refuses fields that a schema doesn't list. An approver may still edit one that the agent has passed. */
+function admitGiven(schema: JsonObject, given: JsonObject): JsonObject {
+  const { properties = {}, additionalProperties, unevaluatedProperties } = schema;
+  if (!isRecord(properties) || additionalProperties !== undefined || unevaluatedProperties !== undefined) return schema;
+  const anything = Object.fromEntries(Object.keys(given).map((name) => [name, {}]));
+  return { ...schema, properties: { ...anything, ...properties } };
 }
 
 function listIssues(reader: JsonSchemaReader, input: JsonObject): SchemaIssue[] {

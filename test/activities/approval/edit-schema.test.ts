@@ -13,6 +13,7 @@ it.each<[string, JsonObject, JsonObject, string]>([
   ['refuses another type', { amount: 90 }, { amount: '9' }, 'amount: must be integer'],
   ["refuses a value that's as invalid as the agent's", { amount: 900 }, { amount: 200 }, 'amount: must be <= 100'],
   ["refuses a field that the tool doesn't have", {}, { fee: 1 }, 'fee: unknown field'],
+  ["accepts a field that the agent has passed and the schema doesn't forbid", { fee: 2 }, { fee: 1 }, 'accepted'],
   ['refuses a change that makes another field necessary', {}, { bank: 'N26' }, 'must have property to'],
   ["leaves the agent's own mistakes to the server", { to: 7, fee: 1, amount: 90 }, { amount: 9 }, 'accepted'],
 ])("the check of an edit against a tool's schema %s", async (_, given, edits, expected) => {

@@ -238,7 +238,7 @@ describe.concurrent('a model', () => {
 
     const { tools, turn } = await run.next();
 
-    expect(tools).toEqual(['bank__balance', 'bank__metered', 'bank__changed']);
+    expect(tools).toEqual(['bank__balance', 'bank__metered', 'bank__changed', 'give_up']);
     const schema = { ...ARGUMENTS, additionalProperties: false };
     expect(turn.reads?.[0]).toEqual({
       tool: 'bank/balance',
