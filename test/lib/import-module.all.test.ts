@@ -61,7 +61,10 @@ async function check(node: string, { type, firstLine, packages = ['mandate', 'ts
 }
 
 it.each(PROJECTS)("loads a kind and its imports with the project's tsx: %j", async (project) => {
-  expect(await check(process.execPath, project)).toMatchObject({ exitCode: 0, stderr: '' });
+  // Where Node loads TypeScript itself, it warns of a project without a type.
+  const stderr = project.type === undefined ? expect.any(String) : '';
+
+  expect(await check(process.execPath, project)).toMatchObject({ exitCode: 0, stderr });
 });
 
 describe.runIf(RUNS_REPETITIONS)('on a version of Node that loads TypeScript itself', () => {

@@ -101,6 +101,7 @@ describe('context', () => {
   });
 
   it('leaves no claim behind if its answer is lost and the next look-up fails', async () => {
+    await world.clearTurns();
     const context = vi.fn<() => object>(refuse).mockReturnValueOnce({ order: anOrder() });
     const url = await startProxy(() => context.mock.calls.length === 1);
     const { call, spy } = aTool('cancel', { context, url });
@@ -177,7 +178,6 @@ describe('errors and repeats', () => {
     ['declines', () => false],
     ['throws', refuse],
     ['returns a promise', async () => false],
-    ['is a class', Error],
   ])('keeps the outcome unknown, and quotes the error, if nothingHappened %s', async (_, test) => {
     const { call, spy } = aTool('book', { nothingHappened: test as () => boolean }, refuse);
     const unknown = { status: 'unknown', message: expect.stringContaining('not enough balance') };

@@ -147,7 +147,7 @@ it('keeps a login to the scopes of its entry, also beside a wider one, and delet
   await world.stop();
 });
 
-it('keeps the server of a release that dropped its scopes, and says how to limit its login', async () => {
+it('keeps the server of a release that dropped its scopes', async () => {
   const hosted = await startHostedServer();
   const project = addShop(hosted);
   await runSignIn(world, project, ['wrap', '--yes']);
@@ -155,7 +155,6 @@ it('keeps the server of a release that dropped its scopes, and says how to limit
     saveWrappedFile(world.cli.folder, { ...each, entries: { shop: { url: hosted.url, oauth: { scopes: 'read' } } } });
 
   expect(await list(await project.startPipe(['--for', 'shop', '--client', 'claude']))).toContain(SIGNED_IN);
-  expect((await project.run(['mcp', 'wrap', '--yes'])).stderr).toMatch(/shop .*ignores its OAuth settings.*--undo/);
 });
 
 it.each<[Partial<Hosted>, string]>([

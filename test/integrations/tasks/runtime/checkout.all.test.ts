@@ -76,7 +76,8 @@ describe.runIf(hasProgram('python3'))('a Python package that is installed from t
     const { world, searched } = install(files);
     const { check, warnings } = await open(world, { sandbox, searched });
 
-    expect(await check('printf %s "$VIRTUAL_ENV"; python -c "import installed, cart"')).toBe('commit');
+    // Python warns that the sandbox hides the checkout's folder.
+    expect(await check('printf %s "$VIRTUAL_ENV"; python -c "import installed, cart" 2>/dev/null')).toBe('commit');
     expect(warnings).toEqual([expect.stringMatching(/package from your checkout.*--setup 'python3 -m venv \.venv/)]);
   });
 
