@@ -33,7 +33,11 @@ export async function openTunnel(
   );
   if (!isSecure) return socket;
   const isAddress = process.getBuiltinModule('node:net').isIP(host) !== 0;
-  return process.getBuiltinModule('node:tls').connect({ socket, host, ...(!isAddress && { servername: host }) });
+  const secure = process
+    .getBuiltinModule('node:tls')
+    .connect({ socket, host, ...(!isAddress && { servername: host }) });
+  await process.getBuiltinModule('node:events').once(secure, 'secureConnect', { signal });
+  return secure;
 }
 
 /** Returns whether an entry of `NO_PROXY` names a host, its domain or its network. */
