@@ -62,7 +62,7 @@ async function check(node: string, { type, firstLine, packages = ['mandate', 'ts
 
 it.each(PROJECTS)("loads a kind and its imports with the project's tsx: %j", async (project) => {
   // Where Node loads TypeScript itself, it warns of a project without a type.
-  const stderr = project.type === undefined ? expect.any(String) : '';
+  const stderr = expect.stringMatching(/^$|^\(node:\d+\) \[MODULE_TYPELESS_PACKAGE_JSON\]/);
 
   expect(await check(process.execPath, project)).toMatchObject({ exitCode: 0, stderr });
 });
