@@ -47,8 +47,9 @@ export interface AskedAction {
 }
 
 /**
- * Returns whether the new result of an action or a tool may report a failure, and so doesn't count as done. This suspects more than `looksLikeError`, which is
- * for facts, reads and stored receipts: those often describe something else that has failed.
+ * Returns whether the new result of an action or a tool may report a failure, and so doesn't count as done. This suspects
+ * more than `looksLikeError`, which is for facts, reads and stored receipts: those often describe something else that
+ * has failed.
  */
 export function looksLikeFailedAction(result: unknown, action: AskedAction): boolean {
   return findFailedAnswer(result, action) !== undefined;

@@ -15,6 +15,7 @@ import {
 } from '../../policy/call/call-request.ts';
 import { getCallStatus, hasStarted } from '../../policy/call/call-status.ts';
 import { adviseOnChanges, compareFacts, warnOfChanges } from '../../policy/call/changed-facts.ts';
+import { getRunMs } from '../../policy/call/executed-arguments.ts';
 import {
   needsWarning,
   selectRepeatable,
@@ -48,12 +49,12 @@ export async function addConcerns(
   const doneAt = call.given.repeatable === 'ask' ? findExecution(situation) : undefined;
   const { duplicates, ...repeat } = await findPossibleRepeat(call, judged, input, situation, deps);
   const outdated = situation.outdated ?? situation.action?.state.draft.call.outdated;
+  const outdatedWarning = outdated && warnOfExecution(outdated.at, outdated.cause);
   const changed = await findChangedFacts(call, judged, situation, deps);
 
   const concerns = [...(judged.concerns ?? [])];
   if (doneAt !== undefined) concerns.push(warnOfExecution(doneAt));
-  else if (outdated !== undefined && !isSafeToRepeat(judged))
-    concerns.push(warnOfExecution(outdated.at, outdated.cause));
+  else if (outdatedWarning && !isSafeToRepeat(judged)) concerns.push(outdatedWarning);
   else if (watched !== undefined) concerns.push(describeWatchedRun(watched));
   if (duplicates !== undefined) concerns.push(duplicates);
   if (changed !== undefined) concerns.push(warnOfChanges(changed.changedFacts));
@@ -64,7 +65,7 @@ export async function addConcerns(
     ...changed,
     ...omitUndefined({ doneAt }),
     // A budget or an approval rule may still need an approver.
-    ...(outdated !== undefined && isSafeToRepeat(judged) && { note: warnOfExecution(outdated.at, outdated.cause) }),
+    ...(outdatedWarning && isSafeToRepeat(judged) && { note: outdatedWarning }),
     ...(outdated !== undefined && { outdated, earlier: repeat.earlier ?? ('outdated' as const) }),
     ...(concerns.length > 0 && { concerns }),
   };
@@ -88,9 +89,10 @@ function findExecution({ action, latest, sameArguments }: Known): string | undef
   if (action !== undefined) return action.state.draft.call.doneAt;
   const times = [latest, sameArguments].flatMap((each) => {
     if (each === undefined) return [];
-    const { begunAtMs = each.state.createdAtMs, call } = each.state.draft;
-    const status = getCallStatus(each.state);
-    return status === 'done' || status === 'running' ? new Date(begunAtMs).toISOString() : (call.doneAt ?? []);
+    const { state } = each;
+    const status = getCallStatus(state);
+    if (status === 'done' || status === 'running') return new Date(getRunMs(state)).toISOString();
+    return state.draft.call.doneAt ?? [];
   });
   return times.sort().at(-1);
 }

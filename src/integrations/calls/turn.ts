@@ -90,12 +90,13 @@ export class CallTurn {
         await this.store.toolTurns.waitForEnd(id);
         continue;
       }
-      const isFresh = isOwn || !mayPredate(calledAtMs, latest);
-      // The tool has been idle, or takes no turns at all.
-      if (isPoll(call) && !mayPredate(calledAtMs, latest)) return 'stale';
+      // Also true of a tool that takes no turns at all.
+      const wasIdle = !mayPredate(calledAtMs, latest);
+      if (isPoll(call) && wasIdle) return 'stale';
       this.endsAtMs = Date.now() + LOOK_UP_MS;
       const until = new Date(this.endsAtMs).toISOString();
-      if (await this.store.toolTurns.replace(latest, { id, holder, until })) return isFresh ? 'fresh' : 'stale';
+      if (await this.store.toolTurns.replace(latest, { id, holder, until }))
+        return isOwn || wasIdle ? 'fresh' : 'stale';
     }
   }
 

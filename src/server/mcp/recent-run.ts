@@ -5,6 +5,7 @@ import { isEarlierRun } from '../../policy/approval/warnings.ts';
 import { getArguments, getTool, type CallRequest } from '../../policy/call/call-request.ts';
 import type { EarlierCall } from '../../policy/call/call-state.ts';
 import { getCallStatus, hasStarted } from '../../policy/call/call-status.ts';
+import { getRunMs } from '../../policy/call/executed-arguments.ts';
 import type { StoredMcpCall } from '../../store/call/mcp-calls.ts';
 import type { Store } from '../../store/open.ts';
 import { ANSWERED_MS } from './open-calls.ts';
@@ -42,8 +43,7 @@ function isRepeatOf(call: StoredMcpCall, { action, digest }: StoredMcpCall): boo
 }
 
 function warnOfRun(action: CallRequest): Warning {
-  const { begunAtMs = action.createdAtMs } = action.draft;
-  const at = new Date(begunAtMs).toISOString();
+  const at = new Date(getRunMs(action)).toISOString();
   if (getCallStatus(action) === 'done') return warnOfExecution(at);
   const text = `The same call was sent at ${at}, and may have taken effect despite its error. If you approve, it runs again.`;
   return { code: 'may_have_run', text, at };

@@ -12,11 +12,9 @@ _RESULT_LASTS_SECONDS = 86_400
 
 def needs_current_result(call: ToolCall) -> bool:
     """Returns whether an outdated result makes a call need approval. A job that restarts expects its results."""
-    if call.key is not None or call.repeatable:
+    if call.key is not None or call.repeatable or call.from_program:
         return False
     # The attempt stands in for a missing call ID.
-    if call.from_program:
-        return False
     return call.call_id != call.attempt or call.remarks is True
 
 
