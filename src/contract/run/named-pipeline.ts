@@ -11,6 +11,8 @@ export const PipelineEntry = z.strictObject({
   file: Text.min(1).max(1_000),
   /** Who may start it besides operators. */
   starters: Operators.optional(),
+  /** Who sees and operates all of its runs. This gives them no vote. */
+  owners: Operators.optional(),
   /** Limits the cost, because a run may call a model before anyone has approved anything. */
   maxOpenRuns: z.int().min(1).default(50),
 });
