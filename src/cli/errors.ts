@@ -3,7 +3,7 @@ import { BadConfiguration } from '../config/configuration-errors.ts';
 import { quoteInvalidValue, toEscapedJson, escapeControls } from '../values/plain-text.ts';
 import { createUnknownNamespaceError } from '../temporal/namespace.ts';
 import { explainRefusal } from '../temporal/refusal.ts';
-import { ENCRYPTED } from '../contract/encrypted.ts';
+import { ENCRYPTED } from '../../packages/tools/shared/encrypted.ts';
 import { formatFields, formatTable } from './output.ts';
 import { readWidth } from './text-width.ts';
 

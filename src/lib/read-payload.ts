@@ -1,5 +1,5 @@
 import type { LoadedDataConverter, Payload } from '@temporalio/common';
-import { MissingKey, readKeyId } from '../contract/encrypted.ts';
+import { MissingKey, readKeyId } from '../../packages/tools/shared/encrypted.ts';
 
 /** Returns the value of a payload from a raw history or description, decrypted with the keys of a client. */
 export async function readPayload(

@@ -1,5 +1,5 @@
 import { Webhook } from 'standardwebhooks';
-import { listSecrets } from './rotated-secret.ts';
+import { listSecrets } from '../../packages/tools/shared/rotated-secret.ts';
 
 /** Returns the headers of Standard Webhooks for a body, with a signature by each secret of the setting. */
 export function signWebhook(setting: string, id: string, body: string): Record<string, string> {

@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { canonicalize, sha256Hex } from '../contract/canonical.ts';
 import type { Json, JsonObject } from '../contract/json.ts';
 import { formatReplyToken } from '../contract/reply.ts';
-import { listSecrets } from '../lib/rotated-secret.ts';
+import { listSecrets } from '../../packages/tools/shared/rotated-secret.ts';
 
 /** The recipient and topic of a message. Equal identities have equal ids and codes. */
 export interface MessageIdentity {

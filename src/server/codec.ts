@@ -3,7 +3,7 @@ import { Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import { cors } from 'hono/cors';
 import { z } from 'zod';
-import { MissingKey } from '../contract/encrypted.ts';
+import { MissingKey } from '../../packages/tools/shared/encrypted.ts';
 
 // Twice the base64 of Temporal's largest message.
 const MAX_BYTES = 12 * 2 ** 20;

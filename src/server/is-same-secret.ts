@@ -1,5 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { listSecrets } from '../lib/rotated-secret.ts';
+import { listSecrets } from '../../packages/tools/shared/rotated-secret.ts';
 
 /** Compares secrets in constant time. */
 export function isSameSecret(given: string, expected: string): boolean {

@@ -1,7 +1,7 @@
 import type { WorkflowClient } from '@temporalio/client';
 import { readOpeningPayloads } from '../activities/recovery/workflow-history.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
-import { MissingKey } from '../contract/encrypted.ts';
+import { MissingKey } from '../../packages/tools/shared/encrypted.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { readPayload } from '../lib/read-payload.ts';
 import { listWorkflows, type WorkflowInfo } from '../lib/read-workflows.ts';

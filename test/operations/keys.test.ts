@@ -4,7 +4,7 @@ import { Webhook } from 'standardwebhooks';
 import { expect, it } from 'vitest';
 import { createMailCodeDeriver } from '../../src/notifications/mail-secret.ts';
 import { readConfig } from '../../src/config/config.ts';
-import { parsePayloadKeys } from '../../src/config/payload-keys.ts';
+import { parsePayloadKeys } from '../../packages/tools/shared/payload-keys.ts';
 import { signWebhook } from '../../src/lib/sign-webhook.ts';
 import { createCodecApp } from '../../src/server/codec.ts';
 import { isSignedWith } from '../../src/server/is-same-secret.ts';

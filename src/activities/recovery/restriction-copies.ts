@@ -7,7 +7,7 @@ import {
 } from '@temporalio/client';
 import { z } from 'zod';
 import { CALLS_QUEUE, RESTRICTION_COPY, restrictionActivityPrefix } from '../../contract/ids.ts';
-import { listSecrets } from '../../lib/rotated-secret.ts';
+import { listSecrets } from '../../../packages/tools/shared/rotated-secret.ts';
 import type { RestrictionChange } from '../../policy/restriction.ts';
 import type { Store } from '../../store/open.ts';
 import { toClient } from './lost-calls.ts';

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { parseAddress } from '../../config/address.ts';
 import { readConfig } from '../../config/config.ts';
 import { BadConfiguration } from '../../config/configuration-errors.ts';
-import { parsePayloadKeys } from '../../config/payload-keys.ts';
+import { parsePayloadKeys } from '../../../packages/tools/shared/payload-keys.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import { CommandError, usageError } from '../errors.ts';

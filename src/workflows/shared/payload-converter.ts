@@ -1,5 +1,5 @@
 import { defaultPayloadConverter, type PayloadConverter } from '@temporalio/common';
-import { MissingKey, readKeyId } from '../../contract/encrypted.ts';
+import { MissingKey, readKeyId } from '../../../packages/tools/shared/encrypted.ts';
 
 /**
  * Replaces a payload that cannot be decoded. It fits no schema, so handlers refuse it like any malformed message.

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ENCRYPTED, KEY_ID } from '../../../src/contract/encrypted.ts';
+import { ENCRYPTED, KEY_ID } from '../../../packages/tools/shared/encrypted.ts';
 import { signalRaw } from '../../support/ask.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';

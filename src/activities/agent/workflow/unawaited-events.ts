@@ -1,5 +1,5 @@
 import { Context } from '@temporalio/activity';
-import { MissingKey } from '../../../contract/encrypted.ts';
+import { MissingKey } from '../../../../packages/tools/shared/encrypted.ts';
 import { EVENT_WORKFLOW } from '../../../contract/ids.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { readPayload } from '../../../lib/read-payload.ts';

@@ -1,5 +1,4 @@
-import { BadConfiguration } from './configuration-errors.ts';
-import { listSecrets } from '../lib/rotated-secret.ts';
+import { listSecrets } from './rotated-secret.ts';
 
 /** The keys of Temporal's payloads. All of them decrypt. */
 export interface PayloadKeys {
@@ -12,7 +11,7 @@ export interface PayloadKeys {
 
 export interface PayloadKey {
   readonly id: string;
-  readonly bytes: Buffer;
+  readonly bytes: Uint8Array;
 }
 
 const PLAIN = 'none';
@@ -31,11 +30,11 @@ export function parsePayloadKeys(text: string): PayloadKeys {
     if (LOST.test(part)) return [];
     const [, id, hex] = KEY.exec(part) ?? [];
     if (id !== undefined && hex !== undefined) return [{ id, bytes: Buffer.from(hex, 'hex') }];
-    throw new BadConfiguration(
+    throw new Error(
       `MANDATE_PAYLOAD_KEYS: key ${index + 1} is not of the form id:hex with 64 hex digits. Create the digits with: openssl rand -hex 32`,
     );
   });
   if (all.length === 0 && !(isPlain && lost.length > 0))
-    throw new BadConfiguration('MANDATE_PAYLOAD_KEYS has no key. Set it to id:hex, or unset it.');
+    throw new Error('MANDATE_PAYLOAD_KEYS has no key. Set it to id:hex, or unset it.');
   return { current: isPlain ? undefined : all[0], all, lost };
 }
