@@ -1,5 +1,4 @@
 import { createInterface } from 'node:readline/promises';
-import type { Readable, Writable } from 'node:stream';
 import { usageError } from './errors.ts';
 
 /** Asks before files are changed. Enter means yes. Throws a usage error without a terminal. */
@@ -18,13 +17,8 @@ export async function askLine(question: string): Promise<string> {
 }
 
 /** Asks a question whose prompt names the default. Returns undefined if the user ends the input, as with Ctrl-C. */
-export async function askYesOrNo(
-  prompt: string,
-  byDefault: boolean,
-  input: Readable = process.stdin,
-  output: Writable = process.stderr,
-): Promise<boolean | undefined> {
-  const terminal = createInterface({ input, output, prompt });
+export async function askYesOrNo(prompt: string, byDefault: boolean): Promise<boolean | undefined> {
+  const terminal = createInterface({ input: process.stdin, output: process.stderr, prompt });
   terminal.prompt();
   try {
     for await (const line of terminal) return line.trim() === '' ? byDefault : /^y(?:es)?$/i.test(line.trim());

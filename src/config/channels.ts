@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { NtfySetting } from '../notifications/ntfy-channel.ts';
+import { NamedSlackChannels, SlackChannelId } from '../notifications/slack/channel-setting.ts';
 import type { SlackSetting } from '../notifications/slack/web-api.ts';
 import { AccessToken, BaseUrl } from '../lib/http/setting.ts';
 
@@ -10,13 +11,8 @@ export const CHANNEL_VARIABLES = {
   MANDATE_SLACK_BOT_TOKEN: z.string().startsWith('xoxb-', 'a Slack bot token must begin with xoxb-').optional(),
   MANDATE_SLACK_APP_TOKEN: z.string().startsWith('xapp-', 'a Slack app-level token must begin with xapp-').optional(),
   MANDATE_SLACK_SIGNING_SECRET: z.string().min(16).optional(),
-  MANDATE_SLACK_CHANNEL: z
-    .string()
-    .regex(
-      /^[CG][A-Z0-9]{2,}$/,
-      'the channel must be the id that Slack shows in the channel details, such as C0123456789',
-    )
-    .optional(),
+  MANDATE_SLACK_CHANNEL: SlackChannelId.optional(),
+  MANDATE_SLACK_CHANNELS: NamedSlackChannels.default([]),
   MANDATE_GITHUB_STATUS_TOKEN: AccessToken.optional(),
   MANDATE_GITHUB_EVENTS_SECRET: z.string().min(16).optional(),
   MANDATE_SLACK_URL: BaseUrl.default('https://slack.com/api'),
@@ -52,6 +48,7 @@ export function toChannelSettings(variables: ChannelVariables): {
             appToken: variables.MANDATE_SLACK_APP_TOKEN,
             signingSecret: variables.MANDATE_SLACK_SIGNING_SECRET,
             channel: variables.MANDATE_SLACK_CHANNEL,
+            namedChannels: variables.MANDATE_SLACK_CHANNELS,
           },
   };
 }

@@ -164,6 +164,8 @@ export interface Delivery {
   readonly to?: string;
   /** Set for the copy of an alert that goes to approvers instead of operators. */
   readonly isToApprovers?: boolean;
+  /** Set if `notification` is all that the channel may learn, so that nothing is added from the run. */
+  readonly isOutline?: boolean;
   /** What people are told about the notification's run. It's read for each attempt, and never stored. */
   readonly runTitle?: string;
   /** The title of the action that an alert is about. */

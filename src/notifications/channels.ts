@@ -12,7 +12,7 @@ import type { MailCodeDeriver } from './mail-secret.ts';
 import type { MailServer } from './mailer.ts';
 import { createNtfyChannel, type NtfySetting } from './ntfy-channel.ts';
 import type { SlackSetting } from './slack/web-api.ts';
-import { createSlackChannel } from './slack/channel.ts';
+import { createNamedSlackChannels, createSlackChannel } from './slack/channel.ts';
 import { createWebhookChannel } from './webhook-channel.ts';
 import type { WebhookSetting } from './webhook-setting.ts';
 import { log } from '@temporalio/activity';
@@ -66,27 +66,32 @@ function mapChannelsToHosts(settings: ChannelSettings): Readonly<Record<string, 
   return {
     [LOG_CHANNEL]: undefined,
     ...(ntfy && { [PHONE_CHANNEL]: new URL(ntfy.url).hostname }),
-    ...(slack && { [SLACK_CHANNEL]: new URL(slack.url).hostname }),
+    ...(slack && Object.fromEntries(listSlackNames(slack).map((name) => [name, new URL(slack.url).hostname]))),
     ...Object.fromEntries(webhooks.map(({ name, url }) => [name, new URL(url).hostname])),
     ...(mail !== undefined && { [MAIL_CHANNEL]: mail }),
     ...Object.fromEntries(standIns.map(({ name, host }) => [name, host])),
   };
 }
 
+function listSlackNames({ namedChannels = [] }: SlackSetting): string[] {
+  return [SLACK_CHANNEL, ...namedChannels.map(({ name }) => name)];
+}
+
 /**
  * To add a channel, add it here and to {@link mapChannelsToHosts}. If two channels have the same name, the later one
  * counts, because webhooks can have any name.
  */
-function openChannels(settings: ChannelSettings): Channel[] {
+export function openChannels(settings: ChannelSettings): Channels['byName'] {
   const { ntfy, slack, webhooks, secret, mailServer, isMailRead, standIns = [] } = settings;
-  return [
+  const channels = [
     logChannel,
     createNtfyChannel(ntfy),
-    ...(slack === undefined ? [] : [createSlackChannel(slack)]),
+    ...(slack === undefined ? [] : [createSlackChannel(slack), ...createNamedSlackChannels(slack)]),
     ...webhooks.map((webhook) => createWebhookChannel(webhook, secret)),
     ...(mailServer === undefined ? [] : [createMailChannel(mailServer, isMailRead)]),
     ...standIns,
   ];
+  return new Map(channels.map((channel) => [channel.name, channel]));
 }
 
 /** Returns the names of the configured channels, including the log. */
@@ -94,19 +99,35 @@ export function listChannelNames(settings: ChannelSettings): readonly string[] {
   return Object.keys(mapChannelsToHosts(settings));
 }
 
+/** Returns undefined if all of these channels are configured. */
+export function explainUnknownChannels(names: readonly string[], settings: ChannelSettings): string | undefined {
+  const known = listChannelNames(settings);
+  const unknown = [...new Set(names)].filter((name) => !known.includes(name));
+  if (unknown.length === 0) return undefined;
+  const advice = unknown.includes(MAIL_CHANNEL)
+    ? 'For mail, set MANDATE_SMTP_URL'
+    : 'Add it to MANDATE_NOTIFY_WEBHOOKS or MANDATE_SLACK_CHANNELS';
+  return `The notification channel ${unknown.join(', ')} is not configured; configured: ${known.join(', ')}. ${advice}, or use another channel.`;
+}
+
+/** Otherwise one department's messages would silently go to the other channel of that name. */
+function requireDistinctNames({ slack, webhooks }: ChannelSettings): void {
+  const names = [...(slack?.namedChannels ?? []), ...webhooks].map(({ name }) => name);
+  const repeated = names.find((name, index) => names.indexOf(name) !== index);
+  if (repeated === undefined) return;
+  throw new Error(
+    `Two channels are named ${repeated}. Rename one in MANDATE_SLACK_CHANNELS or MANDATE_NOTIFY_WEBHOOKS.`,
+  );
+}
+
 /** Creates the configured channels. Throws if the settings are invalid, so that a mistake is noticed at the start. */
 export function createChannels(settings: ChannelSettings, messages: MessageSettings = {}): Channels {
   const { webhooks, secret, defaults, approvals, routes = {} } = settings;
+  requireDistinctNames(settings);
   const hosts = mapChannelsToHosts(settings);
   const known = Object.keys(hosts);
-  const unknown = [...new Set([...defaults, ...approvals.notify, ...Object.values(routes).flat()])].filter(
-    (name) => !known.includes(name),
-  );
-  if (unknown.length > 0) {
-    throw new Error(
-      `The notification channel ${unknown.join(', ')} is not configured; configured: ${known.join(', ')}. ${unknown.includes(MAIL_CHANNEL) ? 'For mail, set MANDATE_SMTP_URL' : 'Add it to MANDATE_NOTIFY_WEBHOOKS'}, or use another channel.`,
-    );
-  }
+  const unknown = explainUnknownChannels([...defaults, ...approvals.notify, ...Object.values(routes).flat()], settings);
+  if (unknown !== undefined) throw new Error(unknown);
   if (defaults.length === 0)
     throw new Error(`No channel is set in "alerts". Name at least one of: ${known.join(', ')}.`);
   if (secret === undefined && webhooks.some(({ format }) => format === undefined)) {
@@ -120,7 +141,7 @@ export function createChannels(settings: ChannelSettings, messages: MessageSetti
   requireEnoughChannels(approvals, knownHosts);
   return {
     ...messages,
-    byName: new Map(openChannels(settings).map((channel) => [channel.name, channel])),
+    byName: openChannels(settings),
     defaults,
     routes,
     approvals,

@@ -8,13 +8,13 @@ import {
   type NoticeProgress,
 } from '../policy/notification/undelivered.ts';
 import { countIndependentChannels, type Channels } from './channels.ts';
-import type { findRoute } from './route.ts';
+import type { NoticeRoute } from './route.ts';
 
 /** Returns the ledger entry for the end of a delivery, or none if a later message replaced it. */
 export function deliveryFacts(
   { status, messageId: _messageId, ...delivery }: EndedDelivery,
   { id, class: its, run, agent, subject, message }: Notification,
-  { version, missing }: Awaited<ReturnType<typeof findRoute>>,
+  { version, missing }: NoticeRoute,
   time: string,
 ): LedgerFact[] {
   if (status === 'replaced') return [];

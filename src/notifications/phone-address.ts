@@ -17,8 +17,9 @@ export function createPhoneAddress(server = PUBLIC_SERVER, others: readonly stri
   return { server, topic: `mdt-${randomName()}`, answers: answers ?? `answers-${randomName()}` };
 }
 
-export function isDefaultPublicServer({ server }: Pick<PhoneAddress, 'server'>): boolean {
-  return new URL(server).hostname === new URL(PUBLIC_SERVER).hostname;
+/** Returns whether a phone uses ntfy.sh, even if that's configured as the server, as for a paid account. */
+export function usesPublicServer({ server }: Pick<PhoneAddress, 'server'>): boolean {
+  return /(?:^|\.)ntfy\.sh\.?$/.test(new URL(server).hostname);
 }
 
 export function formatPhoneAddress({ server, topic, answers }: PhoneAddress): string {

@@ -10,15 +10,18 @@ import {
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Operators } from '../contract/run/order.ts';
 import { getApprovalId } from '../policy/call/call-request.ts';
+import { concernsOwners } from '../policy/notification/concern.ts';
+import { isCombinedAcrossRuns } from '../policy/notification/fact-notification.ts';
 import { reportsRunTrouble } from '../policy/notification/run-trouble.ts';
 import { SCHEDULED_AT } from '../policy/run/run-id.ts';
 import { findActivePersonEmail } from '../store/approval/principals.ts';
 import type { Store } from '../store/open.ts';
+import { isSharedPlace, type AudienceDeps, type PipelineAudience } from './audience.ts';
 import { usesLinkedAddresses } from './channel.ts';
 import type { Channels } from './channels.ts';
 import { findRoute, hasOwnAudience } from './route.ts';
 
-export interface RecipientDeps {
+export interface RecipientDeps extends AudienceDeps {
   readonly store: Pick<Store, 'addresses' | 'ledger' | 'notifications' | 'principals' | 'routes' | 'runs'>;
   readonly channels: Channels;
   /** The configured operators. Channels that write to individual people notify them. */
@@ -26,33 +29,41 @@ export interface RecipientDeps {
 }
 
 /** What has become of a notification's deliveries so far. */
-interface Attempts {
+export interface DeliveryAttempts {
   /** Set if none has arrived, and it's too late to wait for one. */
   readonly haveFailed: boolean;
-  readonly tried: readonly Pick<Delivery, 'to'>[];
+  readonly tried: readonly Pick<Delivery, 'channel' | 'to'>[];
 }
 
 /**
  * Adds the recipients. The end of a request goes to everybody who was notified about it, over the same channels and
  * those of its own route. The end of a run that did not fail goes to the person who started it, and other
- * notifications also to operators.
+ * notifications also to operators. A named pipeline's owners get those that they can act on.
  */
 export async function addRecipients(
   notification: Notification,
-  attempts: Attempts,
+  pipeline: PipelineAudience | undefined,
+  attempts: DeliveryAttempts,
   deps: RecipientDeps,
 ): Promise<Notification> {
   const { store } = deps;
   if (!isForApprovers(notification.class)) {
     const named = await listOperators(deps);
-    if (await isUnheardTrouble(notification, attempts, deps)) {
+    if (await isUnheardTrouble(notification, pipeline, attempts, deps)) {
       const { channels } = await findRoute({ class: 'run_failed' }, deps);
       return { ...notification, severity: 'medium', channels: [...channels], to: [...new Set(named)] };
     }
-    const starter = (await store.runs.get(notification.run))?.request.requester;
+    const owners = concernsOwners(notification) ? await listActiveOwners(pipeline, deps) : [];
+    // Such a summary quotes other people's runs.
+    const spansRuns = isCombinedAcrossRuns(notification) && notification.details['others'] !== undefined;
+    const starter = spansRuns ? undefined : (await store.runs.get(notification.run))?.request.requester;
     const { to = [] } = notification;
-    if (notification.class === 'run_ended' && starter !== undefined) return { ...notification, to: [starter] };
-    return { ...notification, to: [...new Set([...to, ...named, ...(starter === undefined ? [] : [starter])])] };
+    if (notification.class === 'run_ended' && starter !== undefined)
+      return { ...notification, to: [...new Set([starter, ...owners])] };
+    return {
+      ...notification,
+      to: [...new Set([...to, ...named, ...owners, ...(starter === undefined ? [] : [starter])])],
+    };
   }
   if (notification.class !== 'approval_ended') return notification;
   const earlier = (await store.notifications.listAbout(notification.subject)).filter((each) =>
@@ -67,23 +78,40 @@ export async function addRecipients(
   return { ...notification, channels: [...new Set([...over, ...route.channels])], to: asked };
 }
 
-async function listOperators({ store, operators = [] }: RecipientDeps): Promise<string[]> {
-  const groups = operators.flatMap((each) => ('group' in each ? [each.group] : []));
-  const members = await store.principals.mapGroupsToActivePeople(groups);
-  return operators.flatMap((each) => ('group' in each ? (members.get(each.group) ?? []) : [each.id]));
+export function listOperators({ store, operators = [] }: RecipientDeps): Promise<string[]> {
+  return listPeople(operators, store);
+}
+
+export async function listActiveOwners(
+  pipeline: PipelineAudience | undefined,
+  { store }: RecipientDeps,
+): Promise<string[]> {
+  if (pipeline?.owners === undefined) return [];
+  const listed = await listPeople(pipeline.owners, store);
+  const found = await Promise.all(listed.map((id) => store.principals.get(id)));
+  return found.flatMap((each) => (each?.kind === 'person' && each.disabledAt === null ? each.id : []));
+}
+
+async function listPeople(listed: Operators, { principals }: Pick<Store, 'principals'>): Promise<string[]> {
+  const groups = listed.flatMap((each) => ('group' in each ? [each.group] : []));
+  const members = await principals.mapGroupsToActivePeople(groups);
+  return listed.flatMap((each) => ('group' in each ? (members.get(each.group) ?? []) : [each.id]));
 }
 
 /** Returns whether a run that nobody watches has left work undone, and has neither a route nor a reachable requester. */
 async function isUnheardTrouble(
   notification: Notification,
-  { haveFailed, tried }: Attempts,
+  pipeline: PipelineAudience | undefined,
+  { haveFailed, tried }: DeliveryAttempts,
   deps: RecipientDeps,
 ): Promise<boolean> {
   if (!reportsRunTrouble(notification) || !(await findRoute(notification, deps)).isDefault) return false;
-  const { store, channels } = deps;
-  const [own] = await runEndDeliveries(notification, [], '', channels, store);
+  if (pipeline?.notify?.some((name) => isSharedPlace(name, deps))) return false;
+  const { store } = deps;
+  const [own] = await runEndDeliveries(notification, pipeline, '', deps);
+  const told = [own?.to, ...(await listActiveOwners(pipeline, deps))];
   // Once operators have been tried, their remaining deliveries must stay due.
-  if (own !== undefined && !haveFailed && tried.every(({ to }) => to === own.to)) return false;
+  if (own !== undefined && !haveFailed && tried.every(({ to }) => to !== undefined && told.includes(to))) return false;
   // Approvers aren't told how a run has ended, and nobody follows one that a key or a schedule has started.
   const isUnwatched = SCHEDULED_AT.test(notification.run) || (await store.runs.get(notification.run))?.isNamed === true;
   if (isUnwatched && notification.details['status'] === 'completed') return true;
@@ -132,31 +160,53 @@ export async function approverDeliveries(
     .map(({ channel, person: to }) => ({ notification, channel, to, time }));
 }
 
-/**
- * Returns the deliveries of the end of a run to the person who started it: over linked addresses, and over the
- * approvers' channels that write to each person.
- */
+/** Returns the deliveries of the end of a run to the person who started it. */
 export async function runEndDeliveries(
   notification: Notification,
-  excludedChannels: readonly string[],
+  pipeline: PipelineAudience | undefined,
   time: string,
-  { byName, approvals }: Channels,
-  { addresses, principals, runs }: RecipientDeps['store'],
+  deps: RecipientDeps,
 ): Promise<Delivery[]> {
   if (notification.class !== 'run_ended' && notification.class !== 'run_failed') return [];
-  const to = (await runs.get(notification.run))?.request.requester;
+  const to = (await deps.store.runs.get(notification.run))?.request.requester;
   if (to === undefined) return [];
-  const email = await findActivePersonEmail(principals, to);
+  return (await listPersonalChannels(to, pipeline, deps)).map((channel) => ({ notification, channel, to, time }));
+}
+
+/** Returns the deliveries of an alert to the owners of its pipeline. They do not depend on the route. */
+export async function ownerDeliveries(
+  notification: Notification,
+  pipeline: PipelineAudience | undefined,
+  time: string,
+  deps: RecipientDeps,
+): Promise<Delivery[]> {
+  if (!concernsOwners(notification)) return [];
   const deliveries: Delivery[] = [];
-  for (const channel of byName.values()) {
-    const { name, shared } = channel;
-    if (shared === true || excludedChannels.includes(name)) continue;
-    const isReachable = usesLinkedAddresses(channel)
-      ? (await addresses.getActive(name, to)) !== undefined
-      : email !== undefined && approvals.notify.includes(name);
-    if (isReachable) deliveries.push({ notification, channel: name, to, time });
+  for (const to of await listActiveOwners(pipeline, deps)) {
+    for (const channel of await listPersonalChannels(to, pipeline, deps))
+      deliveries.push({ notification, channel, to, time });
   }
   return deliveries;
+}
+
+/** Returns a person's linked addresses, and the channels for the pipeline's approvers that write to each person. */
+async function listPersonalChannels(
+  person: string,
+  pipeline: PipelineAudience | undefined,
+  { store, channels: { byName, approvals } }: RecipientDeps,
+): Promise<string[]> {
+  const email = await findActivePersonEmail(store.principals, person);
+  const inUse = [...approvals.notify, ...(pipeline?.notify ?? [])];
+  const names: string[] = [];
+  for (const channel of byName.values()) {
+    const { name, shared } = channel;
+    if (shared === true) continue;
+    const isReachable = usesLinkedAddresses(channel)
+      ? (await store.addresses.getActive(name, person)) !== undefined
+      : email !== undefined && inUse.includes(name);
+    if (isReachable) names.push(name);
+  }
+  return names;
 }
 
 /** Returns the deliveries that tell approvers that their action has expired or their plan has stopped, wherever they were asked. */

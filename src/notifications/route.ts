@@ -6,8 +6,10 @@ import {
   type NotificationClass,
   type RouteName,
 } from '../contract/notification.ts';
+import { concernsPipeline } from '../policy/notification/concern.ts';
 import type { Store } from '../store/open.ts';
 import type { Route } from '../store/notification/routes.ts';
+import { isSharedPlace, mayReceive, type AudienceDeps, type PipelineAudience } from './audience.ts';
 import type { Channels } from './channels.ts';
 
 interface RouteDeps {
@@ -15,7 +17,7 @@ interface RouteDeps {
   readonly channels: Channels;
 }
 
-interface NoticeRoute {
+export interface NoticeRoute {
   /** The version of the route: 0 for unchanged routes and for notifications with fixed channels. */
   readonly version: number;
   readonly channels: readonly string[];
@@ -38,13 +40,43 @@ export async function findRoute(
   const { class: its, priority } = notice;
   const changed = notice.channels === undefined ? await currentRoute(notice, store, channels.routes) : undefined;
   const routed = notice.channels ?? changed?.channels ?? getDefaultChannels(its, channels);
-  const missing = routed.filter((name) => !channels.byName.has(name));
-  const available = routed.filter((name) => channels.byName.has(name));
-  const reached = [...new Set(missing.length > 0 ? [...available, LOG_CHANNEL] : available)];
   const required =
     its === 'approval_required' && priority !== undefined ? channels.approvals.requireChannels[priority] : 0;
   const isDefault = notice.channels === undefined && changed === undefined;
-  return { version: changed?.version ?? 0, channels: reached, missing, isDefault, required: required ?? 0 };
+  return { version: changed?.version ?? 0, ...replaceMissing(routed, channels), isDefault, required: required ?? 0 };
+}
+
+/** Returns the route for one job: with its pipeline's own channels, and without those that it mustn't reach. */
+export function narrowRoute(
+  route: NoticeRoute,
+  notice: Pick<NewNotification, 'class' | 'to'>,
+  pipeline: PipelineAudience | undefined,
+  deps: AudienceDeps,
+): NoticeRoute {
+  const allowed = route.channels.filter((name) => mayReceive(name, pipeline, deps));
+  const own = listOwnChannels(notice, pipeline?.notify ?? [], deps);
+  return { ...route, ...replaceMissing([...allowed, ...route.missing, ...own], deps.channels) };
+}
+
+function listOwnChannels(
+  notice: Pick<NewNotification, 'class' | 'to'>,
+  notify: readonly string[],
+  deps: AudienceDeps,
+): readonly string[] {
+  const endsUnasked = notice.class === 'approval_ended' && notice.to?.length === 0;
+  if (endsUnasked || !concernsPipeline(notice)) return [];
+  if (isForApprovers(notice.class)) return notify;
+  // An alert's recipients include the operators, who haven't asked for a pipeline's mail.
+  return notify.filter((name) => isSharedPlace(name, deps) || name === LOG_CHANNEL || !deps.channels.byName.has(name));
+}
+
+function replaceMissing(
+  names: readonly string[],
+  { byName }: Pick<Channels, 'byName'>,
+): Pick<NoticeRoute, 'channels' | 'missing'> {
+  const missing = names.filter((name) => !byName.has(name));
+  const available = names.filter((name) => byName.has(name));
+  return { channels: [...new Set(missing.length > 0 ? [...available, LOG_CHANNEL] : available)], missing };
 }
 
 /** Without a route, a run's end only goes to whoever started it, and a plan's stop to whoever approved it. */

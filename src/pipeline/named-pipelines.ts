@@ -18,11 +18,14 @@ const MAX_CHARACTERS = 500_000;
 export async function readNamedPipelines(
   config: Config,
   onDisabled: (name: string, cause: string) => void,
+  validateChannels?: (names: readonly string[]) => string | undefined,
 ): Promise<NamedPipeline[]> {
   const named: NamedPipeline[] = [];
   for (const entry of config.pipelines) {
     if (named.some(({ name }) => name === entry.name)) continue;
     try {
+      const unknown = validateChannels?.(entry.notify ?? []);
+      if (unknown !== undefined) throw new InvalidPipelineFile(unknown);
       named.push({ ...entry, pipeline: await readEntry(entry, config) });
     } catch (error) {
       if (!(error instanceof InvalidPipelineFile)) throw error;

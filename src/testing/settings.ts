@@ -93,13 +93,14 @@ function endCallsOnClose({ name, definition, activity, mcp }: LoadedKind, closin
   return { ...(activity ?? mcp?.kind ?? { name, module: KINDS_OPTION }), definition: wrapped };
 }
 
-function listChannels({ notifications }: Config, further: readonly string[]): string[] {
+function listChannels({ notifications, pipelines }: Config, further: readonly string[]): string[] {
   const invalid = further.find((name) => !ChannelName.safeParse(name).success);
   if (invalid !== undefined)
     throw new MandateError('InvalidInput', `channels: "${invalid}" is not a valid channel name.`);
   const { defaults, approvals, routes, webhooks } = notifications;
+  const own = pipelines.flatMap(({ notify = [] }) => notify);
   const configured = [defaults, approvals.notify, ...Object.values(routes), webhooks.map(({ name }) => name)].flat();
-  return [...new Set([LOG_CHANNEL, MAIL_CHANNEL, PHONE_CHANNEL, SLACK_CHANNEL, ...configured, ...further])];
+  return [...new Set([LOG_CHANNEL, MAIL_CHANNEL, PHONE_CHANNEL, SLACK_CHANNEL, ...configured, ...own, ...further])];
 }
 
 function createStandIn(name: string, onNotification: Surroundings['onNotification']): Channel {

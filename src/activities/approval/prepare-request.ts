@@ -9,10 +9,11 @@ import { expandGroups } from '../../policy/approval/replace-approvers.ts';
 import { mergeApprovers } from '../../policy/approval/state.ts';
 import { validateActionSize } from '../dispatch/admission.ts';
 import { countIndependentChannels } from '../../notifications/channels.ts';
-import { findRoute } from '../../notifications/route.ts';
+import { findRunAudience, isReserved, mayReceive, type PipelineAudience } from '../../notifications/audience.ts';
+import { findRoute, narrowRoute } from '../../notifications/route.ts';
 import type { RequestDeps } from './request-deps.ts';
 
-type ReachDeps = Pick<RequestDeps, 'store' | 'channels'>;
+type ReachDeps = Pick<RequestDeps, 'store' | 'channels' | 'namedPipelines'>;
 type PeopleDeps = Pick<RequestDeps, 'store' | 'trustNamespace'>;
 type PrepareDeps = ReachDeps & PeopleDeps;
 
@@ -21,8 +22,12 @@ type PrepareDeps = ReachDeps & PeopleDeps;
  * exist, and if decisions need proof, enough approvers must have a token.
  */
 export async function prepareRequest(request: ApprovalRequest, deps: PrepareDeps): Promise<PreparedRequest> {
+  const findPipeline = async (): ReturnType<PipelineFinder> =>
+    request.run === undefined ? undefined : findRunAudience(request.run, deps);
   const fault =
-    validateActionSize(request.action) ?? validateRequestSize(request) ?? (await validateChannels(request, deps));
+    validateActionSize(request.action) ??
+    validateRequestSize(request) ??
+    (await validateChannels(request, findPipeline, deps));
   return fault === undefined ? prepareApprovers(request, deps) : { ok: false, message: fault };
 }
 
@@ -46,15 +51,18 @@ export async function prepareApprovers(
 
 /**
  * Returns problems with the approvals of a pipeline before its agents start: unknown approvers, empty groups, missing
- * channels.
+ * channels. `pipeline` is set for a named pipeline.
  */
 export async function validatePossibleApprovals(
   approvals: readonly PossibleApproval[],
+  pipeline: PipelineAudience | undefined,
   deps: PrepareDeps,
 ): Promise<Fault[]> {
   const faults = await Promise.all(
     approvals.map(async (approval) => {
-      const unreachable = await validateChannels(approval, deps);
+      const unreachable =
+        validateChannelOwner(approval, pipeline, deps) ??
+        (await validateChannels(approval, async () => pipeline, deps));
       const refused =
         unreachable === undefined ? await validatePossibleApprovers(approval, deps) : createRefusedResult(unreachable);
       if (refused === undefined) return [];
@@ -128,19 +136,33 @@ function createRefusedResult(message: string): Refused {
   return { ok: false, message };
 }
 
+/** Only checked at the start, so that a waiting run doesn't fail when a channel gets an owner. */
+function validateChannelOwner(
+  { channels = [] }: Pick<ApprovalRequest, 'channels'>,
+  pipeline: PipelineAudience | undefined,
+  deps: ReachDeps,
+): string | undefined {
+  const taken = channels.find((name) => isReserved(name, deps) && !mayReceive(name, pipeline, deps));
+  return taken && `channels: the channel ${taken} is reserved for a named pipeline's own runs; use another channel`;
+}
+
+type PipelineFinder = () => Promise<PipelineAudience | undefined>;
+
 /** The channels must exist, and some priorities require several independent ones. */
 async function validateChannels(
   { priority, channels }: Pick<ApprovalRequest, 'channels' | 'priority'>,
+  findPipeline: PipelineFinder,
   deps: ReachDeps,
 ): Promise<string | undefined> {
   const unknown = (channels ?? []).filter((name) => !deps.channels.byName.has(name));
   if (unknown.length > 0) {
-    const known = [...deps.channels.byName.keys()].join(', ');
+    const known = [...deps.channels.byName.keys()].filter((name) => !isReserved(name, deps)).join(', ');
     return `channels: the channel ${unknown.join(', ')} is not configured on the worker; add the channel to the worker's settings, or use one of: ${known}`;
   }
   // Most priorities have no such requirement, which saves looking up the route.
   if (!deps.channels.approvals.requireChannels[priority]) return undefined;
-  const route = await findRoute({ class: 'approval_required', priority, channels }, deps);
+  const notice = { class: 'approval_required', priority, channels } as const;
+  const route = narrowRoute(await findRoute(notice, deps), notice, await findPipeline(), deps);
   const available = countIndependentChannels(route.channels, deps.channels.hostsByChannel);
   if (available >= route.required) return undefined;
   const over = route.channels.join(', ') || 'none';

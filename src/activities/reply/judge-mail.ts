@@ -21,6 +21,8 @@ interface Correspondent {
   /** The message that the mail replies to, or null if none was found. */
   readonly messageId: string | null;
   readonly subject: string;
+  /** Whether the message was sent to this person. Anyone else learns nothing about its request. */
+  readonly isRecipient: boolean;
 }
 
 /** `sender` is the recipient of an automatic reply, or null if none is sent. */
@@ -49,7 +51,8 @@ export async function judgeMail(evidence: MailEvidence, { store, now, ours }: Ar
   const found = await store.mails.findMails([...new Set(named)].slice(0, MAX_IDS), tokenHashes.slice(0, MAX_IDS));
   const sent = findAnsweredMail(found, named, tokenHashes);
   const from = parseSenderAddress(evidence.from ?? '') ?? null;
-  const sender = findAnswerableSender(evidence, from, sent, ours);
+  const recipients = sent === undefined ? [] : await listRecipientAddress(store, sent);
+  const sender = findAnswerableSender(evidence, from, sent, { ours, recipients });
   const createRefusal = (why: ReplyRefusal): MailJudgement => ({
     kind: 'refused',
     why,
@@ -74,7 +77,7 @@ export async function judgeMail(evidence: MailEvidence, { store, now, ours }: Ar
       messageId: sent.messageId,
       token: sent.tokenHash,
       tokenUsed: isUsed,
-      approvers: await listRecipientAddress(store, sent),
+      approvers: recipients,
       trustedAuthservId: evidence.authservId,
     },
   );
@@ -133,7 +136,7 @@ function findAnswerableSender(
   evidence: MailEvidence,
   from: string | null,
   sent: FoundMail | undefined,
-  ours: string | undefined,
+  { ours, recipients }: { readonly ours: string | undefined; readonly recipients: readonly string[] },
 ): Correspondent | null {
   if (from === null || !mayAutoReplyToMail(evidence)) return null;
   const address = lowerCaseAsciiLetters(from);
@@ -141,5 +144,7 @@ function findAnswerableSender(
   const isTheirs = sent !== undefined && lowerCaseAsciiLetters(sent.address) === address;
   const { authenticationResults, authservId } = evidence;
   if (!isTheirs && !isSenderDomainAuthenticated({ from, authenticationResults }, authservId)) return null;
-  return { address, messageId: sent?.messageId ?? null, subject: sent?.subject ?? '[Mandate approval]' };
+  const isRecipient = isTheirs && recipients.length > 0;
+  const subject = isRecipient ? sent.subject : '[Mandate approval]';
+  return { address, messageId: sent?.messageId ?? null, subject, isRecipient };
 }

@@ -1,9 +1,8 @@
-import { isatty } from 'node:tty';
 import type { Command } from 'commander';
 import { createNtfyChannel } from '../../notifications/ntfy-channel.ts';
 import {
   createPhoneAddress,
-  isDefaultPublicServer,
+  usesPublicServer,
   formatPhoneAddress,
   createSubscriptionLink,
   type PhoneAddress,
@@ -19,11 +18,8 @@ import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
 import { drawQrCode } from './qr-code.ts';
-import type { Readable, Writable } from 'node:stream';
-import { askYesOrNo } from '../confirm.ts';
 
 interface Options {
-  readonly irreversible?: boolean;
   readonly remove?: boolean;
   readonly as?: string;
   readonly json?: boolean;
@@ -34,12 +30,8 @@ const ANSWERED_WITHIN_MS = 20_000;
 export function addPhoneCommand(people: Command): void {
   people
     .command('phone')
-    .description("link a person's phone, so they can decide in the ntfy app")
+    .description("link a person's phone, so they get requests in the ntfy app")
     .argument('<id>', 'the person')
-    .option(
-      '--irreversible',
-      'also allow decisions on irreversible actions from the phone (default on your own ntfy server)',
-    )
     .option('--remove', 'unlink the phone, and disable the buttons in its messages')
     .addOption(createAsOption())
     .option('--json', 'print one JSON document: {outcome, id, server, topic, link, irreversible}')
@@ -73,8 +65,7 @@ async function linkPhone(id: string, options: Options): Promise<void> {
     const address = formatPhoneAddress(phone);
     // Sent before the phone is linked, so that an unreachable phone changes nothing.
     await sendTestNotification(address, id, phone, ntfy);
-    const mayDecideIrreversible =
-      options.irreversible ?? (!isDefaultPublicServer(phone) || (await confirmIrreversible(options)));
+    const mayDecideIrreversible = !usesPublicServer(phone);
     const linked = await store.addresses.setForActivePerson(
       { channel: PHONE_CHANNEL, person: id, address, mayDecideIrreversible },
       changer,
@@ -85,16 +76,8 @@ async function linkPhone(id: string, options: Options): Promise<void> {
   const { server, topic } = phone;
   const link = createSubscriptionLink(phone);
   printAnswer(options.json ?? false, { outcome: 'linked', id, server, topic, link, irreversible }, () =>
-    phoneInstructionsText(id, phone, irreversible),
+    phoneInstructionsText(id, phone),
   );
-}
-
-/** Returns false without a terminal, so that the phone gets no buttons for irreversible actions. */
-async function confirmIrreversible({ json = false }: Options): Promise<boolean> {
-  if (json || !isatty(0) || !isatty(2)) return false;
-  const answer = await askAboutIrreversible(process.stdin, process.stderr);
-  if (answer === undefined) throw usageError('The phone was not linked. Run the command again, and answer y or n.');
-  return answer;
 }
 
 async function unlinkPhone(id: string, options: Options): Promise<void> {
@@ -111,24 +94,26 @@ async function unlinkPhone(id: string, options: Options): Promise<void> {
 async function sendTestNotification(
   address: string,
   id: string,
-  { server }: PhoneAddress,
+  phone: PhoneAddress,
   setting: Parameters<typeof createNtfyChannel>[0],
 ): Promise<void> {
-  const text = `This phone gets the approval requests for ${id}. Approve or reject with the buttons in each message.`;
+  const text = usesPublicServer(phone)
+    ? 'This phone gets a notice when a request needs your decision.'
+    : `This phone gets the approval requests for ${id}. Approve or reject with the buttons in each message.`;
   try {
     await createNtfyChannel(setting).reply?.(address, text, undefined, AbortSignal.timeout(ANSWERED_WITHIN_MS));
   } catch (error) {
     const why = ensureEndPunctuation(errorMessage(error));
     const message = `The test message could not be sent: ${why} Check MANDATE_NTFY_URL and MANDATE_NTFY_TOKEN.`;
     throw new CommandError('Unavailable', message, {
-      given: server,
+      given: phone.server,
       hint: 'The phone was not linked. Check the network, and run the command again.',
       cause: error,
     });
   }
 }
 
-function phoneInstructionsText(id: string, phone: PhoneAddress, irreversible: boolean): string {
+function phoneInstructionsText(id: string, phone: PhoneAddress): string {
   const link = createSubscriptionLink(phone);
   const code = drawQrCode(link);
   const { server, topic } = phone;
@@ -137,24 +122,22 @@ function phoneInstructionsText(id: string, phone: PhoneAddress, irreversible: bo
     code === undefined
       ? `2. Open this link on the phone: ${link}`
       : `2. Android: scan this code with the camera.\n\n${code}\n`,
-    `   iPhone: tap + in the ntfy app and enter the topic ${topic}${isDefaultPublicServer(phone) ? '' : ` and the server ${server}`}`,
-    '3. The ntfy app shows a test message, and later each approval request with buttons.',
-    '',
-    `A message with an Approve button shows the whole action, without credentials. The operator of ${new URL(server).hostname} can read it.`,
-    'Keep the code and the topic secret: anyone who has them can read the requests and decide.',
-    irreversible
-      ? 'This phone can also approve actions that cannot be undone.'
-      : `For actions that cannot be undone, this phone gets no buttons, because the operator of ${new URL(server).hostname} could press them too. Decide in the web UI, or link the phone again with --irreversible.`,
+    `   iPhone: tap + in the ntfy app and enter the topic ${topic}${usesPublicServer(phone) ? '' : ` and the server ${server}`}`,
+    ...(usesPublicServer(phone) ? PUBLIC_NOTES : OWN_SERVER_NOTES),
   ].join('\n');
 }
 
-const QUESTION =
-  'Allow this phone to approve actions that cannot be undone? Its messages go through ntfy.sh, whose operator could then approve them too. [y/N] ';
+const PUBLIC_NOTES = [
+  '3. The ntfy app shows a test message, and later a notice for each approval request.',
+  '',
+  'ntfy.sh is a public server, so notices have no content and no buttons. They link to the web UI if page.url is set.',
+  'To read and decide requests in the app, run your own server and set MANDATE_NTFY_URL.',
+];
 
-/**
- * Asks whether a phone may also decide about irreversible actions. Returns undefined if the user leaves without an
- * answer.
- */
-export function askAboutIrreversible(input: Readable, output: Writable): Promise<boolean | undefined> {
-  return askYesOrNo(QUESTION, false, input, output);
-}
+const OWN_SERVER_NOTES = [
+  '3. The ntfy app shows a test message, and later each approval request with buttons.',
+  '',
+  'A message with an Approve button shows the whole action, without credentials. Whoever runs the server can read it.',
+  'Keep the code and the topic secret: anyone who has them can read the requests and decide.',
+  'This phone can also approve actions that cannot be undone.',
+];

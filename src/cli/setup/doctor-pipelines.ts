@@ -1,6 +1,8 @@
 import { isTrustedNamespace, type Config } from '../../config/config.ts';
 import type { Principal } from '../../contract/approval/principal.ts';
 import type { NamedPipeline } from '../../contract/run/named-pipeline.ts';
+import { isSharedPlace } from '../../notifications/audience.ts';
+import { explainUnknownChannels, openChannels } from '../../notifications/channels.ts';
 import { readNamedPipelines } from '../../pipeline/named-pipelines.ts';
 import { isAmong } from '../../policy/roles.ts';
 import { listFreeInputs } from '../../policy/run/free-text.ts';
@@ -44,15 +46,37 @@ async function readKnown(config: Config): Promise<Known | undefined> {
 
 async function listWarnings(config: Config, known: Known | undefined): Promise<CheckOutcome[]> {
   const disabled: CheckOutcome[] = [];
-  const pipelines = await readNamedPipelines(config, (name, cause) => {
+  const onDisabled = (name: string, cause: string): void => {
     const detail = `a worker on this machine would disable the pipeline ${name}: ${cause}`;
-    disabled.push(warningWithFix(detail, 'correct the file, then restart Mandate'));
-  });
+    disabled.push(warningWithFix(detail, 'correct the file or the setting, then restart Mandate'));
+  };
+  const pipelines = await readNamedPipelines(config, onDisabled, (names) =>
+    explainUnknownChannels(names, config.notifications),
+  );
   const ofDatabase =
     known === undefined
       ? []
       : pipelines.flatMap((each) => [...warnOfStaleCopy(each, known), ...warnOfUnknownStarters(each, known)]);
-  return [...disabled, ...ofDatabase, ...pipelines.flatMap(warnOfUnwatchedText)];
+  return [
+    ...disabled,
+    ...ofDatabase,
+    ...pipelines.flatMap(warnOfUnwatchedText),
+    ...pipelines.flatMap((each) => warnOfRoutedChannels(each, config)),
+  ];
+}
+
+function warnOfRoutedChannels({ name, notify = [] }: NamedPipeline, { notifications }: Config): CheckOutcome[] {
+  const { defaults, approvals, routes } = notifications;
+  const routed = [defaults, approvals.notify, ...Object.values(routes)].flat();
+  const channels = { byName: openChannels(notifications) };
+  return notify
+    .filter((channel) => routed.includes(channel) && isSharedPlace(channel, { channels }))
+    .map((channel) =>
+      warningWithFix(
+        `the channel ${channel} belongs to the pipeline ${name}, so the other jobs' messages that are routed to it aren't sent there`,
+        'use another channel in alerts, approvals.notify and routes',
+      ),
+    );
 }
 
 function warnOfStaleCopy({ name, pipeline }: NamedPipeline, { saved }: Known): CheckOutcome[] {

@@ -25,7 +25,7 @@ export function addNotificationRoutesCommand(program: Command): void {
 }
 
 async function printNotificationRoutes(json: boolean): Promise<void> {
-  const { notifications } = readConfig(process.env);
+  const { notifications, pipelines } = readConfig(process.env);
   const changed = new Map(
     (await withStore((store) => store.routes.listChangedRoutes())).map((each) => [each.route, each]),
   );
@@ -49,6 +49,10 @@ async function printNotificationRoutes(json: boolean): Promise<void> {
     ),
   );
   if (json) return;
+  for (const { name, notify } of pipelines) {
+    if (notify !== undefined)
+      printToStderr(`The pipeline ${name} has its own channels: ${notify.join(', ') || 'none'}`);
+  }
   // Only a warning, because the worker may have other settings.
   const known = listChannelNames(notifications);
   const missing = [...new Set(lines.flatMap(({ channels }) => channels))].filter((name) => !known.includes(name));

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { ChannelName } from '../notification.ts';
 import { Name, Text } from '../text.ts';
 import { MAX_DATA_CHARACTERS } from './bounds.ts';
 import { Operators } from './order.ts';
@@ -13,6 +14,8 @@ export const PipelineEntry = z.strictObject({
   starters: Operators.optional(),
   /** Who sees and operates all of its runs. This gives them no vote. */
   owners: Operators.optional(),
+  /** Its own channels. They replace the shared ones, and other jobs can't use them. */
+  notify: z.array(ChannelName).max(10).optional(),
   /** Limits the cost, because a run may call a model before anyone has approved anything. */
   maxOpenRuns: z.int().min(1).default(50),
 });

@@ -35,7 +35,8 @@ function decisionResultText(verdict: Verdict, answer: DecisionAnswer): string {
   const status = describeStatusToApprover(answer);
   if (answer.outcome === 'accepted') return `${decision} was recorded. ${status}`;
   const refusal = `${decision} wasn't accepted: ${explainRefusal(answer.outcome, answer)}`;
-  return isOpen(answer) ? refusal : `${refusal} ${status}`;
+  // The status names who decided.
+  return isOpen(answer) || answer.outcome === 'NotAnApprover' ? refusal : `${refusal} ${status}`;
 }
 
 function explainRefusal(

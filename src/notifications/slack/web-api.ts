@@ -3,6 +3,7 @@ import { tryParseJson } from '../../contract/json.ts';
 import { parseRetryAfterSeconds } from '../../lib/http/retry-after.ts';
 import { sendHttpRequest } from '../../lib/http/api.ts';
 import { TryLater, Undeliverable } from '../channel.ts';
+import type { NamedSlackChannel } from './channel-setting.ts';
 
 export interface SlackSetting {
   /** Without a trailing slash. */
@@ -14,6 +15,8 @@ export interface SlackSetting {
   readonly signingSecret?: string | undefined;
   /** The id of a channel for all requests. Default: direct messages. */
   readonly channel?: string | undefined;
+  /** Further shared channels, which routes and pipelines refer to by name. */
+  readonly namedChannels?: readonly NamedSlackChannel[];
 }
 
 /** Calls a method of Slack's Web API. Lists and objects are sent as JSON. */

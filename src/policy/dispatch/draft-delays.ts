@@ -108,7 +108,7 @@ export function awaitConfirmation(changing: DraftLifecycle, restoredFrom: string
       'effect_unknown',
       id,
       `${kind} ${id} is on hold. ${error}`,
-      { kind, error },
+      { kind, error, restoredFrom },
       { named: ['', ` is on hold. ${error}`] },
     );
   const errorCause = { code: 'restored' } as const;

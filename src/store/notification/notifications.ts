@@ -17,6 +17,7 @@ import { findDenialsDueMs } from '../../policy/notification/denials.ts';
 import {
   combineNotifications,
   createNotificationForFact,
+  isCombinedAcrossRuns,
   similarityKey,
 } from '../../policy/notification/fact-notification.ts';
 import { unreachedApproversWarning } from '../../policy/notification/undelivered.ts';
@@ -24,6 +25,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { readChangedRoutes } from './routes.ts';
+import { hasPipelineChannels, readNamedPipelineOfRun } from './run-pipeline.ts';
 import { reportsRunTrouble } from '../../policy/notification/run-trouble.ts';
 
 /** A notification and the state of its deliveries. */
@@ -109,12 +111,13 @@ export function createNotifications(
     const { routes, hasLinkedAddresses } = await readCachedRoutes(tx);
     if (!isForApprovers(its)) {
       const mayReachRequester = its === 'run_ended' && (hasLinkedAddresses || approvalsOver.length > 0);
-      return routes.has(its) || mayReachRequester || reportsRunTrouble(notice) ? notice : undefined;
+      if (routes.has(its) || mayReachRequester || reportsRunTrouble(notice)) return notice;
+      return its === 'run_ended' && (await hasPipelineChannels(tx, notice.run)) ? notice : undefined;
     }
     const over = routes.get(`${its}/${priority}`) ?? routes.get(its) ?? approvalsOver;
     const someoneAsked = [...routes.keys()].some((route) => isForApprovers(getNotificationClass(route as RouteName)));
     const mayBeTold = over.length > 0 || hasLinkedAddresses || (its === 'approval_ended' && someoneAsked);
-    return mayBeTold ? { ...notice, channels: over } : undefined;
+    return mayBeTold || (await hasPipelineChannels(tx, notice.run)) ? { ...notice, channels: over } : undefined;
   };
 
   const enqueue = async (
@@ -152,7 +155,8 @@ export function createNotifications(
         `${sha256Hex(entry.entryId).slice(0, 32)}-${told.class}`,
         Date.parse(entry.time),
       );
-      const alike = similarityKey(told);
+      const pipeline = isCombinedAcrossRuns(told) ? await readNamedPipelineOfRun(tx, told.run) : undefined;
+      const alike = similarityKey(told, pipeline);
       const schedule = told.class === 'calls_denied' ? toDenialRow : toScheduledRow;
       await insertNotices(tx, [alike === undefined ? row : await schedule(tx, row, alike)]);
     }

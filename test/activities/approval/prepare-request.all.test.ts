@@ -125,7 +125,11 @@ describeOnEachDatabase('a request that is prepared', (fresh) => {
       const pipeline = Pipeline.parse({ name: 'p', inputs, stages: [anAgentStage([DONE], { name: 'plan' }), gate] });
       const run = { id: 'r1', requester: 'gus' };
       const approvals = listPossibleApprovals(pipeline, { inputs: { boss: 'Ben' }, variables: {} }, run);
-      return validatePossibleApprovals(approvals, { store, channels: createChannels(notifications), trustNamespace });
+      return validatePossibleApprovals(approvals, undefined, {
+        store,
+        channels: createChannels(notifications),
+        trustNamespace,
+      });
     };
 
     it.each([

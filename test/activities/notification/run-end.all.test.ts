@@ -97,7 +97,13 @@ describeOnSqlite('the end of a run', (fresh) => {
     });
 
     const operators = options.alertsTo && [{ id: 'gus' }];
-    const activities = createNotificationActivities({ store, channels, artifacts: NO_FILES, operators });
+    const activities = createNotificationActivities({
+      store,
+      channels,
+      artifacts: NO_FILES,
+      operators,
+      namedPipelines: [{ name: 'release' }],
+    });
     const before = new Date(Date.now() + 1_000).toISOString();
     for (const notice of await store.notifications.listDueIds({ before, limit: 10 })) {
       const tell = () => createActivityEnvironment().run(() => activities.tell({ notice }));

@@ -125,6 +125,15 @@ describeOnSqlite('an answer by mail', (fresh) => {
     expect((await store.mails.findMails(['<m1@mandate.example>']))[0]?.usedBy).toBeNull();
   });
 
+  it("gives only the message's present recipient its subject back", async () => {
+    const readSubject = async (as: string) => (await judge({ as, text: 'What is this?' })).sender?.subject;
+
+    expect(await readSubject(ANA)).toBe('Send a note');
+    expect(await readSubject('ben@example.org')).toBe('[Mandate approval]');
+    await store.principals.update('ana', { email: 'ana@new.example' }, { by: 'gus', time: TIME });
+    expect(await readSubject(ANA)).toBe('[Mandate approval]');
+  });
+
   it('decides nothing when the person has another address since', async () => {
     await store.principals.update('ana', { email: 'ana@new.example' }, { by: 'gus', time: TIME });
 

@@ -1,7 +1,4 @@
-import { PassThrough } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { askAboutIrreversible } from '../../../src/cli/approval/phone.ts';
 import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { startNtfy, type Ntfy } from '../../support/ntfy.ts';
 import { until } from '../../support/until.ts';
@@ -41,32 +38,5 @@ describe.skipIf(inject('ntfy') === '')('a new user with a phone', () => {
     expect(ended.message).toContain(`Read the report with: mandate report ${runId}`);
     dev.kill('SIGINT');
     await dev.ended();
-  });
-});
-
-describe('the question about actions that cannot be undone', () => {
-  it.each([
-    ['y', true],
-    ['Yes', true],
-    ['', false],
-    ['n', false],
-    ['yesterday', false],
-  ])('takes %j as %s', async (line, isAllowed) => {
-    const [input, output] = [new PassThrough(), new PassThrough()];
-    input.write(`${line}\n`);
-
-    expect(await askAboutIrreversible(input, output)).toBe(isAllowed);
-
-    output.end();
-    expect(await text(output)).toContain(
-      'Its messages go through ntfy.sh, whose operator could then approve them too. [y/N]',
-    );
-  });
-
-  it('has no answer if the user leaves', async () => {
-    const input = new PassThrough();
-    input.end();
-
-    expect(await askAboutIrreversible(input, new PassThrough())).toBeUndefined();
   });
 });
