@@ -62,7 +62,7 @@ describeOnSqlite("a pipeline's own channels", (fresh) => {
         const run = new RunOnStore(store, id);
         await run.open({ pipeline: PIPELINE, requester: 'fay' });
         await store.runs.upsert({ id, seen: Infinity, call: 'named', nowMs: Date.now() }, (known) => ({
-          run: { ...known!, ...origin, label: { title: SECRET } as never },
+          run: { ...known!, ...origin, label: { title: SECRET, searchText: '' } },
           facts: [],
           answer: null,
         }));
@@ -112,7 +112,7 @@ describeOnSqlite("a pipeline's own channels", (fresh) => {
   it.each([
     ['a missing worker', { class: 'worker_missing' }, ['finance']],
     ['a hold after a restore', { details: { restoredFrom: CHANGER.time } }, ['finance']],
-    ['a tripped breaker', { class: 'breaker_opened', message: 'The breaker is open.', details: {} }, []],
+    ['a tripped breaker', { class: 'breaker_opened', message: 'The breaker is open.', details: {} }, ['log']],
   ] as const)('leave operators an outline of %s', async (_case, alert, readers) => {
     const { store, startRun, send, listReaders, received } = await open();
     await startRun('r1');
@@ -175,7 +175,7 @@ describeOnSqlite("a pipeline's own channels", (fresh) => {
     const { store, channels } = await open();
     const approval = { ...APPROVAL, priority: 'P0', channels: ['ops', 'finance'] };
     const pipeline = Pipeline.parse({ ...PIPELINE, stages: [{ ...PIPELINE.stages[0], approval }] });
-    const approvals = listPossibleApprovals(pipeline, { inputs: {} } as never, { id: 'r1', requester: 'fay' });
+    const approvals = listPossibleApprovals(pipeline, { inputs: {}, variables: {} }, { id: 'r1', requester: 'fay' });
     const validate = (entry: PipelineAudience) =>
       validatePossibleApprovals(approvals, entry, { store, channels, trustNamespace: true, namedPipelines: [entry] });
 

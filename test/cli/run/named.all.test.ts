@@ -187,3 +187,28 @@ it.each(['workflow', 'mcp-run'])('finds nothing wrong with the pipeline that the
 
   expect(findings.filter(({ check }) => check === 'pipelines')).toMatchObject([{ status: 'ok' }]);
 });
+
+it("warns of a pipeline's unknown channel, and of a route to one that a pipeline owns", async () => {
+  const folder = await createPipelineFolder({
+    'mandate.yaml': {
+      alerts: ['finance', 'log'],
+      pipelines: [
+        { name: 'erasure', file: 'erasure.yaml', notify: ['finance', 'log'] },
+        { name: 'typo', file: 'typo.yaml', notify: ['finanse'] },
+      ],
+    },
+    'erasure.yaml': ERASURE,
+    'typo.yaml': { ...ERASURE, name: 'typo' },
+  });
+  onTestFinished(() => folder.remove());
+  const env = { MANDATE_CONFIG: folder.config, MANDATE_NOTIFY_WEBHOOKS: 'finance slack+https://chat.invalid/in' };
+
+  const findings = await cli.json<{ check: string; detail: string }[]>(['doctor'], env);
+  const checked = await cli.run(['check', folder.locate('erasure.yaml')], { env });
+
+  const expected = [/disable the pipeline typo.*finanse is not configured/, /finance belongs to the pipeline erasure/];
+  expect(findings.filter(({ check }) => check === 'pipelines').map(({ detail }) => detail)).toEqual(
+    expected.map((pattern) => expect.stringMatching(pattern)),
+  );
+  for (const pattern of expected) expect(checked.stderr).toMatch(pattern);
+});
