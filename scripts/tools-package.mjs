@@ -1,17 +1,20 @@
 // Builds `mandate-tools`, the package for programs that need `govern` and nothing else of Mandate.
 import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { build, transform } from 'esbuild';
 
 /** What the package exports. The files, the declarations and the manifest follow from this list. */
 const ENTRY_POINTS = {
   index: 'packages/tools/index.ts',
+  encryption: 'packages/tools/encryption/index.ts',
   temporal: 'packages/tools/temporal/index.ts',
   testing: 'packages/tools/testing/index.ts',
   turn: 'packages/tools/turn/index.ts',
 };
 // The plugin adds this file to the application's bundle of workflows.
 const WORKFLOW_FILE = { 'temporal-workflow': 'packages/tools/temporal/workflow.ts' };
+// Temporal loads this file by its path.
+const FAILURE_CONVERTER = 'packages/tools/encryption/failure-converter.cjs';
 const PEERS = ['activity', 'common', 'worker', 'workflow'].map((name) => `@temporalio/${name}`);
 const RELATIVE_STATEMENT = /^(import|export) (type )?\{([^}]*)\} from ['"](\.[^'"]+)\.[jt]s['"];\n/gm;
 
@@ -25,6 +28,9 @@ import { govern } from 'mandate-tools';
 
 const tools = govern({ refund }, { session: chatId });
 \`\`\`
+
+A Temporal worker that runs a workflow agent or an activity kind needs Mandate's payload key. Set
+\`MANDATE_PAYLOAD_KEYS\`, and pass it \`dataConverter: createDataConverter()\` from \`mandate-tools/encryption\`.
 
 The manual comes with Mandate: \`docs/guides/tools.md\`, and \`docs/guides/temporal.md\` for Temporal workers.
 `;
@@ -44,6 +50,7 @@ export async function buildToolsPackage(root, folder, types) {
     logLevel: 'warning',
   });
   await writeCommonJs(folder);
+  copyFileSync(join(root, FAILURE_CONVERTER), join(folder, basename(FAILURE_CONVERTER)));
   for (const [name, text] of Object.entries(types)) {
     writeFileSync(join(folder, `${name}.d.ts`), text);
     writeFileSync(join(folder, `${name}.d.cts`), text);

@@ -4,7 +4,7 @@ Register it in Mandate's configuration file:
 
     workflows: [{ name: closeItem, taskQueue: ops }]
 
-Then name it in a pipeline, and run this file as your worker:
+Then name it in a pipeline, install `mandate-tools[encryption]`, and run this file as your worker:
 
     name: close
     items: [example]
@@ -27,6 +27,9 @@ from temporalio import workflow
 from temporalio.client import Client
 from temporalio.envconfig import ClientConfig
 from temporalio.worker import Worker
+
+with workflow.unsafe.imports_passed_through():
+    from mandate_tools.encryption import create_data_converter
 
 
 async def send(**event: Any) -> dict[str, Any]:
@@ -76,10 +79,10 @@ class CloseItem:
 
 
 async def main() -> None:
-    # Reads TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and Temporal's other variables. Use the same values as Mandate.
+    # Reads MANDATE_PAYLOAD_KEYS, TEMPORAL_ADDRESS and Temporal's other variables. Use the same values as Mandate.
     settings = ClientConfig.load_client_connect_config()
     settings.setdefault("target_host", "127.0.0.1:7233")
-    client = await Client.connect(**settings)
+    client = await Client.connect(**settings, data_converter=create_data_converter())
     await Worker(client, task_queue="ops", workflows=[CloseItem]).run()
 
 

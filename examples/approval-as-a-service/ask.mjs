@@ -1,11 +1,13 @@
 import { Client, Connection } from '@temporalio/client';
 import { loadClientConnectConfig } from '@temporalio/envconfig';
-import { createMandate } from 'mandate';
+import { createDataConverter, createMandate } from 'mandate';
 
 const [order = 'order-7', amount = '120'] = process.argv.slice(2);
 const { connectionOptions, namespace } = loadClientConnectConfig();
+const dataConverter = createDataConverter(process.env.MANDATE_PAYLOAD_KEYS);
 const connection = await Connection.connect(connectionOptions);
-const mandate = createMandate(new Client({ connection, namespace }), { token: process.env.MANDATE_TOKEN });
+const client = new Client({ connection, namespace, dataConverter });
+const mandate = createMandate(client, { token: process.env.MANDATE_TOKEN });
 
 const asked = await mandate.ask({
   title: `Refund ${order}: ${amount} EUR`,

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { loadClientConnectConfig } from '@temporalio/envconfig';
 import { NativeConnection, Worker } from '@temporalio/worker';
+import { createDataConverter } from 'mandate';
 import * as activities from './activities.mjs';
 
 const { connectionOptions, namespace } = loadClientConnectConfig();
@@ -8,6 +9,7 @@ const connection = await NativeConnection.connect(connectionOptions);
 const worker = await Worker.create({
   connection,
   namespace,
+  dataConverter: createDataConverter(process.env.MANDATE_PAYLOAD_KEYS),
   taskQueue: 'refunds',
   workflowsPath: fileURLToPath(new URL('./workflows.mjs', import.meta.url)),
   activities,

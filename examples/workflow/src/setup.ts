@@ -1,13 +1,12 @@
 // Shared by the worker and the client.
 import { ServiceError, type ClientOptions } from '@temporalio/client';
 import { loadClientConnectConfig, type ClientConnectConfig } from '@temporalio/envconfig';
-import { createDataConverter } from 'mandate';
+import { createDataConverter } from 'mandate-tools/encryption';
 
-/** Reads TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and Temporal's other variables. Use the same values as Mandate. */
+/** Reads MANDATE_PAYLOAD_KEYS, TEMPORAL_ADDRESS and Temporal's other variables. Use the same values as Mandate. */
 export function loadSettings(): ClientConnectConfig & Pick<ClientOptions, 'dataConverter'> {
   const { connectionOptions, namespace } = loadClientConnectConfig();
-  const keys = process.env.MANDATE_PAYLOAD_KEYS;
-  return { connectionOptions, namespace, dataConverter: keys ? createDataConverter(keys) : undefined };
+  return { connectionOptions, namespace, dataConverter: createDataConverter() };
 }
 
 export function exitWithError(error: Error): never {

@@ -19,10 +19,9 @@ export class MissingKey extends Error {
   override readonly name = 'MissingKey';
 
   constructor(id: string, isWrong = false) {
-    super(
-      isWrong
-        ? `The key ${JSON.stringify(id)} in MANDATE_PAYLOAD_KEYS does not decrypt Temporal's data. Use the key that the other processes have.`
-        : `Temporal's data is encrypted with the key ${JSON.stringify(id)}. Add this key to MANDATE_PAYLOAD_KEYS.`,
-    );
+    const problem = isWrong
+      ? `The key ${JSON.stringify(id)} in MANDATE_PAYLOAD_KEYS does not decrypt Temporal's data.`
+      : `Temporal's data is encrypted with the key ${JSON.stringify(id)}. Add this key to MANDATE_PAYLOAD_KEYS.`;
+    super(`${problem} To get the keys that Mandate uses, run on its server: mandate payload-keys`);
   }
 }

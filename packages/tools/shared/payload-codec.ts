@@ -1,15 +1,11 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { findOriginal, type Payload } from './embedded-payload.ts';
 import { ENCRYPTED, KEY_ID, MissingKey, readKeyId } from './encrypted.ts';
 import type { PayloadKey, PayloadKeys } from './payload-keys.ts';
 
 const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-
-interface Payload {
-  metadata?: Record<string, Uint8Array> | null;
-  data?: Uint8Array | null;
-}
 
 /** The class `Payload` of `@temporalio/proto`. Users' workers have their own copy of that package. */
 export interface PayloadMessage {
@@ -25,10 +21,12 @@ export interface Codec {
 /** Returns a codec for Temporal. Its data is the nonce, the encrypted protobuf of the whole payload, and the tag. */
 export function createAesCodec(keys: PayloadKeys, message: PayloadMessage): Codec {
   const { current } = keys;
+  // Without any key, the readable fields are better than an error.
+  const unwrap = keys.all.length === 0 ? (payload: Payload) => payload : findOriginal;
   return {
     encode: async (payloads) =>
       payloads.map((payload) => (current === undefined ? payload : encrypt(payload, current, message))),
-    decode: async (payloads) => payloads.map((payload) => decrypt(payload, keys, message)),
+    decode: async (payloads) => payloads.map((payload) => decrypt(unwrap(payload), keys, message)),
   };
 }
 

@@ -31,10 +31,15 @@ export function parsePayloadKeys(text: string): PayloadKeys {
     const [, id, hex] = KEY.exec(part) ?? [];
     if (id !== undefined && hex !== undefined) return [{ id, bytes: Buffer.from(hex, 'hex') }];
     throw new Error(
-      `MANDATE_PAYLOAD_KEYS: key ${index + 1} is not of the form id:hex with 64 hex digits. Create the digits with: openssl rand -hex 32`,
+      `MANDATE_PAYLOAD_KEYS: key ${index + 1} is not of the form id:hex with 64 hex digits. Copy the whole output of mandate payload-keys, or create the digits of a new key with: openssl rand -hex 32`,
     );
   });
   if (all.length === 0 && !(isPlain && lost.length > 0))
     throw new Error('MANDATE_PAYLOAD_KEYS has no key. Set it to id:hex, or unset it.');
   return { current: isPlain ? undefined : all[0], all, lost };
+}
+
+/** Parses a setting that may be unset or empty. A codec without keys encrypts nothing, and names a key that it lacks. */
+export function parseOptionalKeys(text: string | undefined): PayloadKeys {
+  return text ? parsePayloadKeys(text) : { current: undefined, all: [], lost: [] };
 }

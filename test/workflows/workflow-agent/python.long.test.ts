@@ -1,10 +1,10 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
-import { installPythonPackages, PYTHON_FRAMEWORKS } from '../../support/python.ts';
+import { installPythonPackages, PYTHON_FRAMEWORKS, PYTHON_SOURCE } from '../../support/python.ts';
 import { ANA, World, type Setup } from './world.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../../examples/agents/workflow_agent.py', import.meta.url));
@@ -31,7 +31,7 @@ async function startWorker(file: string): Promise<void> {
   const env = { TEMPORAL_ADDRESS: world.mandate.address, TEMPORAL_NAMESPACE: world.mandate.namespace };
   // Without TEMPORAL_DEBUG, a busy machine looks like a deadlock.
   const worker = spawn(await installPythonPackages(PYTHON_FRAMEWORKS), ['-B', file], {
-    env: { ...env, TEMPORAL_DEBUG: '1', PYTHONPATH: dirname(EXAMPLE) },
+    env: { ...env, TEMPORAL_DEBUG: '1', PYTHONPATH: [dirname(EXAMPLE), PYTHON_SOURCE].join(delimiter) },
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   workers.push(worker);

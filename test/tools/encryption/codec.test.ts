@@ -1,0 +1,62 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Payload } from '@temporalio/common';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
+import { createDataConverter } from '../../../packages/tools/encryption/index.ts';
+import { readKeyId } from '../../../packages/tools/shared/encrypted.ts';
+import { VECTORS } from './vectors.ts';
+
+const DIGITS = 'ab'.repeat(32);
+
+afterEach(() => void vi.unstubAllEnvs());
+
+function toPayload(name: string): Payload {
+  const { metadata = {}, data = '' } = VECTORS.payloads[name] ?? {};
+  const entries = Object.entries(metadata).map(([key, text]) => [key, Buffer.from(text)]);
+  return { metadata: Object.fromEntries(entries), data: Buffer.from(data, 'base64') };
+}
+
+function findName({ metadata, data }: Payload): string | undefined {
+  const entries = Object.entries(metadata ?? {}).map(([key, bytes]) => [key, Buffer.from(bytes).toString()]);
+  const written = { metadata: Object.fromEntries(entries), data: Buffer.from(data ?? []).toString('base64') };
+  return Object.keys(VECTORS.payloads).find((name) => isDeepStrictEqual(VECTORS.payloads[name], written));
+}
+
+async function findEncryptingKey(keys?: string): Promise<string | null> {
+  const [codec] = createDataConverter(keys).payloadCodecs ?? [];
+  const [encoded = {}] = (await codec?.encode([toPayload('plain')])) ?? [];
+  expect((await codec?.decode([encoded]))?.map(findName)).toEqual(['plain']);
+  return readKeyId(encoded) ?? null;
+}
+
+async function tryCase(keys: string, payload: string): Promise<object> {
+  const [codec] = createDataConverter(keys).payloadCodecs ?? [];
+  const [decoded = {}] = (await codec?.decode([toPayload(payload)])) ?? [];
+  return { decoded: findName(decoded), encryptsWith: await findEncryptingKey(keys) };
+}
+
+it.each(VECTORS.cases)('$name', async ({ keys, payload, expected }) => {
+  expect(await tryCase(keys, payload).catch((error: Error) => ({ error: error.message }))).toEqual(expected);
+});
+
+it('reads the keys from the variable or its file, unless it is given some', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'payload-keys-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, 'keys'), `file:${DIGITS}\n`);
+
+  vi.stubEnv('MANDATE_PAYLOAD_KEYS', `variable:${DIGITS}`);
+  expect(await findEncryptingKey()).toBe('variable');
+  expect(await findEncryptingKey(`given:${DIGITS}`)).toBe('given');
+  vi.stubEnv('MANDATE_PAYLOAD_KEYS_FILE', join(folder, 'keys'));
+  expect(() => createDataConverter()).toThrow(/^Both /);
+  vi.stubEnv('MANDATE_PAYLOAD_KEYS', '');
+  expect(await findEncryptingKey()).toBe('file');
+});
+
+it("doesn't quote a key that is in the variable for its file", () => {
+  vi.stubEnv('MANDATE_PAYLOAD_KEYS_FILE', `one:${DIGITS}`);
+
+  expect(() => createDataConverter()).toThrow(/^MANDATE_PAYLOAD_KEYS_FILE (?!.*abab).*ENOENT/);
+});

@@ -1,0 +1,82 @@
+"""Runs the vectors that the TypeScript codec passes too."""
+
+import base64
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+from mandate_tools.encryption import create_data_converter
+from temporalio.api.common.v1 import Payload
+
+VECTORS = json.loads(Path(__file__).with_name("vectors.json").read_text(encoding="utf-8"))
+PAYLOADS = {
+    name: Payload(
+        metadata={key: text.encode() for key, text in each["metadata"].items()}, data=base64.b64decode(each["data"])
+    )
+    for name, each in VECTORS["payloads"].items()
+}
+DIGITS = "ab" * 32
+
+
+class Codec(unittest.IsolatedAsyncioTestCase):
+    async def find_encrypting_key(self, keys: str | None = None) -> str | None:
+        codec = create_data_converter(keys).payload_codec
+        assert codec is not None
+        [encoded] = await codec.encode([PAYLOADS["plain"]])
+        self.assertEqual(await codec.decode([encoded]), [PAYLOADS["plain"]])
+        return encoded.metadata.get("encryption-key-id", b"").decode() or None
+
+    async def try_case(self, keys: str, payload: str) -> dict[str, Any]:
+        try:
+            codec = create_data_converter(keys).payload_codec
+            assert codec is not None
+            [decoded] = await codec.decode([PAYLOADS[payload]])
+        except Exception as error:
+            return {"error": str(error)}
+        [name] = [name for name, each in PAYLOADS.items() if each == decoded]
+        return {"decoded": name, "encryptsWith": await self.find_encrypting_key(keys)}
+
+    async def test_passes_the_vectors(self) -> None:
+        for case in VECTORS["cases"]:
+            with self.subTest(case["name"]):
+                self.assertEqual(await self.try_case(case["keys"], case["payload"]), case["expected"])
+
+    async def test_reads_the_keys_from_the_variable_or_its_file(self) -> None:
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "keys")
+        file.write_text(f"file:{DIGITS}\n")
+        self.enterContext(mock.patch.dict(os.environ, MANDATE_PAYLOAD_KEYS=f"variable:{DIGITS}"))
+
+        self.assertEqual(await self.find_encrypting_key(), "variable")
+        self.assertEqual(await self.find_encrypting_key(f"given:{DIGITS}"), "given")
+        os.environ["MANDATE_PAYLOAD_KEYS_FILE"] = str(file)
+        self.assertRaisesRegex(ValueError, "^Both ", create_data_converter)
+        os.environ["MANDATE_PAYLOAD_KEYS"] = ""
+        self.assertEqual(await self.find_encrypting_key(), "file")
+
+    def test_quotes_no_key_that_is_in_the_variable_for_its_file(self) -> None:
+        with mock.patch.dict(os.environ, MANDATE_PAYLOAD_KEYS_FILE=f"one:{DIGITS}"):
+            self.assertRaisesRegex(ValueError, "^MANDATE_PAYLOAD_KEYS_FILE (?!.*abab)", create_data_converter)
+
+    def test_needs_cryptography_only_with_keys(self) -> None:
+        program = f"""
+import sys
+sys.modules["cryptography"] = None
+from mandate_tools.encryption import create_data_converter
+create_data_converter("")
+print("created")
+create_data_converter("one:{DIGITS}")
+"""
+        ended = subprocess.run([sys.executable, "-B", "-c", program], capture_output=True, text=True, check=False)
+
+        self.assertEqual(ended.stdout, "created\n")
+        self.assertRegex(ended.stderr, r"pip install cryptography\n$")
+
+
+if __name__ == "__main__":
+    unittest.main()

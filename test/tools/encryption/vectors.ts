@@ -1,0 +1,10 @@
+import { readFileSync } from 'node:fs';
+
+interface Vectors {
+  readonly payloads: Record<string, { metadata: Record<string, string>; data: string }>;
+  readonly cases: readonly { name: string; keys: string; payload: string; expected: object }[];
+}
+
+/** What the codecs of both languages must do. A case decodes a payload, and says which key would encrypt a new one. */
+export const VECTORS_FILE = new URL('vectors.json', import.meta.url);
+export const VECTORS = JSON.parse(readFileSync(VECTORS_FILE, 'utf8')) as Vectors;
