@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
+import { parseAgentWorkflowId } from '../../contract/ids.ts';
 import { waitAtMost } from '../../lib/wait.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { setProgramWait } from '../../policy/agent/program.ts';
@@ -9,7 +10,7 @@ import { retryUntilAborted } from '../retry-while-unavailable.ts';
 import type { AgentWork } from './turn/agent-work.ts';
 
 export interface TaskDeps {
-  readonly store: Pick<Store, 'agents' | 'locks'>;
+  readonly store: Pick<Store, 'agents' | 'jobs' | 'locks'>;
   /** Seconds without renewal after which another agent may take a task. */
   readonly lockSeconds: number;
 }
@@ -65,7 +66,7 @@ async function awaitLock(
   lock: Lock,
   { store }: TaskDeps,
   { signal, hasWaited, setWaiting }: AgentWork,
-  { phase, program }: AgentRecord,
+  { phase, program, spec }: AgentRecord,
 ): Promise<void> {
   const retrying = retryUntilAborted(signal);
   let isShown = program?.wait?.code === 'task_locked';
@@ -75,14 +76,19 @@ async function awaitLock(
     if (await retrying(() => store.locks.hasExpired(lock))) await sleep(GRACE_MS);
     const holder = await retrying(() => store.locks.acquire(lock));
     if (holder === lock.holder) break;
-    if (!isTold) await update((changing) => changing.addFact('agent.waits', { task: lock.task, holder }));
+    if (!isTold) {
+      // The holder's ID contains that of its run.
+      const holderRun = parseAgentWorkflowId(holder).runId;
+      const isSameJob = await retrying(() => store.jobs.view({ run: spec.runId }).includesRun(holderRun));
+      await update((changing) => changing.addFact('agent.waits', { task: lock.task, ...(isSameJob && { holder }) }));
+    }
     if (!isShown)
       await update((changing) => void (changing.agent = setProgramWait(changing.agent, { code: 'task_locked' })));
     isShown = true;
     setWaiting(true);
     // Waiting here would block the worker for the agents that this one waits for. A turn, however, must not be retried.
     if (phase === 'BOOTSTRAP') {
-      const message = `Agent ${lock.holder} is waiting for the task "${lock.task}", because agent ${holder} is working on this task.`;
+      const message = `Agent ${lock.holder} is waiting for the task "${lock.task}", because another agent is working on it.`;
       throw ApplicationFailure.create({ message, category: 'BENIGN', nextRetryDelay: ASK_EVERY_MS });
     }
     await sleep(ASK_EVERY_MS, undefined, { signal }).catch(() => undefined);

@@ -4,17 +4,23 @@ import type { Store } from '../../store/open.ts';
 import { markStepsIfRoom } from './compare-earlier.ts';
 
 /** Warns of the corrected actions that steps repeat, so that the plan's approval can cover those steps. */
-export async function markCorrected(list: StepList, { corrections }: Pick<Store, 'corrections'>): Promise<StepList> {
+export async function markCorrected(
+  run: string,
+  list: StepList,
+  { corrections, jobs }: Pick<Store, 'corrections' | 'jobs'>,
+): Promise<StepList> {
   const candidates = await corrections.listUnrepeated(list.steps.map(toValues));
   if (candidates.length === 0) return list;
+  const mentioned = await jobs.mention({ run }, candidates);
 
   // Without room for the warnings, those steps get requests of their own.
   return markStepsIfRoom(list, (listed) => {
-    const corrected = selectRepeated(toValues(listed), candidates);
+    const repeated = selectRepeated(toValues(listed), candidates);
+    const corrected = mentioned.filter(({ request }) => repeated.includes(request));
     if (corrected.length === 0) return listed;
     const { step } = listed;
     const warning = { code: 'possible_duplicate', text: warnOfCorrected(corrected) } as const;
-    const duplicateOf = [...new Set([...listed.duplicateOf, ...corrected.map(({ requestId }) => requestId)])];
+    const duplicateOf = [...new Set([...listed.duplicateOf, ...corrected.map(({ id }) => id)])];
     return { ...listed, step: { ...step, warnings: [warning, ...step.warnings] }, duplicateOf };
   });
 }

@@ -1,5 +1,6 @@
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import { getRunMs } from '../../policy/call/executed-arguments.ts';
+import { mayQuoteCall } from '../../policy/call/possible-repeat.ts';
 import { summarizeResult } from '../../policy/review/result-line.ts';
 import type { Store } from '../../store/open.ts';
 import { escapeControls } from '../../values/plain-text.ts';
@@ -17,8 +18,9 @@ export async function summarizeEarlierResult(
   if (at === undefined) return '';
   const runs = await toolCalls.listRuns(outdated?.identity ?? identity);
   const earlier = runs.find(({ state }) => getRunMs(state) === Date.parse(at));
+  if (earlier === undefined || !mayQuoteCall(draft.call.question, earlier.state)) return '';
   // A result that is too large for the receipt would be slow to redact.
-  const result = earlier?.state.draft.receipt?.['result'];
+  const result = earlier.state.draft.receipt?.['result'];
   if (result === undefined) return '';
   const { line, link = '' } = summarizeResult(result);
   return escapeControls(line || link);

@@ -25,7 +25,7 @@ import {
 import type { JsonObject } from '../../contract/json.ts';
 import { readOtherCorrections, type OtherCorrections } from '../../store/call/corrections.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { describeGist, type Call } from './call.ts';
+import { describeGist, toQuestion, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
 import { isSafeToRepeat, type Ruling } from './ruling.ts';
 import type { Judged, Known } from './situation.ts';
@@ -136,7 +136,7 @@ async function findPossibleRepeat(
   return {
     ...seen,
     warning: call.entrance.offersLater && adviseOnRemarks(given),
-    duplicates: toDuplicateWarning(others),
+    duplicates: toDuplicateWarning(others, toQuestion(call, judged)),
     earlier: inSession.length === 0 ? undefined : summarizeEarlier(inSession),
     isOvertaken: own !== undefined && getCallStatus(own) === 'approved' && isOvertaken(own, others),
   };

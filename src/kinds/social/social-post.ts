@@ -78,7 +78,7 @@ export const socialPost: BuiltInDefinition<Target, z.infer<typeof Payload>> = {
     );
     if (twin === undefined) return seen;
     return {
-      unknown: `Actions ${draft.id} and ${twin.draftId} have the same text, and the post of ${target.account} may be from either action. Check the posts of this account.`,
+      unknown: `Another action, which started at ${twin.time}, has the same text, and the post of ${target.account} may be from either action. Check the posts of this account.`,
     };
   },
 };

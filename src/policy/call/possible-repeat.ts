@@ -2,11 +2,12 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../contract/text.ts';
 import type { Warning } from '../../contract/warning.ts';
+import { formatMinute } from '../../values/format-minute.ts';
 import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 import { isErased } from '../retention.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import { getApprovalId, getArguments, type CallRequest } from './call-request.ts';
-import type { EarlierCall } from './call-state.ts';
+import type { CallQuestion, EarlierCall } from './call-state.ts';
 import { getCallStatus, hasStarted, keepsApproval } from './call-status.ts';
 
 // A possible repeat differs only in remarks from another call of its session, or corrects the same draft. It may be a
@@ -48,21 +49,32 @@ export function isApproved(other: CallRequest): boolean {
   return !['pending', 'rejected'].includes(getCallStatus(other));
 }
 
-export function toDuplicateWarning(others: readonly CallRequest[]): Warning {
+/**
+ * Returns whether a request may quote another call: everyone whom it asks could have been asked about that one too.
+ * Calls are only compared within one agent.
+ */
+export function mayQuoteCall({ approvers }: CallQuestion, other: CallRequest): boolean {
+  const theirs = other.draft.call.question.approvers;
+  if (approvers === undefined || theirs === undefined) return approvers === theirs;
+  const digests = theirs.map((each) => digestOf(each));
+  return approvers.every((each) => digests.includes(digestOf(each)));
+}
+
+export function toDuplicateWarning(others: readonly CallRequest[], own: CallQuestion): Warning {
   return {
     code: 'possible_duplicate',
-    text: warnOfRepeat(others),
+    text: warnOfRepeat(others, own),
     ids: others.map(({ requestId }) => requestId),
     approvedIds: others.filter(isApproved).map(getApprovalId),
   };
 }
 
 /** Returns the warning that is stored and sent to programs. People read `listDuplicateWarnings` instead. */
-export function warnOfRepeat(others: readonly CallRequest[]): string {
+export function warnOfRepeat(others: readonly CallRequest[], own: CallQuestion): string {
   if (others.length === 0)
     return 'This repeats an earlier call, which has since been withdrawn or has ended without an effect.';
   const named = selectNamed(others).map(
-    (other) => `${quoteCall(other)} ${describeState(other)} (action ${other.requestId}).`,
+    (other) => `${quoteCall(other, own)} ${describeState(other)} (action ${other.requestId}).`,
   );
   const more = others.length > MAX_NAMED ? ` ${others.length - MAX_NAMED} more such calls are in this session.` : '';
   return `This may be a reworded repeat. ${named.join(' ')}${more} An approval executes this call too.`;
@@ -90,18 +102,15 @@ export function selectNamed(others: readonly CallRequest[]): CallRequest[] {
   return [...started, ...unstarted].slice(0, MAX_NAMED);
 }
 
-function quoteCall({ draft }: CallRequest): string {
+function quoteCall(other: CallRequest, own: CallQuestion): string {
+  const { draft } = other;
+  if (!mayQuoteCall(own, other)) return 'A call with other approvers';
   if (isErased(draft.call)) return 'An earlier call';
   const input = Object.entries(redactSecretsIn(getArguments(draft)));
   const quoted = input.map(([name, value]) => `${escapeControls(name)}: ${toEscapedJson(value)}`);
   return input.length === 0
     ? 'A call without arguments'
     : `A call with ${truncate(quoted.join(', '), MAX_ARGUMENTS_LENGTH)}`;
-}
-
-function formatMinute(ms: number): string {
-  const time = new Date(ms).toISOString();
-  return `${time.slice(0, 10)} at ${time.slice(11, 16)} UTC`;
 }
 
 function describeState(other: CallRequest): string {

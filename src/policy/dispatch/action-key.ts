@@ -8,6 +8,7 @@ import { looksLikeError } from '../../../packages/tools/shared/guessed-error.ts'
 import { describeEarlierStatus } from '../agent/earlier-actions.ts';
 import type { ActionRequest, RequestState } from '../approval/request-state.ts';
 import { listRequestWarnings } from '../approval/warnings.ts';
+import { includesAction } from '../run/same-job.ts';
 import { toActionError } from './action-error.ts';
 import { currentAction, type DraftState } from './draft-state.ts';
 
@@ -88,7 +89,7 @@ function digestAdjustments({ added, dropped, inputs = {} }: Adjustments): string
 
 /** Returns whether all who approved an action knew of a possible duplicate, because one of the two requests warned. */
 export function wasApprovedDespite(own: RequestState, other: RequestState): boolean {
-  if (own.draft?.planApproval?.despite?.includes(other.requestId)) return true;
+  if (includesAction(own.draft?.planApproval?.despite, other.requestId)) return true;
   if (own.question?.approval.status !== 'approved') return false;
   if (warnsOf(own, other)) return true;
   const warnedIds = warnsOf(other, own) ? (other.question?.approval.approvals ?? []).map(({ by }) => by) : [];
@@ -98,6 +99,7 @@ export function wasApprovedDespite(own: RequestState, other: RequestState): bool
 function warnsOf(state: RequestState, { requestId }: RequestState): boolean {
   return listRequestWarnings(state).some(
     (warning) =>
-      warning.code === 'similar_action' && (warning.ids?.includes(requestId) || warning.dueIds?.includes(requestId)),
+      warning.code === 'similar_action' &&
+      includesAction([...(warning.ids ?? []), ...(warning.dueIds ?? [])], requestId),
   );
 }

@@ -1,10 +1,11 @@
 // An operator's correction can be wrong, and it frees the action's key. So the next action with that key or those values
-// needs an approver, who sees both the receipt and the correction.
+// needs an approver, who is told of the correction. Within one job, they also see the receipt and the reason.
 
 import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { ActionRequest } from '../approval/request-state.ts';
 import { summarizeResult } from '../review/result-line.ts';
+import { citeOtherAction, type MentionedAction } from '../run/same-job.ts';
 import { currentDigest, type DraftState } from './draft-state.ts';
 import { identifyValues } from './identical.ts';
 
@@ -37,13 +38,18 @@ export function selectRepeated(own: ComparedAction, corrected: readonly ActionRe
   });
 }
 
-/** This is for approvers. Agents don't read it, because the corrected action may belong to someone else's run. */
-export function warnOfCorrected(corrected: readonly ActionRequest[]): string {
-  const sentences = corrected.slice(0, MAX_NAMED).flatMap(({ requestId, draft: { correction } }) => {
-    if (correction === undefined) return [];
-    const { line } = summarizeResult(correction.receipt);
-    const receipt = line === '' ? 'an empty receipt' : `the receipt “${line}”`;
-    return `This was already recorded as done, with ${receipt} (action ${requestId}). ${correction.by} then found that it didn't happen: ${ensureEndPunctuation(correction.reason)}`;
-  });
+export function warnOfCorrected(corrected: readonly MentionedAction[]): string {
+  const sentences = corrected.slice(0, MAX_NAMED).flatMap((other) => describeCorrection(other) ?? []);
   return `${sentences.join(' ')} If that finding is wrong and you approve, it happens twice.`;
+}
+
+function describeCorrection(other: MentionedAction): string | undefined {
+  const { requestId, draft } = other.request;
+  const { correction } = draft;
+  if (correction === undefined) return undefined;
+  if (!other.isSameJob)
+    return `This was already recorded as done in another job${citeOtherAction(other)}. An operator then found that it didn't happen.`;
+  const { line } = summarizeResult(correction.receipt);
+  const receipt = line === '' ? 'an empty receipt' : `the receipt “${line}”`;
+  return `This was already recorded as done, with ${receipt} (action ${requestId}). ${correction.by} then found that it didn't happen: ${ensureEndPunctuation(correction.reason)}`;
 }

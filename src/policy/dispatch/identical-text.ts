@@ -2,6 +2,7 @@ import type { ActionError } from '../../contract/dispatch/error-cause.ts';
 import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { describeEarlierStatus } from '../agent/earlier-actions.ts';
 import { countText } from '../../values/count-text.ts';
+import { formatMinute } from '../../values/format-minute.ts';
 import { toActionError } from './action-error.ts';
 import { hasBegun, isAcceptable, type IdenticalAction } from './identical.ts';
 
@@ -48,8 +49,8 @@ function warnOfWaiting([waiting]: readonly IdenticalAction[]): string | undefine
   return `An identical action is waiting for approval in ${nameRun(waiting)}. If both are approved, only the first runs without another decision.`;
 }
 
-function nameRun({ runStart }: IdenticalAction): string {
-  if (runStart === undefined) return 'another run';
+function nameRun({ runStart, citation = '' }: IdenticalAction): string {
+  if (runStart === undefined) return `another job${citation}`;
   const { pipeline, requester, time } = runStart;
-  return `the run of “${pipeline}” that ${requester} started on ${time.slice(0, 10)} at ${time.slice(11, 16)} UTC`;
+  return `the run of “${pipeline}” that ${requester} started on ${formatMinute(Date.parse(time))}`;
 }

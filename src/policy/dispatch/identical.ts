@@ -10,6 +10,7 @@ import type { AgentRecord } from '../agent/record.ts';
 import type { ActionRequest, RequestState } from '../approval/request-state.ts';
 import { listRequestWarnings } from '../approval/warnings.ts';
 import type { ListedStep } from '../plan/state.ts';
+import { includesAction } from '../run/same-job.ts';
 import { STARTED_STATUSES, wasApprovedDespite } from './action-key.ts';
 import { digestInputs, type AddedInputs } from './draft-state.ts';
 
@@ -23,16 +24,19 @@ export interface ActionValuesId {
 
 /** Another action with the same values, or a step that will become one. */
 export interface IdenticalAction {
+  /** What an approval names to accept it. See `Mention`. */
   readonly actionId: string;
   readonly run: string;
   readonly stage: string | undefined;
   /** A step that hasn't been reached is `approved` or `pending`, like its plan. */
   readonly status: DraftStatus;
-  /** How people recognize its run. Missing if a restore has lost that. */
-  readonly runStart?: RunStart | undefined;
+  /** How people recognize its run. Only set within one job. */
+  readonly runStart?: RunStart;
+  /** How an operator finds an action of another job. */
+  readonly citation?: string;
 }
 
-export interface RunStart {
+interface RunStart {
   readonly pipeline: string;
   readonly requester: string;
   readonly time: string;
@@ -71,7 +75,7 @@ export function selectAcceptableIds(others: readonly IdenticalAction[]): string[
 }
 
 export function isRepeatAccepted(own: RequestState, other: ActionRequest): boolean {
-  return own.draft?.acceptedRepeats?.includes(other.requestId) === true || wasApprovedDespite(own, other);
+  return includesAction(own.draft?.acceptedRepeats, other.requestId) || wasApprovedDespite(own, other);
 }
 
 /** Returns the actions that a step's warnings name, and that the approval of its plan therefore accepts. */

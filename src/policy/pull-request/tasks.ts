@@ -27,6 +27,11 @@ export function findAnsweredPull({ stages }: Pick<Pipeline, 'stages'>): string |
   return urls.find((url) => url !== undefined && !url.includes('{{'));
 }
 
+/** The refusal of a run is stored, and the open task may be someone else's. */
+export function explainTakenPull(url: string): string {
+  return `Another task for ${url} is still open. Wait until it has ended.`;
+}
+
 export function describeOpenTask(runId: string, url: string): string {
   return `The task ${runId} for ${url} is still open. Follow it with: mandate follow ${quoteIdForShell(runId)}`;
 }

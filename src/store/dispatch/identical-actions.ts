@@ -4,7 +4,6 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { sql, type Kysely, type RawBuilder, type SqlBool, type Transaction } from 'kysely';
-import type { LedgerEntry } from '../../contract/ledger.ts';
 import { mayTakeEffect } from '../../policy/agent/earlier-actions.ts';
 import { isAgentClosed, type AgentRecord } from '../../policy/agent/record.ts';
 import type { ActionRequest } from '../../policy/approval/request-state.ts';
@@ -15,15 +14,15 @@ import {
   toIdenticalAction,
   type ActionValuesId,
   type IdenticalAction,
-  type RunStart,
 } from '../../policy/dispatch/identical.ts';
 import { listRemainingSteps, listStepIds } from '../../policy/plan/progress.ts';
 import { findContinuation } from '../../policy/run/continuation.ts';
-import { asText } from '../../values/own-value.ts';
+import { citeOtherAction } from '../../policy/run/same-job.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import type { Ledger } from '../ledger.ts';
+import type { Jobs, JobView } from '../run/jobs.ts';
 
 // Sorts after every time.
 const OPEN = '9999';
@@ -33,22 +32,13 @@ export interface IdentifiedAction extends ActionValuesId {
   readonly actionId: string;
 }
 
-export function createIdenticalActions(database: Database, ledger: Ledger) {
-  // Without the limit, the query would search all of the run's entries.
-  const listStart = (run: string): Promise<LedgerEntry[]> => ledger.listEntries({ run, type: 'run.started', limit: 1 });
-
+export function createIdenticalActions(database: Database, ledger: Ledger, jobs: Jobs) {
   /** Returns when a run started, or the first run that it continues. If the ledger has lost that, any time counts. */
   async function readFirstStart(run: string): Promise<string> {
-    const entries = await listStart(run);
+    // Without the limit, the query would search all of the run's entries.
+    const entries = await ledger.listEntries({ run, type: 'run.started', limit: 1 });
     const earlier = findContinuation(entries)?.of;
     return earlier === undefined ? (entries[0]?.time ?? '') : readFirstStart(earlier);
-  }
-
-  async function readStart(run: string): Promise<RunStart | undefined> {
-    const [started] = await listStart(run);
-    if (started === undefined) return undefined;
-    const { body, time } = started;
-    return { pipeline: asText(body['pipeline']) ?? '', requester: asText(body['requester']) ?? '', time };
   }
 
   /** Returns the identical actions from elsewhere that overlap with an agent's run, by the ID of each given action. */
@@ -61,19 +51,22 @@ export function createIdenticalActions(database: Database, ledger: Ledger) {
     const [requests, steps] = await database.read((db) =>
       Promise.all([readRequests(db, actions, since), readSteps(db, actions)]),
     );
-    const listOthers = (action: IdentifiedAction): IdenticalAction[] => {
-      const proposed = selectIdentical(action, requests).map(toIdenticalAction);
-      const proposedIds = listIds(proposed);
+    const view = jobs.view({ run: agent.spec.runId });
+    const found = new Map<string, IdenticalAction[]>();
+    for (const action of actions) {
+      const proposed = selectIdentical(action, requests);
+      const proposedIds = proposed.map(({ requestId }) => requestId);
       const listed = selectIdentical(action, steps).filter(({ actionId }) => !proposedIds.includes(actionId));
-      return [...proposed, ...listed].filter((other) => isFromElsewhere(other, agent));
-    };
-    const found = actions.map((action) => ({ id: action.actionId, others: listOthers(action) }));
-    const starts = new Map<string, RunStart | undefined>();
-    for (const { run } of found.flatMap(({ others }) => others))
-      if (!starts.has(run)) starts.set(run, await readStart(run));
-    return new Map(
-      found.map(({ id, others }) => [id, others.map((each) => ({ ...each, runStart: starts.get(each.run) }))]),
-    );
+      const others = await Promise.all([
+        ...proposed.map((request) => describeRequest(request, view)),
+        ...listed.map(async (step) => ((await view.includesRun(step.run)) ? addRunStart(step, view) : step)),
+      ]);
+      found.set(
+        action.actionId,
+        others.filter((other) => isFromElsewhere(other, agent)),
+      );
+    }
+    return found;
   }
 
   return {
@@ -112,6 +105,19 @@ export function createIdenticalActions(database: Database, ledger: Ledger) {
         await insert.onConflict((conflict) => conflict.doNothing()).execute();
       }),
   };
+}
+
+async function describeRequest(request: ActionRequest, view: JobView): Promise<IdenticalAction> {
+  const mentioned = await view.mention(request);
+  const other = { ...toIdenticalAction(request), actionId: mentioned.id };
+  return mentioned.isSameJob ? addRunStart(other, view) : { ...other, citation: citeOtherAction(mentioned) };
+}
+
+async function addRunStart(other: IdenticalAction, view: JobView): Promise<IdenticalAction> {
+  const run = await view.getRun(other.run);
+  if (run === undefined) return other;
+  const { pipeline, requester } = run.request;
+  return { ...other, runStart: { pipeline: pipeline.name, requester, time: run.startedAt } };
 }
 
 /** Returns the other actions with these values that are open, or have completed since a time. */

@@ -3,7 +3,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { PullRequestTasks } from '../../contract/run/pull-request-tasks.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
-import { describeOpenTask, findAnsweredPull } from '../../policy/pull-request/tasks.ts';
+import { explainTakenPull, findAnsweredPull } from '../../policy/pull-request/tasks.ts';
 import type { Tables } from '../database/tables.ts';
 
 /** Thrown for a second task on a pull request, which would answer the same comments and could not push. */
@@ -40,7 +40,7 @@ export async function selectPullRequestTasks(db: Kysely<Tables>, url: string): P
 /** Throws `PullRequestTaken` if a run for this pull request has not ended. */
 export async function requireNoOpenRun(db: Kysely<Tables>, url: string): Promise<void> {
   const openRun = await findOpenRun(db, url);
-  if (openRun !== undefined) throw new PullRequestTaken(describeOpenTask(openRun, url));
+  if (openRun !== undefined) throw new PullRequestTaken(explainTakenPull(url));
 }
 
 async function findOpenRun(db: Kysely<Tables>, url: string): Promise<string | undefined> {

@@ -30,7 +30,7 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
       withTaskLock(ID, agent, deps, { ...WORK, hasWaited, setWaiting }, async () => ({ do: 'finish' }));
 
     await expect(attempt(false)).rejects.toThrow(
-      'Agent agent/run-1/work is waiting for the task "release", because agent another is working on this task.',
+      'Agent agent/run-1/work is waiting for the task "release", because another agent is working on it.',
     );
     await expect(attempt(true)).rejects.toMatchObject({ category: 'BENIGN', nextRetryDelay: 2_000 });
     expect(waited).toEqual([true, true]);
@@ -39,8 +39,8 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
     const next = await attempt(true);
 
     expect(next).toEqual({ do: 'finish' });
-    expect(await store.ledger.listEntries({ run: 'run-1', type: 'agent.waits' })).toMatchObject([
-      { body: { task: 'release', holder: 'another' } },
+    expect(await store.ledger.listEntries({ run: 'run-1', type: 'agent.waits' })).toEqual([
+      expect.objectContaining({ body: { task: 'release' } }),
     ]);
   });
 

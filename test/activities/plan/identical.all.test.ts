@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/contract/action.ts';
@@ -7,6 +6,7 @@ import { MESSAGE_AUDIENCE } from '../../../src/display/message/message-request.t
 import { showPlan } from '../../../src/display/plan/show-plan.ts';
 import { auditDatabase } from '../../../src/server/record/audit.ts';
 import { describeOnEachDatabase } from '../../support/databases.ts';
+import { recordRun } from '../../support/record-run.ts';
 import { by, invoice, openPaymentRuns } from './payment-run.ts';
 
 const pay = (amount: number, more = {}): Action => invoice(amount, { invoice: `R-${amount}`, ...more });
@@ -23,11 +23,8 @@ async function openRuns({ kind = {}, ...options }: Parameters<typeof openPayment
     await sleep(2);
     const run = await runs.start(setup);
     const requester = `starter-${(starts += 1)}`;
-    const body = { pipeline: 'payables', requester, ...(of !== undefined && { continues: { of, from: 'pay' } }) };
-    const time = new Date().toISOString();
-    await store.ledger.append([
-      { entryId: randomUUID(), run: run.runId, agent: null, type: 'run.started', time, body },
-    ]);
+    const origin = { pipeline: 'payables', requester, isNamed: true, of } as const;
+    const { startedAt: time } = await recordRun(store, run.runId, origin);
     return {
       ...run,
       name: `the run of “payables” that ${requester} started on ${time.slice(0, 16).replace('T', ' at ')} UTC`,
@@ -54,7 +51,8 @@ async function openRuns({ kind = {}, ...options }: Parameters<typeof openPayment
     return { ...run, warnings: await run.list(actions) };
   }
 
-  return { ...runs, store, start, plan };
+  const approve: typeof runs.approve = (...given) => runs.asActivity(() => runs.approve(...given));
+  return { ...runs, approve, store, start, plan };
 }
 
 describeOnEachDatabase('overlapping runs with identical steps', (fresh) => {
