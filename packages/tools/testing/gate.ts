@@ -1,10 +1,10 @@
 import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
 import {
-  findChanges,
   getArguments,
   getSession,
   hasEndedWithdrawn,
   isEqualCall,
+  isOwner,
   isPoll,
   isSame,
   isUnclaimed,
@@ -28,6 +28,7 @@ import {
 import { findCorrection } from './corrections.ts';
 import { awaitsTurn } from './due.ts';
 import { listChangedFacts } from './facts.ts';
+import { withholdOutcome } from './other-session.ts';
 import { findLastRun, needsCurrentResult } from './outdated.ts';
 import { listReworded, overtakes, summarizeEarlier } from './remarks.ts';
 import { findKeyReservation, isRetryDelayed } from './retry.ts';
@@ -122,26 +123,19 @@ function renewRequest(state: State, call: ToolCall, action: Action, ruling: Ruli
   return renewed;
 }
 
-/** Refuses a call whose key belongs to other arguments, or to an action of another session that it must not see. */
+/** Refuses a call whose key belongs to other arguments, or that the rules deny although another session has made it. */
 function checkKey(state: State, call: ToolCall, action: Action): CallAnswer | undefined {
   if (call.key === undefined) return undefined;
   const hasEnded = ['failed', 'rejected', 'expired', 'withdrawn'].includes(action.status);
-  const isConflict = !hasEnded && !isSame(call.input, action.call.input) && !isSame(call.input, getArguments(action));
-  if (action.call.session === call.session) return isConflict ? describeConflict(action, true) : undefined;
-
-  if (call.contextFailed === true) return NO_CONTEXT;
-  const own = { ...call.input, ...call.edits };
-  const ruling = state.judge(call, own);
-  if (ruling.verdict === 'deny') return deny(state, call, ruling);
-  const others = getArguments(action);
-  // The caller's facts are about its own arguments, and say nothing about others.
-  const mayRead =
-    findChanges(own, others) === undefined ||
-    (call.context === undefined && state.judge(call, others).verdict !== 'deny');
-  if (isConflict) return describeConflict(action, mayRead);
-  if (mayRead || isUnclaimed(action)) return undefined;
-  if (call.context === undefined || isSame(call.edits, action.edits)) return describeConflict(action, false);
-  return { status: 'ready', id: action.id, ...(action.edits && { edits: action.edits }) };
+  // Another session must not learn what an approver has changed, so it only shares an action with exactly its arguments.
+  const knowsArguments = isOwner(action, call.session);
+  const isKnown = isSame(call.input, getArguments(action)) || (knowsArguments && isSame(call.input, action.call.input));
+  if (getSession(action) !== call.session) {
+    if (call.contextFailed === true) return NO_CONTEXT;
+    const ruling = state.judge(call, { ...call.input, ...call.edits });
+    if (ruling.verdict === 'deny') return deny(state, call, ruling);
+  }
+  return hasEnded || isKnown ? undefined : describeConflict(action, knowsArguments);
 }
 
 function answerClaimed({ actions }: State, call: ToolCall, action: Action): CallAnswer {
@@ -153,7 +147,8 @@ function answerClaimed({ actions }: State, call: ToolCall, action: Action): Call
   if (action.status === 'done' && call.callId !== undefined && call.dueId === undefined)
     action.answeredIds = [...(action.answeredIds ?? []), call.callId];
   const correction = findCorrection(actions, action);
-  return correction === undefined ? describeAction(action, call) : describeSentBack(action, correction);
+  const answer = correction === undefined ? describeAction(action, call) : describeSentBack(action, correction);
+  return getSession(action) === call.session ? answer : withholdOutcome(answer, action);
 }
 
 /** Returns whether the facts are about other arguments than the edited ones, or from before a wait. */

@@ -1,8 +1,9 @@
 import type { LaterOutcome } from '../../../src/contract/call/due.ts';
-import { findChanges, getArguments, isOwner } from './actions.ts';
+import { findChanges, getArguments, getSession } from './actions.ts';
 import { ERRORS, TESTER } from './answers.ts';
 import type { Correction } from './corrections.ts';
 import { adviseOnRejection, askForCorrection, endSentence, nameCall, TELL_FAILURE } from './messages.ts';
+import { REQUESTED_ELSEWHERE, TELL_DONE_ELSEWHERE } from './other-session.ts';
 import type { DueCall } from './state.ts';
 
 export type Ending = LaterOutcome['status'];
@@ -14,13 +15,12 @@ export function toOutcome(due: DueCall, status: Ending, correction: Correction |
   const { action, firstActionId } = due;
   const { session, tool, input, callId = '' } = due.call;
   const changes = findChanges(input, getArguments(action));
-  // A session that has joined by its key was judged only for its own arguments.
-  const mayRead = due.ownEnd === undefined && (changes === undefined || isOwner(action, session));
+  const mayRead = due.ownEnd === undefined && getSession(action) === session;
   const edits = mayRead ? changes : undefined;
   const result = mayRead ? action.result : undefined;
   const error = mayRead && (action.status === 'failed' || action.status === 'unknown') ? action.error : undefined;
   const isWithdrawn = (status === 'failed' && wasWithdrawn(due)) || undefined;
-  const requestedChanges = due.ownEnd === undefined ? correction?.guidance : undefined;
+  const requestedChanges = mayRead ? correction?.guidance : undefined;
 
   const [state, advice] = describeEnding(due, status, correction);
   // The server shortens long edits to the parts that differ.
@@ -45,6 +45,17 @@ function wasWithdrawn({ ownEnd, action }: DueCall): boolean {
   return ownEnd === undefined ? action.isWithdrawnByAgent === true : ownEnd.status === 'left';
 }
 
+/** Describes the end of an action that a session only shares through its key. */
+function describeEndElsewhere(call: string, status: Ending): Wording | undefined {
+  if (status === 'done')
+    return [`Already ran: ${call} was not run a second time. ${REQUESTED_ELSEWHERE}`, TELL_DONE_ELSEWHERE];
+  if (status === 'rejected')
+    return [`Not done: ${call} was declined. ${REQUESTED_ELSEWHERE}`, adviseOnRejection(undefined)];
+  if (status === 'denied' || status === 'failed')
+    return [`Not done: ${call} had no effect. ${REQUESTED_ELSEWHERE}`, TELL_FAILURE];
+  return undefined;
+}
+
 function describeEnding(due: DueCall, status: Ending, correction: Correction | undefined): Wording {
   const { ownEnd, action } = due;
   const call = nameCall(due.call);
@@ -55,6 +66,9 @@ function describeEnding(due: DueCall, status: Ending, correction: Correction | u
     ];
   if (ownEnd !== undefined && ownEnd.status !== 'left')
     return [`Not done: ${call} did not run.`, ownEnd.message.replace(/^Not done[.:] /, '')];
+  const isWithheld = getSession(action) !== due.call.session && !(status === 'failed' && wasWithdrawn(due));
+  const withheld = isWithheld ? describeEndElsewhere(call, status) : undefined;
+  if (withheld !== undefined) return withheld;
 
   const error = endSentence(action.error ?? '');
   switch (status) {

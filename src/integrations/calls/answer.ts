@@ -3,10 +3,12 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { findChanges, getArguments } from '../../policy/call/call-request.ts';
 import { hasEndedWithdrawn } from '../../policy/call/call-status.ts';
 import { isRejectedByPeople } from '../../policy/call/choose-call.ts';
+import { withholdOutcome } from '../../policy/call/other-session.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import type { Call } from './call.ts';
 import { changeCall } from './change.ts';
 import type { CallDeps } from './deps.ts';
+import { isFromOtherSession } from './other-session.ts';
 import { readCallAnswer } from './report.ts';
 import type { Wait } from './wait.ts';
 
@@ -18,6 +20,7 @@ export async function answerCall(call: Call, action: StoredCall, deps: CallDeps)
     if (told === 'changed') return told;
   }
   const answer = await readCallAnswer(action, call.callId, deps);
+  if (isFromOtherSession(call, action.state)) return withholdOutcome(answer, action.state);
   if (draft.call.identity === call.identity || (answer.status !== 'done' && answer.status !== 'unknown')) return answer;
   const { edits: _others, ...plain } = answer;
   return { ...plain, ...omitUndefined({ edits: findChanges(call.given.input, getArguments(draft)) }) };

@@ -19,17 +19,16 @@ import {
   type CallRequest,
 } from '../../policy/call/call-request.ts';
 import { getCallStatus, hasCallEnded, isReplaceable } from '../../policy/call/call-status.ts';
-import { isSameEdit } from '../../policy/call/executed-arguments.ts';
 import type { LaterCall } from '../../policy/call/later-call.ts';
 import { isRetryDelayed } from '../../policy/call/retry.ts';
 import { asksEnough } from '../../policy/call/terms.ts';
-import { hasLeft, listWaiters } from '../../policy/call/waiters.ts';
-import { currentAction } from '../../policy/dispatch/draft-state.ts';
+import { hasLeft, isOwner, listWaiters } from '../../policy/call/waiters.ts';
+import { currentAction, currentDigest } from '../../policy/dispatch/draft-state.ts';
 import { findObstacle, type Obstacle } from '../../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { hasArguments, isPoll, toQuestion, waitsAlone, type Call } from './call.ts';
-import { isFromOtherSession, type Access } from './other-session.ts';
+import { isFromOtherSession } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import { findWithdrawal } from './renewal.ts';
 import { isUnrestricted, type Ruling } from './ruling.ts';
@@ -77,14 +76,13 @@ function checkStop({ stop, action }: Known): CallStep | undefined {
 }
 
 /** Returns the step of a call that can't simply adopt the action that it has found. */
-function checkFoundAction(call: Call, { action, access, due }: Known): CallStep | undefined {
+function checkFoundAction(call: Call, { action, isGuest, due }: Known): CallStep | undefined {
   if (action === undefined) return undefined;
   if (isPoll(call) && isUnclaimed(action.state) && hasLeft(action.state, call.sessionId))
     return { do: 'answer', answer: describeLeft(action.state) };
-  const withheld = checkAccess(call, action.state, access);
-  if (withheld !== undefined) return withheld;
+  if (isFromOtherSession(call, action.state) && isGuest !== true) return { do: 'refuse without facts' };
   if (isConflict(action.state, call))
-    return { do: 'answer', answer: describeConflict(action.state, access?.mayReadArguments ?? true) };
+    return { do: 'answer', answer: describeConflict(action.state, knowsArguments(call, action.state)) };
   if (due !== undefined && takesPlaceOf(due, action.state, call)) return { do: 'follow', action, due };
   return undefined;
 }
@@ -95,8 +93,8 @@ function leaveToAttempt(call: Call, { outdated, progress }: NewSituation): CallS
   return toReady(outdated.id, undefined);
 }
 
-function findRefusal(call: Call, { ruling, action, access, watched }: Judged): CallStep | undefined {
-  if (ruling.verdict === 'deny') return { do: 'deny', action: access === undefined ? action : undefined, ruling };
+function findRefusal(call: Call, { ruling, action, isGuest, watched }: Judged): CallStep | undefined {
+  if (ruling.verdict === 'deny') return { do: 'deny', action: isGuest ? undefined : action, ruling };
   const answer = watched && refuseAfterWatched(call, watched);
   return answer && { do: 'answer', answer };
 }
@@ -149,18 +147,6 @@ function takesPlaceOf(due: LaterCall, other: CallRequest, { identity }: Call): b
 function toPaused({ given }: Call, request: CallRequest): CallStep {
   const cause = request.draft.deferred?.reason ?? 'the agent is paused.';
   return { do: 'answer', answer: describeDelay(request, given.later, cause) };
-}
-
-/** Returns the step of a call that must not learn of another session's action, or not yet. It leaves the action alone. */
-function checkAccess(call: Call, request: CallRequest, access: Access | undefined): CallStep | undefined {
-  if (!isFromOtherSession(call, request)) return undefined;
-  if (access === undefined) return { do: 'refuse without facts' };
-  if (access.mayReadArguments || isUnclaimed(request) || isConflict(request, call)) return undefined;
-  // The action ran with an approver's edits, so the caller needs the facts about those.
-  const edits = findEdits(request.draft);
-  if (call.given.context !== undefined && !isSameEdit(call.given.edits, edits))
-    return toReady(request.requestId, edits);
-  return { do: 'answer', answer: describeConflict(request, false) };
 }
 
 /** Sends a caller back to look up its context, unless the action has to wait anyway. */
@@ -221,13 +207,20 @@ function nextStepAfterClaim({ attemptDigest }: Call, action: StoredCall, nowMs: 
 }
 
 /** Returns whether a call's key belongs to other arguments: order 7 is refunded with 20, and the call asks for 30. */
-function isConflict(request: CallRequest, { given }: Call): boolean {
+function isConflict(request: CallRequest, call: Call): boolean {
+  const { given } = call;
   const { draft } = request;
   const endedWithoutEffect = hasCallEnded(request) && getCallStatus(request) !== 'done';
   if (given.key === undefined || endedWithoutEffect) return false;
   // Retention removes the payloads, and keeps the digests.
-  const digests = [digestAsRequested(draft, given.input), digestOf({ ...currentAction(draft), payload: given.input })];
-  return digests.every((digest) => !draft.digests.includes(digest));
+  const digest = digestOf({ ...currentAction(draft), payload: given.input });
+  // Another session must not learn what an approver has changed, so it only shares an action with exactly its arguments.
+  if (!knowsArguments(call, request)) return digest !== currentDigest(draft);
+  return [digestAsRequested(draft, given.input), digest].every((each) => !draft.digests.includes(each));
+}
+
+function knowsArguments(call: Call, request: CallRequest): boolean {
+  return !isFromOtherSession(call, request) || isOwner(request, call.sessionId);
 }
 
 /** Returns whether a pause or a limit is known to hold an approved action. */

@@ -21,7 +21,7 @@ import type { CallDeps } from './deps.ts';
 import { checkEarlierRuns } from './earlier-run.ts';
 import { isGivenBack } from './give-back.ts';
 import { explainLapse } from './lapsed-approval.ts';
-import { isFromOtherSession, judgeAccess } from './other-session.ts';
+import { findOwnDenial, isFromOtherSession } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import { findBudget, raiseRuling, type Ruling } from './ruling.ts';
 import { applyToolApproval, findSessionApproval } from './session-approval.ts';
@@ -37,9 +37,9 @@ export async function readSituation(call: Call, progress: Progress, deps: CallDe
 
   let known: Known = { progress, ...found };
   if (action !== undefined && hasFacts && isFromOtherSession(call, action.state)) {
-    const access = await judgeAccess(call, action.state);
-    if ('denial' in access) return { is: 'barred', ...known, action, denial: access.denial };
-    known = { ...known, access };
+    const denial = await findOwnDenial(call);
+    if (denial !== undefined) return { is: 'barred', ...known, action, denial };
+    known = { ...known, isGuest: true };
   }
   if (action !== undefined && !isUnclaimed(action.state)) return { is: 'claimed', ...known, action };
   if (!hasFacts) return { is: 'without facts', ...known };

@@ -91,7 +91,7 @@ type Renewal = Omit<Extract<CallStep, { do: 'withdraw' }>, 'do' | 'action' | 'ed
 function findRenewal(
   { attemptDigest, given }: Call,
   request: CallRequest,
-  { ruling, progress, access, outdated }: Judged,
+  { ruling, progress, isGuest, outdated }: Judged,
 ): Renewal | undefined {
   // An approver has changed the arguments to ones that ran before, and wasn't told.
   if (outdated !== undefined)
@@ -114,6 +114,6 @@ function findRenewal(
   // A poller passes an action that no person has approved to people as it is.
   if (getCallStatus(request) === 'approved') return request.question === undefined && isPoller ? undefined : renewal;
   // A poll may repeat old facts, and another session has other facts. Either would replace requests without end.
-  const isFresh = attemptDigest !== undefined && access === undefined;
+  const isFresh = attemptDigest !== undefined && isGuest !== true;
   return isFresh && progress.replaced?.terms !== CHANGED_FACTS ? renewal : undefined;
 }

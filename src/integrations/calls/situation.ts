@@ -5,7 +5,6 @@ import type { ClaimFacts, RestoreObstacle } from '../../policy/dispatch/obstacle
 import type { SessionStatus } from '../../store/agent/agent-sessions.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import type { WatchedRun } from '../../store/call/watched-calls.ts';
-import type { Access } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import type { Ruling } from './ruling.ts';
 
@@ -74,8 +73,8 @@ export interface Found {
 /** What is known about a call before the rules judge it. */
 export interface Known extends Found {
   readonly progress: Progress;
-  /** Set if the action belongs to another session, unless the call's facts are missing. */
-  readonly access?: Access | undefined;
+  /** Set if the action belongs to another session, and the rules don't deny this one its own call. */
+  readonly isGuest?: true | undefined;
 }
 
 export interface Judged extends Known {

@@ -18,7 +18,8 @@ import {
   TELL_FAILURE,
   type CallCorrection,
 } from './model-messages.ts';
-import { hasLeft, isOwner } from './waiters.ts';
+import { REQUESTED_ELSEWHERE, TELL_DONE_ELSEWHERE } from './other-session.ts';
+import { hasLeft } from './waiters.ts';
 
 const MAX_QUOTED_RESULT = 2_000;
 
@@ -37,19 +38,18 @@ export function toLaterOutcome(
   stored?: Json,
   correction?: CallCorrection,
 ): LaterOutcome {
-  const { agent, session, tool, actionId, content } = later;
+  const { session, tool, actionId, content } = later;
   const { firstActionId, input } = content ?? {};
   const { draft } = action;
   const changes = content && findChanges(content.input, getArguments(draft));
-  // The rules have judged a session that joined by its key only for its own arguments.
-  const mayRead = later.endedAs === undefined && (changes === undefined || isOwner(action, `${agent}/${session}`));
+  const mayRead = later.endedAs === undefined && !isElsewhere(later, action);
   const edits = mayRead ? changes : undefined;
   const result = mayRead && status === 'done' ? stored : undefined;
   const hasToolError =
     mayRead && draft.begunAtMs !== undefined && ['failed', 'unknown'].includes(getCallStatus(action));
   const error = hasToolError ? draft.error : undefined;
   const isWithdrawn = (status === 'failed' && wasWithdrawn(later, action)) || undefined;
-  const requestedChanges = later.endedAs === undefined ? correction?.guidance : undefined;
+  const requestedChanges = mayRead ? correction?.guidance : undefined;
 
   const [state, advice] = describeEnding(later, action, status, correction);
   const summary = joinSentences(
@@ -71,6 +71,10 @@ export function toLaterOutcome(
   };
 }
 
+function isElsewhere({ agent, session }: LaterCall, { draft }: CallRequest): boolean {
+  return draft.call.sessionId !== `${agent}/${session}`;
+}
+
 function wasWithdrawn({ agent, session, endedAs, content }: LaterCall, action: CallRequest): boolean {
   if (endedAs !== undefined) return content?.reason === undefined && hasLeft(action, `${agent}/${session}`);
   return action.draft.call.isWithdrawnByAgent === true;
@@ -79,6 +83,9 @@ function wasWithdrawn({ agent, session, endedAs, content }: LaterCall, action: C
 function describeEnding(later: LaterCall, action: CallRequest, status: Ending, correction?: CallCorrection): Wording {
   const call = nameCall({ tool: later.tool, input: later.content?.input });
   if (later.endedAs !== undefined) return describeOwnEnd(later, action, call);
+  const isWithheld = isElsewhere(later, action) && !(status === 'failed' && wasWithdrawn(later, action));
+  const withheld = isWithheld ? describeEndElsewhere(call, status) : undefined;
+  if (withheld !== undefined) return withheld;
   switch (status) {
     case 'done':
       // The result may be a refusal, such as "discount too large".
@@ -105,6 +112,17 @@ function describeEnding(later: LaterCall, action: CallRequest, status: Ending, c
         return [explainFailed(call), TELL_FAILURE];
       return [`Not done: ${call} did not run. ${explainActionEnd(action)}`, TELL_FAILURE];
   }
+}
+
+/** Describes the end of an action that a session only shares through its key. */
+function describeEndElsewhere(call: string, status: Ending): Wording | undefined {
+  if (status === 'done')
+    return [`Already ran: ${call} was not run a second time. ${REQUESTED_ELSEWHERE}`, TELL_DONE_ELSEWHERE];
+  if (status === 'rejected')
+    return [`Not done: ${call} was declined. ${REQUESTED_ELSEWHERE}`, adviseOnRejection(undefined)];
+  if (status === 'denied' || status === 'failed')
+    return [`Not done: ${call} had no effect. ${REQUESTED_ELSEWHERE}`, TELL_FAILURE];
+  return undefined;
 }
 
 /** Describes a call that has ended for its session, while its action may go on for another. */

@@ -9,9 +9,10 @@ import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import { describeCall } from '../../policy/call/answer.ts';
 import { getArguments, getTool, type CallRequest } from '../../policy/call/call-request.ts';
 import { isLeftUnknown } from '../../policy/dispatch/draft-state.ts';
+import type { McpCallRow } from '../../store/call/mcp-calls.ts';
 import { getScope, governCall, recordRun } from './governed.ts';
 import { waitBriefly } from './recorder.ts';
-import type { Exchange } from './session.ts';
+import type { Exchange, McpSession } from './session.ts';
 
 const ApprovalInput = z.strictObject({ action: Text.trim().min(1).max(200), details: Text.max(10_000).optional() });
 const CheckInput = z.strictObject({ request_id: z.string().max(100).optional(), wait: z.boolean().default(true) });
@@ -57,7 +58,8 @@ export async function checkRequest(input: JsonObject, exchange: Exchange): Promi
   await shared.openCalls.tidy();
   await shared.openCalls.flush();
   if (!data.request_id) {
-    const lines = (await mcpCalls.listUnanswered(scope)).flatMap(({ action }) =>
+    const calls = (await mcpCalls.listUnanswered(scope)).filter((call) => mayList(call, exchange.session));
+    const lines = calls.flatMap(({ action }) =>
       action === undefined || isLeftUnknown(action.draft) ? [] : describeOpenRequest(action),
     );
     return { do: 'answer', result: say(lines.join('\n') || 'No request is open.') };
@@ -73,6 +75,11 @@ export async function checkRequest(input: JsonObject, exchange: Exchange): Promi
   if (target === undefined) return requestApproval(payload, exchange, continues);
   const name = getTool(draft).slice(target.name.length + 1);
   return { do: 'continue', name, exactInput: open.exactInput ?? JSON.stringify(payload), continues };
+}
+
+/** A pipe belongs to the machine's own user, while one agent key may serve the chats of many customers. */
+function mayList({ session, lastSession }: McpCallRow, { id, agent }: McpSession): boolean {
+  return agent === undefined || id === session || id === lastSession;
 }
 
 function describeOpenRequest(request: CallRequest): string {

@@ -70,7 +70,7 @@ const NO_FACTS: Situation = { is: 'without facts', ...START_OF_CALL };
 const STALE: Situation = { is: 'stale', ...START_OF_CALL, action: APPROVED };
 const STOP = { stop: { what: 'support', by: 'olga', reason: '' } };
 const TRIED = { progress: { stage: 'tried', joinedId: 'id' } } as const;
-const MAY_READ = { access: { mayReadArguments: true } };
+const GUEST = { isGuest: true } as const;
 
 // prettier-ignore
 it.each<[string, Call, Situation, string]>([
@@ -108,10 +108,10 @@ it.each<[string, Call, Situation, string]>([
   ['it is done, and the look-up failed',  WITHOUT_FACTS, claimed(DONE),                              'answer outcome'],
   ['people have rejected the action',     RETRY, claimed(REJECTED),                                  'answer outcome'],
 
-  ['another session may read the result', OF_MAX, { ...claimed(DONE), ...MAY_READ },                 'answer outcome'],
-  ['another session may not read it',     OF_MAX, barred(DONE),                                      'deny'],
+  ['another session asks for the outcome',OF_MAX, { ...claimed(DONE), ...GUEST },                    'answer outcome'],
+  ['the rules deny that session the call',OF_MAX, barred(DONE),                                      'deny'],
   ['it is denied while people decide',    OF_MAX, barred(PENDING),                                   'deny'],
-  ['it is denied the edited arguments',   OF_MAX, { ...approved(APPROVED, DENY), ...MAY_READ },      'deny'],
+  ['it is denied the edited arguments',   OF_MAX, { ...approved(APPROVED, DENY), ...GUEST },         'deny'],
   ['another session cannot be judged',    OF_MAX_WITHOUT_FACTS, claimed(DONE),                       'refuse without facts'],
 ])('chooses the next step when %s', (_, call, situation, expected) => {
   const step = nextCallStep(call, situation, NOW);

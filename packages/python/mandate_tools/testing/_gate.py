@@ -3,7 +3,7 @@
 import dataclasses
 import time
 
-from ._actions import Action, Fields, ToolCall, find_changes, is_same, list_equal, list_executions, tick
+from ._actions import Action, Fields, ToolCall, is_same, list_equal, list_executions, tick
 from ._advice import advise_on_facts
 from ._answers import (
     NO_CONTEXT,
@@ -19,6 +19,7 @@ from ._answers import (
 from ._corrections import find_correction
 from ._due import awaits_turn
 from ._facts import list_changed_facts
+from ._other_session import withhold_outcome
 from ._outdated import find_last_run, needs_current_result
 from ._remarks import list_reworded, overtakes, summarize_earlier
 from ._retry import find_key_reservation, is_retry_delayed
@@ -121,32 +122,20 @@ def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdic
 
 
 def _check_key(state: State, call: ToolCall, action: Action) -> Fields | None:
-    """Refuses a call whose key belongs to other arguments, or to an action of another session that it must not see."""
+    """Refuses a call whose key belongs to other arguments, or that is denied although another session has made it."""
     if call.key is None:
         return None
     has_ended = action.status in ("failed", "rejected", "expired", "withdrawn")
-    is_known = is_same(call.input, action.call.input) or is_same(call.input, action.arguments)
-    is_conflict = not has_ended and not is_known
-    if action.call.session == call.session:
-        return describe_conflict(action, True) if is_conflict else None
-
-    if call.context_failed:
-        return NO_CONTEXT
-    own = {**call.input, **(call.edits or {})}
-    verdict = state.judge(call, own)
-    if verdict.verdict == "deny":
-        return _deny(state, call, verdict, None)
-    # The caller's facts are about its own arguments, and say nothing about others.
-    may_read = not find_changes(own, action.arguments) or (
-        call.context is None and state.judge(call, action.arguments).verdict != "deny"
-    )
-    if is_conflict:
-        return describe_conflict(action, may_read)
-    if may_read or action.is_unclaimed:
-        return None
-    if call.context is None or is_same(call.edits, action.edits):
-        return describe_conflict(action, False)
-    return {"status": "ready", **name_action(action, action.edits)}
+    # Another session must not learn what an approver has changed, so it only shares an action with its own arguments.
+    knows_arguments = action.is_owner(call.session)
+    is_known = is_same(call.input, action.arguments) or (knows_arguments and is_same(call.input, action.call.input))
+    if action.session != call.session:
+        if call.context_failed:
+            return NO_CONTEXT
+        verdict = state.judge(call, {**call.input, **(call.edits or {})})
+        if verdict.verdict == "deny":
+            return _deny(state, call, verdict, None)
+    return None if has_ended or is_known else describe_conflict(action, knows_arguments)
 
 
 def _answer_claimed(state: State, call: ToolCall, action: Action) -> Fields:
@@ -161,7 +150,8 @@ def _answer_claimed(state: State, call: ToolCall, action: Action) -> Fields:
     if action.status == "done" and call.call_id is not None and call.due_id is None:
         action.answered_ids.append(call.call_id)
     correction = find_correction(state.actions, action)
-    return correction.to_answer(action) if correction else describe_action(action, call)
+    answer = correction.to_answer(action) if correction else describe_action(action, call)
+    return answer if action.session == call.session else withhold_outcome(answer, action)
 
 
 def _has_stale_facts(call: ToolCall, action: Action, joined: Action | None) -> bool:

@@ -4,20 +4,20 @@ from ._actions import Fields, find_changes, to_json_text
 from ._answers import TESTER, UNDECIDED, end_sentence
 from ._corrections import Correction
 from ._messages import TELL_FAILURE, advise_on_rejection, name_call
+from ._other_session import REQUESTED_ELSEWHERE, TELL_DONE_ELSEWHERE
 from ._state import DueCall
 
 
 def to_outcome(due: DueCall, status: str, correction: Correction | None) -> Fields:
     action, call = due.action, due.call
     changes = find_changes(call.input, action.arguments)
-    # A session that has joined by its key was judged only for its own arguments.
-    may_read = not due.own_end and (not changes or action.is_owner(call.session))
+    may_read = not due.own_end and action.session == call.session
 
     outcome: Fields = {"id": f"{due.id}/{action.id}/{status}", "status": status, "actionId": action.id}
     outcome.update(session=call.session, tool=call.tool, callId=call.call_id or "", input=call.input)
     outcome["firstActionId"] = due.first_action_id
     state, advice = _describe_ending(due, status)
-    if correction and not due.own_end:
+    if correction and may_read:
         outcome["requestedChanges"] = correction.guidance
         state, advice = correction.to_message(name_call(call.tool, call.input)), ""
     if may_read and changes:
@@ -40,6 +40,17 @@ def _was_withdrawn(due: DueCall) -> bool:
     return due.has_left if due.own_end else due.action.is_withdrawn_by_agent
 
 
+def _describe_end_elsewhere(call: str, status: str) -> tuple[str, str] | None:
+    """Describes the end of an action that a session only shares through its key."""
+    if status == "done":
+        return f"Already ran: {call} was not run a second time. {REQUESTED_ELSEWHERE}", TELL_DONE_ELSEWHERE
+    if status == "rejected":
+        return f"Not done: {call} was declined. {REQUESTED_ELSEWHERE}", advise_on_rejection(None)
+    if status in ("denied", "failed"):
+        return f"Not done: {call} had no effect. {REQUESTED_ELSEWHERE}", TELL_FAILURE
+    return None
+
+
 def _describe_ending(due: DueCall, status: str) -> tuple[str, str]:
     """Returns what has happened to a call, and what to tell the user."""
     action, call = due.action, name_call(due.call.tool, due.call.input)
@@ -51,6 +62,9 @@ def _describe_ending(due: DueCall, status: str) -> tuple[str, str]:
     if due.own_end and not due.has_left:
         reason = due.own_end["message"].removeprefix("Not done. ").removeprefix("Not done: ")
         return f"Not done: {call} did not run.", reason
+    is_withheld = action.session != due.call.session and not (status == "failed" and _was_withdrawn(due))
+    if is_withheld and (withheld := _describe_end_elsewhere(call, status)):
+        return withheld
 
     error = end_sentence(action.error or "")
     if status == "done":
