@@ -1,16 +1,15 @@
 import { dirname, resolve } from 'node:path';
 import { unescape } from 'node:querystring';
 import type { ServerTool } from '../../contract/mcp.ts';
+import { isReadingName } from '../../contract/reading-name.ts';
 import { listToolGlobs, matchesTool } from '../../contract/tool-name.ts';
 import { expandHome } from '../../files/home.ts';
-import type { Context } from '../../judge/context.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 import type { RuleMatch } from '../../judge/rules.ts';
-import { weighTool, type ToolJudgement } from '../../judge/tool-rules.ts';
-import { omitUndefined } from '../../values/omit-undefined.ts';
+import { weighTool } from '../../judge/tool-rules.ts';
 import { isRecord } from '../../values/own-value.ts';
+import type { JudgedCommand } from './judge.ts';
 import { resolveLinks } from './local-context.ts';
-import { judgeCall } from './rule-set.ts';
 import { isSecretFile } from './secrets.ts';
 import type { JudgedValues } from './server-call.ts';
 
@@ -19,25 +18,19 @@ const FILE_URL = /^file:\/\//i;
 // Outside a hidden folder, these may as well be a page of a wiki or a folder of source code.
 const ORDINARY_NAME = /(?:^|\/)(?:credentials?|secrets?|cookies)\/?$/i;
 
-/** Applies the built-in rule `leak-secrets` to a run's read. Returns undefined if that doesn't restrict it. */
-export function judgeCredentialRead(
-  tool: ServerTool,
-  values: JudgedValues,
-  rules: RuleSet,
-  getContext: () => Context,
-): ToolJudgement | undefined {
+/** Returns what the built-in rule `leak-secrets` finds in a call that reads, in the form of a command. */
+export function findCredentialRead(tool: ServerTool, values: JudgedValues, rules: RuleSet): JudgedCommand | undefined {
+  // Many servers don't mark their `read_file`.
+  if (!tool.isReading && !isReadingName(tool.name)) return undefined;
   const file = listPaths(values.input).find((path) => listLocations(path, tool).some(holdsCredentials));
   if (file === undefined || isAllowedOnPurpose(`${tool.server}/${tool.name}`, values, rules)) return undefined;
 
-  const name = `mcp__${tool.server}__${tool.name}`;
   const finding: RuleMatch = {
     rule: 'leak-secrets',
     what: `the call reads ${file}`,
-    advice: { because: "its credentials would reach the model and stay in the run's history" },
+    advice: { because: 'its credentials would reach the model' },
   };
-  const commands = [{ words: [name], findings: [finding] }];
-  const { verdict, rule, because, line } = judgeCall({ tool: name, ...values }, getContext(), rules, commands);
-  return verdict === 'allow' ? undefined : { verdict, rule, because, terms: {}, ...omitUndefined({ line }) };
+  return { words: [`mcp__${tool.server}__${tool.name}`], findings: [finding] };
 }
 
 function listPaths(value: unknown, field = ''): string[] {

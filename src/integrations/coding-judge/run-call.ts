@@ -6,7 +6,6 @@ import { explainUnreadableFact, findUnreadableFact, planFacts } from '../../judg
 import { listFetchable } from '../../judge/facts/source.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
-import { judgeCredentialRead } from './credential-read.ts';
 import { createLocalContext } from './local-context.ts';
 import { judgeServerCall, selectFacts } from './server-call.ts';
 import { showsChange } from './visible-change.ts';
@@ -28,10 +27,6 @@ export function judgeRunTool(
     return { verdict: 'deny', rule: 'changing-tool', because, terms: {} };
   }
   const values = { input, ...selectFacts(context, listFetchable(loaded.rules.factSources, tool.server)) };
-  if (tool.isReading && judged.verdict === 'allow') {
-    const restriction = judgeCredentialRead(tool, values, loaded.rules, getContext);
-    if (restriction !== undefined) return restriction;
-  }
   if (judged.rule === 'reading-tool')
     return { ...judged, because: 'the configuration lists this tool under "read", and no rule matches' };
   // For a run, an action that no rule matches is like that of any other kind.

@@ -5,15 +5,26 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { ServerTool } from '../../../src/contract/mcp.ts';
 import { judgeRunTool } from '../../../src/integrations/coding-judge/run-call.ts';
+import { judgeServerCall } from '../../../src/integrations/coding-judge/server-call.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 
 const REMOTE: ServerTool = { server: 'files', name: 'read_file', isReading: true, folder: '/shop' };
 const LOCAL: ServerTool = { ...REMOTE, dataFolder: '/shop/.mandate' };
 const DENIED = { verdict: 'deny', rule: 'leak-secrets' };
 
+function parseRules(written: object) {
+  return parseCodingAgentRules('rules.yaml', JSON.stringify({ version: 2, extends: 'built-in', ...written }));
+}
+
+function judgeRelayed(input: JsonObject, written = {}, tool = LOCAL) {
+  return judgeServerCall(tool, { given: input, input }, { rules: parseRules(written) });
+}
+
+/** Also checks that a run and the relay agree. */
 function judge(input: JsonObject, written = {}, tool = LOCAL) {
-  const rules = parseCodingAgentRules('rules.yaml', JSON.stringify({ version: 2, extends: 'built-in', ...written }));
-  return judgeRunTool(tool, input, { rules });
+  const judged = judgeRunTool(tool, input, { rules: parseRules(written) });
+  expect(judgeRelayed(input, written, tool)).toMatchObject({ verdict: judged.verdict, rule: judged.rule });
+  return judged;
 }
 
 it.each<JsonObject>([
@@ -23,7 +34,7 @@ it.each<JsonObject>([
   { paths: ['README.md', '.netrc'] },
   { files: [{ filePath: '.kube/config' }] },
   { url: 'file:///home/ana/%2Epgpass' },
-])("denies a run's read of %j", (input) => {
+])('denies a read of %j', (input) => {
   expect([judge(input), judge(input, {}, REMOTE)]).toMatchObject([DENIED, DENIED]);
 });
 
@@ -52,4 +63,17 @@ it.each([
   [{ tool: 'files/*' }, 'deny'],
 ])('with the allow rule %j, the verdict is %s', (rule, verdict) => {
   expect(judge({ path: 'app/.env' }, { allow: [rule] }).verdict).toBe(verdict);
+});
+
+it("denies a read through a tool that its server doesn't mark as read-only", () => {
+  const unmarked = { ...LOCAL, isReading: false };
+
+  expect(judgeRelayed({ path: '.env' }, { allow: [{ tool: 'files/*' }] }, unmarked)).toMatchObject(DENIED);
+  expect(judgeRelayed({ path: '.env' }, {}, { ...unmarked, name: 'write_file' }).verdict).toBe('ask');
+});
+
+it('lets the approvers of an ask rule for leak-secrets decide', () => {
+  const judged = judgeRelayed({ path: '.env' }, { ask: [{ rule: 'leak-secrets', approvers: ['ana'] }] });
+
+  expect(judged).toMatchObject({ verdict: 'ask', terms: { approvers: [{ id: 'ana' }] } });
 });
