@@ -29,7 +29,7 @@ export function CorrectionSection({ state: { requestId, draft }, viewer }: Corre
           A correction is final. It stops a plan that's still running, and repeating the action needs approval.
         </p>
         <label class="field">
-          How you know <input name="reason" maxlength={200} required />
+          How you know <input name="reason" maxlength={200} required autocomplete="off" />
         </label>
         <p class="buttons">
           <button class="button button-reject">Record that it didn't happen</button>

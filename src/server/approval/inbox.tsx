@@ -66,7 +66,15 @@ export function InboxPage(props: InboxProps): Html {
             {listSelected({ ...selection, q: undefined }).map(([name, value]) => (
               <input type="hidden" name={name} value={value} />
             ))}
-            <input type="search" name="q" value={q} aria-label="Search requests" placeholder="Search" data-key="/" />
+            <input
+              type="search"
+              autocomplete="off"
+              name="q"
+              value={q}
+              aria-label="Search requests"
+              placeholder="Search"
+              data-key="/"
+            />
           </form>
         </>
       }

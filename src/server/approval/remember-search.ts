@@ -1,7 +1,7 @@
 import type { Context, Next } from 'hono';
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
 import type { PageEnv } from '../routes.ts';
-import { getCookieName, getCookieOptions, getCookiePrefix } from '../sign-in/session.ts';
+import { getCookieName, getCookieOptions, getCookiePrefix, SEARCH_COOKIE } from '../sign-in/session.ts';
 import { inboxPath, readSelection } from './inbox-filters.tsx';
 
 /**
@@ -9,7 +9,7 @@ import { inboxPath, readSelection } from './inbox-filters.tsx';
  * files, forms and confirmation. Arriving from anywhere else, such as an email, forgets it.
  */
 export async function rememberSearch(context: Context<PageEnv>, next: Next): Promise<void> {
-  const name = getCookieName(context, 'search');
+  const name = getCookieName(context, SEARCH_COOKIE);
   const saved = getCookie(context, name, getCookiePrefix(context));
   const from = parseAddress(context.req.header('referer'), context);
   const isWithinRequests = from?.pathname.startsWith('/requests/') === true;

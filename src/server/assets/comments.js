@@ -46,7 +46,7 @@ function followReading(files, links, list) {
 // The request and the pages of its long files share their comments, which also outlast a reload.
 const reviewed = document.querySelector('[data-comments]');
 const commentsKey = `comments ${reviewed?.dataset.comments}`;
-const lineComments = new Map(reviewed ? JSON.parse(sessionStorage.getItem(commentsKey) ?? '[]') : []);
+const lineComments = new Map(reviewed ? JSON.parse(drafts.get(commentsKey) ?? '[]') : []);
 
 /** Returns the place of a line as the agent reads it, such as `src/cart.js:14`. */
 function placeOf(row) {
@@ -65,7 +65,7 @@ function openComment(row) {
   field.addEventListener('input', () => {
     if (field.value.trim() === '') lineComments.delete(place);
     else lineComments.set(place, field.value.trim());
-    sessionStorage.setItem(commentsKey, JSON.stringify([...lineComments]));
+    drafts.set(commentsKey, JSON.stringify([...lineComments]));
     showComments();
   });
   // On a phone, the fixed buttons may cover it.

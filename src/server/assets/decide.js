@@ -22,8 +22,8 @@ const comment = document.querySelector('#decide [name=reason]');
 for (const sheet of document.querySelectorAll('#reject, #changes')) {
   const text = sheet.querySelector('textarea');
   const key = `${sheet.id} ${sheet.action}`;
-  text.value ||= sessionStorage.getItem(key) ?? '';
-  text.addEventListener('input', () => sessionStorage.setItem(key, text.value));
+  text.value ||= drafts.get(key) ?? '';
+  text.addEventListener('input', () => drafts.set(key, text.value));
   // The second half of a double tap lands on the sheet, and would take the focus away from its field.
   sheet.addEventListener('click', () => document.activeElement === sheet && text.focus());
   let copied = '';
@@ -156,7 +156,7 @@ function noteOf(field) {
 const decide = document.querySelector('#decide');
 document.addEventListener('input', ({ target }) => decide && target.form === decide && saveDraft());
 if (decide) {
-  const draft = new Map(JSON.parse(sessionStorage.getItem(`draft ${decide.action}`) ?? '[]'));
+  const draft = new Map(JSON.parse(drafts.get(`draft ${decide.action}`) ?? '[]'));
   const isSame = ['digest', 'zone', 'units'].every((name) => decide.elements[name]?.value === draft.get(name));
   // After an error, the page already has what was typed, and a new preview would replace the error.
   const isReturnedForm = comment.defaultValue !== '' || document.querySelector('[aria-invalid]') !== null;
@@ -164,10 +164,10 @@ if (decide) {
 }
 for (const id of new URLSearchParams(location.search).getAll('decided'))
   for (const form of ['draft', 'reject', 'changes'])
-    sessionStorage.removeItem(`${form} ${location.origin}/requests/${encodeURIComponent(id)}`);
+    drafts.remove(`${form} ${location.origin}/requests/${encodeURIComponent(id)}`);
 
 function saveDraft() {
-  sessionStorage.setItem(`draft ${decide.action}`, JSON.stringify([...new FormData(decide)]));
+  drafts.set(`draft ${decide.action}`, JSON.stringify([...new FormData(decide)]));
 }
 
 function restore(draft) {

@@ -65,7 +65,7 @@ export function Frame({
       </a>
     );
   return (
-    <Document title={title}>
+    <Document title={title} person={person}>
       <nav class="nav" id="menu" popover="auto" aria-label="Main" data-waiting={counts.requests}>
         <a class="nav-brand" href="/">
           <Icon name="shield" /> Mandate
@@ -124,7 +124,7 @@ export function Frame({
 }
 
 /** Returns the HTML document of a page, also without a session. */
-export function Document({ title, children }: PropsWithChildren<{ title: string }>): Html {
+export function Document({ title, person, children }: PropsWithChildren<{ title: string; person?: string }>): Html {
   return (
     <>
       {raw('<!doctype html>')}
@@ -136,7 +136,7 @@ export function Document({ title, children }: PropsWithChildren<{ title: string 
           <link rel="stylesheet" href="/assets/style.css" />
           <script src="/assets/page.js" defer></script>
         </head>
-        <body>
+        <body data-viewer={person}>
           <a class="skip" href="#main">
             Skip to the content
           </a>

@@ -137,7 +137,7 @@ function UnknownOutcomeForm({ state, calls, values, runs, viewer, typed, advice,
       </p>
       {!viewer.isOperator && <TellOperator viewer={viewer} />}
       {viewer.isOperator && (
-        <form class="finding" method="post" action={`/unknown/${encodeURIComponent(requestId)}`}>
+        <form class="finding" autocomplete="off" method="post" action={`/unknown/${encodeURIComponent(requestId)}`}>
           <input type="hidden" name="form" value={viewer.formToken} />
           <NoDefaultButton />
           <label class="field">

@@ -37,6 +37,8 @@ const LINK_LABEL = 'link to the page';
 const INVITED_LABEL = 'from an invitation';
 
 const COOKIE = 'mandate_session';
+/** Has what the person last searched for. */
+export const SEARCH_COOKIE = 'search';
 const MINUTE_MS = 60_000;
 const LINK_MS = 10 * MINUTE_MS;
 const INVITED_MS = 90 * 24 * 60 * MINUTE_MS;
@@ -163,6 +165,7 @@ export async function replaceLoginSession(
   // A revocation since the token was checked could not find this session yet.
   const opener = openedWith && (await store.tokens.get(openedWith.tokenId));
   if (opener !== undefined && opener.revokedAt !== null) await revokeLoginSession(id, person, store);
+  forgetSearch(context);
   setCookie(context, getCookieName(context, COOKIE), token, {
     ...getCookieOptions(context),
     // With `Strict`, a link in webmail would lead to the sign-in. Forms of other sites fail without their token.
@@ -202,6 +205,13 @@ export async function revokeLoginSession(id: string, revokedBy: string, { tokens
 
 export function deleteSessionCookie(context: Context): void {
   deleteCookie(context, getCookieName(context, COOKIE), getCookieOptions(context));
+  forgetSearch(context);
+}
+
+function forgetSearch(context: Context): void {
+  const name = getCookieName(context, SEARCH_COOKIE);
+  if (getCookie(context, name, getCookiePrefix(context)) !== undefined)
+    deleteCookie(context, name, getCookieOptions(context));
 }
 
 /** Creates the token of a link that signs a person in once, within ten minutes. */
