@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { isLoopbackAddress, isCidrNetwork } from '../policy/addresses.ts';
 import { parseDurationToSeconds } from '../values/duration.ts';
 import { Text, Title } from '../contract/text.ts';
+import { isPublicProvider } from './public-providers.ts';
 
 const Claim = Text.min(1).max(200);
 
@@ -16,29 +17,39 @@ const RememberedSeconds = z
   .refine((seconds) => seconds === 0 || (seconds >= HOUR && seconds <= LONGEST_REMEMBERED_SECONDS), REMEMBER_RULE);
 
 /** An OpenID Connect provider. Its client secret is in `MANDATE_SIGN_IN_SECRET`. */
-const SignIn = z.strictObject({
-  issuer: z
-    .url({
-      protocol: /^https?$/,
-      abort: true,
-      error: 'the issuer must be an https:// URL',
-    })
-    .refine(isSecureUrl, 'the issuer must begin with https://; http:// is allowed only for this machine'),
-  clientId: Text.min(1).max(500),
-  /** Label of the button. Default: the host of the issuer. */
-  name: Title.optional(),
-  scopes: z
-    .array(Text.regex(/^[\x21\x23-\x5b\x5d-\x7e]+$/, 'a scope must be one word without spaces, such as openid'))
-    .default(['openid', 'email']),
-  /** Claim with the person's id. People must not be able to choose its value. */
-  idClaim: Claim.default('email'),
-  /** Claim with the person's groups. Default: keep the groups in the database. */
-  groupsClaim: Claim.optional(),
-  /** Claims required for every sign-in, such as `hd: example.org` for a Google Workspace. */
-  requiredClaims: z.record(Claim, Text.min(1).max(500)).default({}),
-  /** Whether to add unknown people at their first sign-in. */
-  newPeople: z.boolean().default(false),
-});
+const SignIn = z
+  .strictObject({
+    issuer: z
+      .url({
+        protocol: /^https?$/,
+        abort: true,
+        error: 'the issuer must be an https:// URL',
+      })
+      .refine(isSecureUrl, 'the issuer must begin with https://; http:// is allowed only for this machine'),
+    clientId: Text.min(1).max(500),
+    /** Label of the button. Default: the host of the issuer. */
+    name: Title.optional(),
+    scopes: z
+      .array(Text.regex(/^[\x21\x23-\x5b\x5d-\x7e]+$/, 'a scope must be one word without spaces, such as openid'))
+      .default(['openid', 'email']),
+    /** Claim with the person's id. People must not be able to choose its value. */
+    idClaim: Claim.default('email'),
+    /** Claim with the person's groups. Default: keep the groups in the database. */
+    groupsClaim: Claim.optional(),
+    /** Claims required for every sign-in, such as `hd: example.org` for a Google Workspace. */
+    requiredClaims: z.record(Claim, Text.min(1).max(500)).default({}),
+    /** Whether to add unknown people at their first sign-in. */
+    newPeople: z.boolean().default(false),
+  })
+  .refine(
+    ({ issuer, newPeople, requiredClaims }) =>
+      !newPeople || Object.keys(requiredClaims).length > 0 || !isPublicProvider(issuer),
+    {
+      path: ['requiredClaims'],
+      message:
+        'anyone can get an account from this provider, so newPeople needs requiredClaims, such as { hd: example.org } for Google',
+    },
+  );
 export type SignInSettings = z.infer<typeof SignIn>;
 
 export const PageSettings = z

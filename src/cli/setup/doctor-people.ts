@@ -62,22 +62,10 @@ export async function checkRequiredApprovers(config: Config): Promise<Diagnosis[
     }));
 }
 
-// Providers where anyone can create an account.
-const OPEN_TO_ALL =
-  /^https:\/\/(?:accounts\.google\.com|login\.microsoftonline\.com\/(?:common|consumers|organizations)|appleid\.apple\.com|gitlab\.com)(?:\/|$)/;
-
 /** Checks single sign-on with the configured provider. */
 export async function checkSignIn({ page: { url, signIn }, signInSecret }: Config): Promise<CheckOutcome> {
   if (signIn === undefined || url === undefined)
     return unusedFeature('users sign in to the web UI with personal tokens');
-  if (signIn.newPeople && Object.keys(signIn.requiredClaims).length === 0 && OPEN_TO_ALL.test(signIn.issuer)) {
-    const todo =
-      'set page.signIn.requiredClaims, for example { hd: example.org }, or set page.signIn.newPeople to false';
-    return warningWithFix(
-      `anyone with an account at ${signIn.issuer} can sign in, because page.signIn.newPeople is on`,
-      todo,
-    );
-  }
   const { createSignInProvider, createPendingSignIn } = await import('../../server/sign-in/provider.ts');
   try {
     await createSignInProvider(signIn, signInSecret, url).createSignInUrl(createPendingSignIn('/'));
