@@ -11,7 +11,7 @@ import { MandatePlugin } from '../../packages/tools/temporal/index.ts';
 import { WAIT_SUFFIX } from '../../packages/tools/temporal/protocol.ts';
 import { saveWrappedFile } from '../../src/config/mcp/wrapped.ts';
 import { replaceConfiguredKinds } from '../../src/kinds/table.ts';
-import { issueAgentKey } from '../support/agent-key.ts';
+import { issueAgentKey, issueProjectKey } from '../support/agent-key.ts';
 import { anAgentStage, aRunRequest } from '../support/pipelines.ts';
 import { Puppet } from '../support/puppet.ts';
 import { toRefundAction, type Refund } from '../support/refund-bank.ts';
@@ -97,7 +97,7 @@ async function viaPlugin(world: World): Promise<Entrance> {
 async function viaMcp(world: World): Promise<Entrance> {
   const { mandate, project, url } = world;
   const agent = 'desktop';
-  const headers = { Authorization: `Bearer ${await issueAgentKey(mandate.store, agent)}` };
+  const headers = { Authorization: `Bearer ${await issueProjectKey(mandate.store, agent, project)}` };
   const server = createServer((request, response) => void serveBank(world, request, response));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   world.onStop(() => server.close().closeAllConnections());

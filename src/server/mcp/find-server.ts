@@ -13,26 +13,21 @@ interface ProjectServer {
 /** Where an agent's key was created, or the rules file that it was given. */
 type KeyPlace = Pick<RuleSource, 'file' | 'folder'>;
 
-/** Finds a wrapped server by its name. If several projects have one, the project of the agent's key decides. */
+/** Finds a wrapped server in the project of an agent's key. Those of other projects don't exist for it. */
 export function findWrappedServer(
   dataFolder: string,
   { agent, name }: { readonly agent: string; readonly name: string },
   key: KeyPlace | undefined,
 ): ProjectServer | Response {
-  const all = followWrappedFiles(dataFolder, []).flatMap(({ project, servers }) =>
-    servers.filter((each) => each.name === name).map((server) => ({ project, server })),
-  );
-  if (all.length === 0)
-    return refuseRequest(404, 'No MCP server has this name. The operator adds servers with: mandate mcp wrap');
-  const projects = [...new Set(all.map(({ project }) => project))].sort();
-  const chosen = projects.length === 1 ? projects[0] : key && findProjectOfKey(key, projects);
-  return (
-    all.find(({ project }) => project === chosen) ??
-    refuseRequest(
-      409,
-      `Several projects have an MCP server named ${name}: ${projects.join(', ')}. The key of ${agent} does not say which one. ` +
-        `The operator chooses with: mandate keys create ${agent} --rules PROJECT/mandate.rules.yaml`,
-    )
+  const files = followWrappedFiles(dataFolder, []);
+  const project = key && findProjectOfKey(key, [...new Set(files.map((file) => file.project))]);
+  const servers = files.filter((file) => file.project === project).flatMap((file) => file.servers);
+  const server = servers.find((each) => each.name === name);
+  if (project !== undefined && server !== undefined) return { project, server };
+  return refuseRequest(
+    404,
+    `The project of ${agent} has no MCP server with this name. The operator adds servers with "mandate mcp wrap", ` +
+      `and moves an agent to another project with: mandate keys create ${agent} --rules PROJECT/mandate.rules.yaml`,
   );
 }
 

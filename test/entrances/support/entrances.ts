@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { CallError, govern } from '../../../packages/tools/index.ts';
 import { saveWrappedFile } from '../../../src/config/mcp/wrapped.ts';
 import type { Json, JsonObject } from '../../../src/contract/json.ts';
-import { issueAgentKey } from '../../support/agent-key.ts';
+import { issueAgentKey, issueProjectKey } from '../../support/agent-key.ts';
 import { aDispatch, startDispatch } from '../../support/dispatches.ts';
 import { PYTHON_SOURCE } from '../../support/python.ts';
 import { within } from '../../support/until.ts';
@@ -117,7 +117,7 @@ async function viaRelay(world: ShopWorld): Promise<MakeCall> {
   const settings = { file: 'mcp.json', client: 'claude', entries: {}, before: '', after: '' };
   const servers = [{ name: 'shop', launch: { url: `${shop.url}/mcp`, headers: {} } }];
   saveWrappedFile(mandate.folder, { ...settings, project, servers });
-  const headers = { Authorization: `Bearer ${await issueAgentKey(mandate.store, 'relay')}` };
+  const headers = { Authorization: `Bearer ${await issueProjectKey(mandate.store, 'relay', project)}` };
   const client = new Client({ name: 'claude-code', version: '1' });
   await client.connect(new StreamableHTTPClientTransport(new URL('/mcp/shop', url), { requestInit: { headers } }));
   world.onStop(() => client.close());

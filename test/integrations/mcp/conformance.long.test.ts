@@ -12,11 +12,9 @@ const LAUNCHER = fileURLToPath(new URL('fixtures/conformance.mjs', import.meta.u
 const suite = await installConformanceSuite();
 
 let world: McpWorld;
-let key: string;
 beforeAll(async () => {
   world = await McpWorld.open();
   await world.start();
-  ({ key } = await world.cli.json<{ key: string }>(['keys', 'create', 'suite']));
 });
 afterAll(() => world.remove());
 
@@ -49,6 +47,7 @@ it.each(
   const project = world.addProject(`allow:\n  - tool: ${name}/*\n`);
   project.write('.mcp.json', JSON.stringify({ mcpServers: { [name]: { type: 'http', url: direct } } }));
   expect(await project.run(['mcp', 'wrap', '--yes'])).toMatchObject({ exitCode: 0 });
+  const key = await project.createKey(name);
   // The suite cannot send a key.
   const { url } = await listenForTest((request, response) => {
     const { host, origin } = request.headers;

@@ -418,7 +418,7 @@ it('gives applied rules their own facts, which a project cannot redefine', async
   project.write('applied.yaml', withVersion(RULES.replace('that is more', 'the operator says that is more')));
   project.write('generous.json', JSON.stringify({ ...ORDER, total: 9_000 }));
   project.write('small.json', JSON.stringify({ ...ORDER, total: 10 }));
-  const { key } = await world.cli.json<{ key: string }>(['keys', 'create', 'support']);
+  const key = await project.createKey('support');
   await world.cli.json(['apply', join(project.folder, 'applied.yaml'), '--agent', 'support']);
   const session = await project.connectOverHttp('/mcp/shop', key);
 
@@ -437,7 +437,7 @@ allow:
   const servers = [{ name: 'kiosk', launch: { command: process.execPath, args: [SHOP], env: {} } }];
   const wrapped = { file: join(project.folder, '.mcp.json'), project: project.folder, client: 'claude' } as const;
   saveWrappedFile(world.cli.folder, { ...wrapped, servers, entries: {}, before: '', after: '' });
-  const { key } = await world.cli.json<{ key: string }>(['keys', 'create', 'clerk']);
+  const key = await project.createKey('clerk');
   const session = await project.connectOverHttp('/mcp/kiosk', key);
   const callWith = async (own: string, applied: string): ReturnType<Session['call']> => {
     project.write('mandate.rules.yaml', withVersion(own));
@@ -485,7 +485,7 @@ allow:
   const wrapped = { file: join(project.folder, '.mcp.json'), project: project.folder, client: 'claude' } as const;
   saveWrappedFile(world.cli.folder, { ...wrapped, servers, entries: {}, before: '', after: '' });
   project.write('shared.json', JSON.stringify(ORDER));
-  const { key } = await world.cli.json<{ key: string }>(['keys', 'create', 'cashier']);
+  const key = await project.createKey('cashier');
   const second = world.cli.start(['serve', '--listen', '127.0.0.1:0', '--json']);
   onTestFinished(async () => {
     second.kill('SIGTERM');

@@ -51,7 +51,7 @@ describeOnPostgresql('MCP calls during an outage', (fresh) => {
     const servers = [{ name: 'bank', launch: { command: process.execPath, args: [BANK], env: {} } }];
     const wrapped = { file: join(project.folder, '.mcp.json'), project: project.folder, client: 'claude' } as const;
     saveWrappedFile(world.cli.folder, { ...wrapped, servers, entries: {}, before: '', after: '' });
-    ({ key } = await world.cli.json<{ key: string }>(['keys', 'create', 'clerk']));
+    key = await project.createKey('clerk');
     sessions = { pipe: await project.connect(), http: await project.connectOverHttp('/mcp/bank', key) };
     // Mandate checks for a restore at its first call, which needs Temporal.
     await sessions.pipe.call('note', { error: 'Nothing to note' });

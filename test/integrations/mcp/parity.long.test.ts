@@ -126,7 +126,7 @@ it('keeps a server behind /mcp/NAME to the folders in its settings, whatever the
   const args = [servers.filesystem, join(project.folder, 'open')];
   project.write('.mcp.json', JSON.stringify({ mcpServers: { files: { command: process.execPath, args } } }));
   expect(await project.run(['mcp', 'wrap', '--yes'])).toMatchObject({ exitCode: 0 });
-  const { key } = await world.cli.json<{ key: string }>(['keys', 'create', 'reader']);
+  const key = await project.createKey('reader');
   const session = await project.connectOverHttp('/mcp/files', key, { capabilities: { roots: { listChanged: true } } });
   let asked = 0;
   session.client.setRequestHandler('roots/list', () => {

@@ -66,17 +66,22 @@ afterAll(async () => {
   await world.stop();
 });
 
-/** Pays with a new key that was created in the folder of the agent's name. */
-async function pay(agent: string, name: string, more = {}): Promise<string> {
+/** Connects with a new key that was created in a project's folder. */
+async function connect(agent: string, name: string, project = agent) {
   const { store } = world.mandate;
-  const folder = getFolder(agent);
+  const folder = getFolder(project);
   const place = agent in PROJECTS ? { file: join(folder, 'mandate.rules.yaml') } : { folder };
   await store.rules.save({ ...createSource(agent, 'file', null), ...place }, { by: null }, 0);
   const requestInit = { headers: { Authorization: `Bearer ${await issueAgentKey(store, agent)}` } };
   const client = new Client({ name: 'claude-code', version: '1' });
   onTestFinished(() => client.close());
   await client.connect(new StreamableHTTPClientTransport(new URL(`/mcp/${name}`, server.localUrl), { requestInit }));
-  return JSON.stringify(await client.callTool({ name: 'pay', arguments: { to: agent, ...more } }));
+  return async (tool: string, input: Record<string, unknown> = {}) =>
+    JSON.stringify(await client.callTool({ name: tool, arguments: input }));
+}
+
+async function pay(agent: string, name: string, more = {}, project = agent): Promise<string> {
+  return (await connect(agent, name, project))('pay', { to: agent, ...more });
 }
 
 it('gives each key the server and the rules of its own project', async () => {
@@ -84,31 +89,48 @@ it('gives each key the server and the rules of its own project', async () => {
   expect(await pay('strict', 'bank')).toContain('Denied by rule pay');
 });
 
-it('names both projects to a key of neither', async () => {
-  await expect(pay('elsewhere', 'bank')).rejects.toThrow(`${getFolder('open')}, ${getFolder('strict')}`);
-});
+it.each([
+  ['strict', 'till'],
+  ['elsewhere', 'till'],
+  ['elsewhere', 'bank'],
+])("tells a key of %s no more about another project's %s than about a missing server", async (agent, name) => {
+  const readRefusal = (server: string) => pay(agent, server).catch(String);
 
-it("keeps the restrictions of a key that uses another project's server", async () => {
-  expect(await pay('elsewhere', 'till')).toContain('pay elsewhere 0 done');
-  expect(await pay('strict', 'till')).toContain('Denied by rule pay');
+  expect(await readRefusal(name)).toContain(`The project of ${agent} has no MCP server with this name.`);
+  expect(await readRefusal(name)).toBe(await readRefusal('missing'));
 });
 
 it('counts all clients of a project in its budget, and no other project', async () => {
-  expect(await pay('first', 'purse', { amount: 60 })).toContain('pay first 60 done');
-  expect(await pay('second', 'purse', { amount: 41 })).toContain('Waiting');
-  expect(await pay('second', 'purse', { amount: 40 })).toContain('pay second 40 done');
-  expect(await pay('first', 'wallet', { amount: 100 })).toContain('pay first 100 done');
+  expect(await pay('first', 'purse', { amount: 60 }, 'thrifty')).toContain('pay first 60 done');
+  expect(await pay('second', 'purse', { amount: 41 }, 'thrifty')).toContain('Waiting');
+  expect(await pay('second', 'purse', { amount: 40 }, 'thrifty')).toContain('pay second 40 done');
+  expect(await pay('frugal', 'wallet', { amount: 100 })).toContain('pay frugal 100 done');
+});
+
+it("doesn't list the open requests of a key's other sessions", async () => {
+  const [ana, ben] = [await connect('thrifty', 'purse'), await connect('thrifty', 'purse')];
+  expect(await ana('pay', { to: 'marked', amount: 500 })).toContain('Waiting');
+
+  expect(await ben('mandate_check_request')).toContain('No request is open.');
+  expect(await ana('mandate_check_request')).toContain('marked');
+});
+
+it('refuses to read a file with credentials, as a run does', async () => {
+  const call = await connect('open', 'bank');
+
+  expect(await call('balance', { path: '.env' })).toContain('Denied by rule leak-secrets');
+  expect(await call('balance', { path: '.env.example' })).not.toContain('Denied');
 });
 
 it('keeps the restrictions of a rules file that has vanished, and ends its permissions', async () => {
-  expect(await pay('third', 'safe', { amount: 20 })).toContain('pay third 20 done');
+  expect(await pay('third', 'safe', { amount: 20 }, 'stashed')).toContain('pay third 20 done');
 
   rmSync(join(getFolder('stashed'), 'mandate.rules.yaml'));
-  expect(await pay('third', 'safe', { amount: 900 })).toContain('Denied by rule pay');
-  expect(await pay('third', 'safe', { amount: 21 })).toContain('Waiting');
+  expect(await pay('third', 'safe', { amount: 900 }, 'stashed')).toContain('Denied by rule pay');
+  expect(await pay('third', 'safe', { amount: 21 }, 'stashed')).toContain('Waiting');
 
   writeFileSync(join(getFolder('stashed'), 'mandate.rules.yaml'), '');
-  expect(await pay('third', 'safe', { amount: 901 })).toContain('Denied by rule pay');
+  expect(await pay('third', 'safe', { amount: 901 }, 'stashed')).toContain('Denied by rule pay');
 });
 
 it("protects a client's settings where the server's variables have moved them", async () => {

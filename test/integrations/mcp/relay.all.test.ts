@@ -617,9 +617,10 @@ describe('over HTTP', () => {
       JSON.stringify({ mcpServers: { [`bank${year}`]: { command: process.execPath, args: [BANK] } } }),
     );
     expect(await project.run(['mcp', 'wrap', '--yes'])).toMatchObject({ exitCode: 0 });
+    const ownKey = await project.createKey(`support${year}`);
     const [own, bank] = [
-      await project.connectOverHttp('/mcp', key, options),
-      await project.connectOverHttp(`/mcp/bank${year}`, key, options),
+      await project.connectOverHttp('/mcp', ownKey, options),
+      await project.connectOverHttp(`/mcp/bank${year}`, ownKey, options),
     ];
 
     const [approved] = await Promise.all([
@@ -631,7 +632,7 @@ describe('over HTTP', () => {
     const cancel = new AbortController();
     const abandoned = bank.call('pay', { to: `jo${year}` }, { signal: cancel.signal }).catch(() => 'gone');
     await world.findRequest(`jo${year}`);
-    expect(await world.listRequests(`jo${year}`)).toMatchObject([{ requester: 'support' }]);
+    expect(await world.listRequests(`jo${year}`)).toMatchObject([{ requester: `support${year}` }]);
     cancel.abort();
     await abandoned;
     await world.decide(`jo${year}`);

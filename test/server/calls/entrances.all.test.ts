@@ -15,7 +15,7 @@ import { Limits } from '../../../src/contract/dispatch/limits.ts';
 import type { CallsTarget } from '../../../src/policy/pause.ts';
 import { createMcpEntrance } from '../../../src/server/mcp/entrance.ts';
 import { startPageServer } from '../../../src/server/server.ts';
-import { issueAgentKey } from '../../support/agent-key.ts';
+import { issueProjectKey } from '../../support/agent-key.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 import { until } from '../../support/until.ts';
@@ -95,7 +95,7 @@ const byAna = (): { by: string; reason: string; time: string } => ({
   reason: 'an audit',
   time: new Date().toISOString(),
 });
-const createKey = (): Promise<string> => issueAgentKey(world.mandate.store, 'laptop');
+const createKey = (): Promise<string> => issueProjectKey(world.mandate.store, 'laptop', project);
 const revoke = (key: string): Promise<unknown> =>
   world.mandate.store.tokens.revokeWithSessions(key.split('_')[1] ?? '', byAna());
 const approve = (id: string, by: string): Promise<unknown> => castVote(world.client, id, { by, verdict: 'approve' });
@@ -244,7 +244,7 @@ describe('an MCP server over HTTP', () => {
 
   it('holds a reading tool that a cooldown names', async () => {
     applied = undefined;
-    const call = await connect('wait: 1s', await issueAgentKey(world.mandate.store, 'reader'));
+    const call = await connect('wait: 1s', await issueProjectKey(world.mandate.store, 'reader', project));
     expect(await call('balance', 'dora')).not.toContain('Not done');
     void call('balance', 'emil').catch(() => undefined);
 

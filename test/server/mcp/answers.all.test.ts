@@ -22,7 +22,7 @@ describe('the retry of an irreversible call needs approval', () => {
     const project = world.addProject(IRREVERSIBLE);
     project.write('.mcp.json', JSON.stringify({ mcpServers: { till: { command: process.execPath, args: [TILL] } } }));
     await project.run(['mcp', 'wrap', '--yes']);
-    const { key } = await world.cli.json<{ key: string }>(['keys', 'create', 'support']);
+    const key = await project.createKey('support');
     let losesAnswers = false;
     const transport = new StreamableHTTPClientTransport(new URL('/mcp/till', world.page), {
       requestInit: { headers: { Authorization: `Bearer ${key}` } },

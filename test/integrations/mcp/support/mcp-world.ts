@@ -196,6 +196,12 @@ export class Project {
     };
   }
 
+  /** Only a key that was created in the project reaches its servers. */
+  async createKey(agent: string): Promise<string> {
+    const { stdout } = await this.run(['keys', 'create', agent, '--json']);
+    return (JSON.parse(stdout) as { key: string }).key;
+  }
+
   connectOverHttp(path: string, key: string, options: ClientOptions = {}): Promise<Session> {
     const requestInit = { headers: { Authorization: `Bearer ${key}` } };
     return this.open(new StreamableHTTPClientTransport(new URL(path, this.world.page), { requestInit }), options);
