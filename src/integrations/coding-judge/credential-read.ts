@@ -1,17 +1,20 @@
 import { dirname, resolve } from 'node:path';
 import { unescape } from 'node:querystring';
+import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 import { isReadingName } from '../../contract/reading-name.ts';
 import { listToolGlobs, matchesTool } from '../../contract/tool-name.ts';
 import { expandHome } from '../../files/home.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 import type { RuleMatch } from '../../judge/rules.ts';
+import type { ClientToolCall } from '../../judge/tool-names.ts';
 import { weighTool } from '../../judge/tool-rules.ts';
 import { isRecord } from '../../values/own-value.ts';
 import type { JudgedCommand } from './judge.ts';
 import { resolveLinks } from './local-context.ts';
 import { isSecretFile } from './secrets.ts';
-import type { JudgedValues } from './server-call.ts';
+
+export type JudgedValues = Pick<ClientToolCall, 'context' | 'fetchable'> & { readonly input: JsonObject };
 
 const FILE_FIELD = /path|(?<!pro)file|dir(?!ection)|folder|^(?:source|src)$/i;
 const FILE_URL = /^file:\/\//i;

@@ -40,7 +40,7 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
 
     expect(next).toEqual({ do: 'finish' });
     expect(await store.ledger.listEntries({ run: 'run-1', type: 'agent.waits' })).toEqual([
-      expect.objectContaining({ body: { task: 'release' } }),
+      expect.objectContaining({ body: { stage: 'work', task: 'release' } }),
     ]);
   });
 

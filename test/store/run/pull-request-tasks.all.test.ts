@@ -66,7 +66,7 @@ describeOnEachDatabase('the tasks of a pull request', (fresh) => {
     expect(others).toEqual([]);
     await expect(open('later')).rejects.toMatchObject({
       type: 'InvalidInput',
-      message: expect.stringContaining(`mandate follow ${winner}`),
+      message: expect.stringMatching(/^Another task for \S+ is still open\. Wait until it has ended\.$/),
     });
     await open(winner ?? '');
     await open('another', { url: `${URL}3`, files });
