@@ -43,6 +43,9 @@ otherTabs.addEventListener('message', ({ data: id }) => handOverTab(id) && leave
 
 // On Back, the browser itself fills in what was typed on a page, so an entry of an earlier visit isn't shown.
 const entryVisit = window.navigation?.currentEntry?.getState();
-window.navigation?.updateCurrentEntry({ state: sessionStorage.getItem('visit') });
+const markEntry = () => window.navigation?.updateCurrentEntry({ state: sessionStorage.getItem('visit') });
+markEntry();
+// A new address within the page starts without a state. Marking it fires this event too, without a type.
+window.navigation?.addEventListener('currententrychange', ({ navigationType }) => navigationType && markEntry());
 const isRevisited = performance.getEntriesByType('navigation')[0]?.type === 'back_forward';
 if (isRevisited && entryVisit && entryVisit !== sessionStorage.getItem('visit')) leavePage();

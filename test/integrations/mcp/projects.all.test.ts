@@ -17,7 +17,7 @@ import { withVersion } from '../../support/with-version.ts';
 const BANK = fileURLToPath(new URL('fixtures/bank.mjs', import.meta.url));
 const BUDGET = 'wait: 1s\nallow: [{ tool: pay, budget: { sum: input.amount, max: 100, per: 24h } }]';
 const PROJECTS = {
-  open: { rules: 'allow: [{ tool: pay }]', names: ['bank', 'till'] },
+  open: { rules: 'extends: built-in\nallow: [{ tool: pay }]', names: ['bank', 'till'] },
   strict: { rules: 'deny: [{ tool: pay }]', names: ['bank'] },
   thrifty: { rules: BUDGET, names: ['purse'] },
   frugal: { rules: BUDGET, names: ['wallet'] },

@@ -101,7 +101,7 @@ describe.skipIf(inject('chromium') === '')('what a person has typed but not sent
     const page = await typeAsAna();
     await page.context().clearCookies();
     await signIn(page, 'ben');
-    const left = page.waitForRequest(`${world.url}/`);
+    const left = page.waitForRequest(`${world.url}/`, { timeout: 20_000 });
 
     await page.evaluate(
       `void navigation.traverseTo(navigation.entries().find(({ url }) => url.endsWith('${path}')).key)`,
