@@ -1,5 +1,6 @@
 """Runs the vectors that the TypeScript codec passes too."""
 
+import asyncio
 import base64
 import json
 import os
@@ -11,8 +12,9 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from mandate_tools.encryption import create_data_converter
 from temporalio.api.common.v1 import Payload
+
+from mandate_tools.encryption import create_data_converter
 
 VECTORS = json.loads(Path(__file__).with_name("vectors.json").read_text(encoding="utf-8"))
 PAYLOADS = {
@@ -49,7 +51,7 @@ class Codec(unittest.IsolatedAsyncioTestCase):
 
     async def test_reads_the_keys_from_the_variable_or_its_file(self) -> None:
         file = Path(self.enterContext(tempfile.TemporaryDirectory()), "keys")
-        file.write_text(f"file:{DIGITS}\n")
+        await asyncio.to_thread(file.write_text, f"file:{DIGITS}\n")
         self.enterContext(mock.patch.dict(os.environ, MANDATE_PAYLOAD_KEYS=f"variable:{DIGITS}"))
 
         self.assertEqual(await self.find_encrypting_key(), "variable")
