@@ -11,6 +11,11 @@ export function nameCopy(number: number): string {
   return `copy-${String(number).padStart(6, '0')}`;
 }
 
+const LEDGER_KEYS: Readonly<Record<string, string>> = {
+  ledger: 'entry_id',
+  ledger_contents: '(select entry_id from ledger where ledger.position = ledger_contents.position)',
+};
+
 /**
  * Copies the rows of the sample in a SQLite file, and spreads the copies over the last 30 days. The store would need
  * hours for as many runs. The copies in the ledger have no valid hashes.
@@ -34,7 +39,7 @@ export function copyHistory(file: string, copies: number): void {
     for (const { name: table } of list<{ name: string }>(`select name from sqlite_master where type = 'table'`)) {
       const columns = list<{ name: string; type: string }>(`select name, type from pragma_table_info('${table}')`);
       const keys = list<{ name: string }>(`select name from pragma_table_info('${table}') where pk > 0`);
-      const key = table === 'ledger' ? 'entry_id' : keys.map(({ name }) => `"${name}"`).join(' || ');
+      const key = LEDGER_KEYS[table] ?? keys.map(({ name }) => `"${name}"`).join(' || ');
       database.exec(`
         create temp table sample as select * from ${table} where ${key} like '%${MARK}%';
         ${countTo(copies)} insert into ${table} (${columns.map(({ name }) => `"${name}"`).join(', ')})

@@ -124,7 +124,7 @@ export const LedgerFact = z.strictObject({
 });
 export type LedgerFact = z.infer<typeof LedgerFact>;
 
-/** The erasable fields of an entry's body by their paths. The hashed body has only the digest of this object. */
+/** The erasable fields of an entry's body by their names. The hashed body has only the digest of this object. */
 export const EntryContent = z.strictObject({ salt: z.string(), values: JsonRecord });
 export type EntryContent = z.infer<typeof EntryContent>;
 
@@ -140,7 +140,7 @@ export const LedgerEntry = LedgerFact.extend({
   previous: Digest,
   /** Digest of the fields above. */
   hash: Digest,
-  /** Set for an entry about a tool call, until retention erases it. */
+  /** Set for an entry that has more than metadata, until retention erases it. */
   content: EntryContent.exactOptional(),
   /** Set if `body` includes the content, or placeholders for it. Exports have this as their `body`. */
   hashedBody: JsonRecord.exactOptional(),

@@ -2,6 +2,7 @@ import type { Kysely, Transaction } from 'kysely';
 import { canonicalize } from '../contract/canonical.ts';
 import { tryParseJson } from '../contract/json.ts';
 import { EntryContent, type LedgerEntry } from '../contract/ledger.ts';
+import { findRequestOfEntry } from '../policy/audit/recorded-request.ts';
 import { isErasable, toShownEntry } from '../policy/ledger-content.ts';
 import { send } from './database/pipeline.ts';
 import type { Tables } from './database/tables.ts';
@@ -11,9 +12,12 @@ const POSITIONS_AT_ONCE = 1_000;
 
 /** Stores the contents of new entries in one statement. */
 export async function saveContents(tx: Transaction<Tables>, entries: readonly LedgerEntry[]): Promise<void> {
-  const rows = entries.flatMap(({ position, time, body, content }) =>
-    content === undefined ? [] : { position, time, requestId: findRequestId(body), content: canonicalize(content) },
-  );
+  const rows = entries.flatMap((entry) => {
+    const { position, time, content } = entry;
+    return content === undefined
+      ? []
+      : { position, time, requestId: findRequestId(entry), content: canonicalize(content) };
+  });
   if (rows.length > 0) await send(tx, tx.insertInto('ledger_contents').values(rows));
 }
 
@@ -35,8 +39,8 @@ export async function addContents(db: Kysely<Tables>, entries: readonly LedgerEn
   });
 }
 
-function findRequestId({ draftId, requestId, request, subject }: LedgerEntry['body']): string | null {
-  const id = draftId ?? requestId ?? request ?? subject;
+function findRequestId({ entryId, body: { draftId, requestId, request, subject } }: LedgerEntry): string | null {
+  const id = findRequestOfEntry(entryId) ?? draftId ?? requestId ?? request ?? subject;
   return typeof id === 'string' ? id : null;
 }
 

@@ -24,7 +24,7 @@ export interface EntriesQuery {
   readonly run?: string | undefined;
   readonly agent?: string | undefined;
   readonly type?: LedgerEntryType | undefined;
-  /** Texts that the body has as top-level fields. Use it within a run, because bodies have no index. */
+  /** Texts that the body has as top-level metadata, because content isn't searched. Use it within a run, because bodies have no index. */
   readonly fields?: Readonly<Record<string, string>> | undefined;
   readonly afterPosition?: number | undefined;
   readonly beforePosition?: number | undefined;
@@ -174,7 +174,7 @@ function toValidFact(input: LedgerFact): SplitFact {
   const { error } = LedgerFact.safeParse(fact);
   if (error !== undefined)
     throw new InvalidFact(`Invalid ledger entry ${fact.entryId}: ${summarizeIssues(error, fact)}`);
-  // Redacted, because entries are permanent and contain text of other people and programs.
+  // Redacted, because entries can't be changed, and contain text of other people and programs.
   return splitFact({ ...fact, body: redactSecretsIn(fact.body) }, () => randomBytes(SALT_BYTES).toString('hex'));
 }
 

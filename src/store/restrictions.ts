@@ -1,7 +1,6 @@
 import { sql, type Kysely, type Transaction } from 'kysely';
 import { digestOf } from '../contract/canonical.ts';
 import type { Json } from '../contract/json.ts';
-import { quotesDeniedCall } from '../policy/call/denial-text.ts';
 import type { RecordedRestriction, RestrictionChange, RestrictionSubject } from '../policy/restriction.ts';
 import type { Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
@@ -18,9 +17,7 @@ export function createRestrictionQueue(database: Database) {
     const key = toSubjectKey(restriction.subject);
     const before = (await readChangeTimes(tx, [key])).get(key);
     const changedAt = new Date(Math.max(Date.now(), before === undefined ? 0 : Date.parse(before) + 1)).toISOString();
-    // Retention erases the arguments of calls, and does not look here.
-    const reason = quotesDeniedCall(restriction.reason ?? '') ? 'a call was denied' : restriction.reason;
-    const change = { key, changedAt, restriction: { ...restriction, reason } };
+    const change = { key, changedAt, restriction };
     await saveChange(tx, change, false);
     // The restriction holds without its copy.
     database.runAfterCommit(tx, () => copy(change).catch(() => undefined));

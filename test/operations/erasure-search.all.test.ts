@@ -165,25 +165,20 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
     },
   };
 
-  /** What people write into orders stays, in these columns. */
+  /** What people write into orders stays in these columns while the order is in force. */
   const KEPT: Readonly<Record<string, readonly [(reason: string) => Promise<unknown>, ...string[]]>> = {
-    'a pause': [
-      (reason) => accept(ana.orderPause({ order: 'pause', tool: 'x', reason })),
-      'pauses.reason',
-      RESTRICTION,
-    ],
+    'a pause': [(reason) => accept(ana.orderPause({ order: 'pause', tool: 'x', reason })), 'pauses.reason'],
     'a reset of limits': [(reason) => accept(ana.orderLimits({ order: 'reset', reason }))],
     'a revocation': [
       (reason) => accept(ana.orderAgent({ order: 'revoke', agent: 'support', reason })),
       'trust.revoked_because',
-      RESTRICTION,
     ],
     'applied rules': [
       (reason) => accept(ana.orderRules({ order: 'apply', agent: 'support', file: 'r', text: `# ${reason}`, reason })),
       'rule_versions.text',
       RESTRICTION,
     ],
-    'a global stop': [(reason) => accept(ana.orderAll({ order: 'stop', reason })), 'pauses.reason', RESTRICTION],
+    'a global stop': [(reason) => accept(ana.orderAll({ order: 'stop', reason })), 'pauses.reason'],
   };
 
   it('erases the answer to an order with its request, even if the order is recent', async () => {
@@ -223,7 +218,10 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
     expect(await search()).toEqual({
       ...Object.fromEntries(Object.keys(ERASED).map((sort) => [sort, []])),
       ...Object.fromEntries(
-        Object.entries(KEPT).map(([sort, [, ...columns]]) => [sort, [...['ledger.body', ...columns].sort(), ...file]]),
+        Object.entries(KEPT).map(([sort, [, ...columns]]) => [
+          sort,
+          columns.length === 0 ? [] : [...columns.toSorted(), ...file],
+        ]),
       ),
     });
     expect(await mandate.verifyLedger()).toMatchObject({ ok: true });

@@ -114,9 +114,13 @@ describeOnEachDatabase('retention', (fresh) => {
 
     expect(exists(digest)).toBe(false);
     expect(await workspaces()).toEqual([]);
-    for (const table of Object.keys(TABLES).filter((name) => name !== 'ledger'))
+    for (const table of Object.keys(TABLES))
       expect(JSON.stringify({ table, rows: await database.query(`select * from ${table}`) })).not.toContain(SECRET);
-    expect(await store.claims.get(done)).toEqual(claim);
+    expect(await store.claims.get(done)).toEqual({
+      ...claim,
+      signed: { ...claim?.signed, draft: { ...claim?.signed?.draft, target: {}, payload: {} } },
+      settlement: { ...claim?.settlement, receipt: {} },
+    });
     expect(await request.item()).toMatchObject({ status: 'rejected', kind: 'refund', votes: [{ by: 'ana' }] });
     expect(await store.runs.getState('nightly:1')).toMatchObject({ status: 'completed' });
     expect(await verifyLedger(store.ledger.streamEntries())).toMatchObject({ ok: true });

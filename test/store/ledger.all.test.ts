@@ -41,7 +41,7 @@ describeOnEachDatabase('ledger', (fresh) => {
       aFact({ entryId: 'new' }),
     ]);
 
-    expect(again[0]).toEqual(entry);
+    expect(again[0]?.hash).toBe(entry?.hash);
     expect(again[2]).toEqual(again[1]);
     expect(await ledger.listEntries()).toEqual([entry, again[1]]);
   });

@@ -12,7 +12,7 @@ export function digestProposedKey(action: Action, runInputs: JsonObject): string
 }
 
 /**
- * Returns the digest of a valid action's key, for readers that lack the kind's module. The ledger is permanent, and the
+ * Returns the digest of a valid action's key, for readers that lack the kind's module. The ledger is exported, and the
  * digest of a credential would confirm a guess, so such a key becomes `[removed]`.
  */
 export function digestKeyForLedger(action: Action, runInputs?: JsonObject): string | undefined {

@@ -2,7 +2,6 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { OrderAnswer } from '../../contract/orders.ts';
 import { newId } from '../../lib/new-id.ts';
 import { earlierRejectionText, listRejecters } from '../../policy/approval/earlier-rejection.ts';
-import { markCall } from '../../policy/ledger-content.ts';
 import type { Store } from '../../store/open.ts';
 import type { Verified } from './handler.ts';
 
@@ -32,8 +31,7 @@ export async function askAgain(
   const others = rejected.filter((each) => !own.includes(each));
   if (own.length > 0) {
     const ids = [...new Set(own.map(({ request }) => request.requestId))];
-    const about = { requestId, ...(draft && markCall(draft.request.action)) };
-    const body = { ...about, by, rejectedIn: ids, digests: [...digests], ...omitUndefined({ reason }) };
+    const body = { requestId, by, rejectedIn: ids, digests: [...digests], ...omitUndefined({ reason }) };
     const entryId = `${state.workflowId}/allowed-again/${newId()}`;
     await rejections.removeRejections(ids, { entryId, run, agent: null, type: 'approval.allowed_again', time, body });
   }

@@ -36,7 +36,7 @@ export async function readRunReport(runId: string, store: ReportStore): Promise<
   return { ...report, stages, ...omitUndefined({ plans: await readAppliedPlans(runId, store, freeBytes) }) };
 }
 
-/** The titles aren't in the ledger, so that retention can remove them. */
+/** The ledger has no title of a run, and only the first title of an action. */
 async function addTitles(report: RunReport, store: ReportStore): Promise<RunReport> {
   const { title, objective } = (await store.runs.get(report.runId))?.label ?? {};
   const ids = report.effects.slice(0, MAX_TITLES).map(({ draftId }) => draftId);

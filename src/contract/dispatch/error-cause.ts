@@ -56,7 +56,7 @@ const ActionErrorCode = z.enum([
 ]);
 export type ActionErrorCode = z.infer<typeof ActionErrorCode>;
 
-/** What an action's error means. It's redacted and erased with that sentence, and only `code` is ever hashed. */
+/** What an action's error means. It's redacted and erased with that sentence, and only `code` stays. */
 export const ErrorCause = z.object({
   // A newer version may have more codes.
   code: ActionErrorCode.catch('other'),

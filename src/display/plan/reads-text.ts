@@ -22,10 +22,10 @@ const RECHECK_ENDINGS: Partial<Record<ShownRecheck['outcome'], string>> = {
 
 /** Says what the reads are worth, or why they aren't shown. */
 export function introduceReads({ access, count, areRepeated, onlyIfDelayed }: ShownReads): string {
+  if (access === 'erased') return 'Retention has erased any reads of the agent, and their differences.';
   if (count === 0)
     return `The agent read nothing through Mandate for this plan${areRepeated ? ', so there is nothing to repeat before step 1' : ''}.`;
   const reads = countText(count, 'read');
-  if (access === 'erased') return `Retention has erased the agent's ${reads}, and any differences.`;
   const them = count === 1 ? 'it' : 'them';
   return [
     access === 'shown'

@@ -5,7 +5,7 @@ import { isRedacted, redactSecretsIn } from '../../values/secrets.ts';
 import { currentAction } from '../dispatch/draft-state.ts';
 import { addGapWarning } from '../dispatch/gap.ts';
 import { toRuleInput } from '../dispatch/ruling.ts';
-import { isContentErased } from '../ledger-content.ts';
+import { hasErasableAction, isContentErased } from '../ledger-content.ts';
 import { REMOVED } from '../retention.ts';
 import type { RowComparison } from './comparison.ts';
 import { isErasedEntry } from './recorded-request.ts';
@@ -29,16 +29,16 @@ function compareAdjustments({ check, state: { draft, question }, request, lost }
   check.expectSame('action', question?.subject.context['schemaAdjustments'], shown?.['schemaAdjustments'], lost);
 }
 
-/** A take-back can be added after retention has erased the others. */
+/** A take-back or a correction can be added after retention has erased the others. */
 function listContentEntries({ request: { entries, call, rulings } }: RowComparison): LedgerEntry[] {
-  // The ruling of an action says nothing about its content, because only the digest of its facts can be erased.
-  const own = (entries as readonly LedgerEntry[]).filter(
-    (entry) => entry.type !== 'approval.taken_back' && entry !== rulings.claimed && entry.type !== 'draft.judged',
-  );
+  // Up to 0.9.0, retention erased the digest of an action's facts from its rulings, and left its other entries whole.
+  const isContent = (entry: LedgerEntry): boolean =>
+    !['approval.taken_back', 'effect.corrected', 'draft.judged'].includes(entry.type) && entry !== rulings.claimed;
+  const own = (entries as readonly LedgerEntry[]).filter(isContent);
   return [...own, call.asked, call.claimed].filter((entry) => entry !== undefined);
 }
 
-/** Retention erases a call from the report and from the ledger in one transaction. */
+/** Retention erases a request from the report and from the ledger in one transaction. */
 function compareErasedRow(comparison: RowComparison): void {
   const { check, row, request, lost, lastPruning } = comparison;
   const hasContent = listContentEntries(comparison).some(({ content }) => content !== undefined);
@@ -50,10 +50,12 @@ function compareErasedRow(comparison: RowComparison): void {
   check.expectSame('amount', row.amount, undefined);
 }
 
-/** The entries of a governed run are erased with that run, which can be due before one of its requests. */
-function compareWithErasedEntries({ check }: RowComparison, erased: readonly LedgerEntry[]): void {
+/** Up to 0.9.0, the entries of a governed run were erased with that run, which can be due before one of its requests. */
+function compareWithErasedEntries({ check, request, lost }: RowComparison, erased: readonly LedgerEntry[]): void {
   const isOutsideRuns = erased.some(({ run }) => /^(?:session|action|approval)\//.test(run));
   if (isOutsideRuns) return check.addDifference('content', 'not erased', 'erased');
+  if ((request.entries as readonly LedgerEntry[]).some(hasErasableAction))
+    return check.addDifference('content', 'not erased', 'erased', lost);
   for (const column of ['title', 'action', 'amount']) check.skip(column, 'erased');
 }
 

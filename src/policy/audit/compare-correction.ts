@@ -5,11 +5,13 @@ import type { RowComparison } from './comparison.ts';
 export function compareCorrection({ check, state, request, isErased }: RowComparison): void {
   const stored = state.draft?.correction;
   const entry = request.last('effect.corrected')?.body;
+  // Up to 0.9.0, retention kept the receipt.
+  const hasNoReceipt = isErased && Object.keys(stored?.receipt ?? {}).length === 0;
   const recorded = entry && {
     by: entry.by,
     reason: isErased ? REMOVED : entry.reason,
     time: entry.correctedAt,
-    receipt: entry.receipt,
+    receipt: hasNoReceipt ? {} : entry.receipt,
   };
   check.expectSame('correction', stored, recorded);
 }

@@ -18,7 +18,7 @@ export function compareRulings(
   const compare = (column: string, stored: ActionRuling | undefined, entry: RequestEntry | undefined): void => {
     const recorded = (entry?.body ?? {}) as JsonObject;
     for (const field of isErased ? KEPT_FIELDS : ALL_FIELDS) {
-      // A run's entries can be erased before its requests.
+      // Up to 0.9.0, a run's entries could be erased before its requests.
       const isGone = field === 'contextDigest' && entry !== undefined && isErasedEntry(entry);
       if (!isGone) check.expectSame(`${column}.${field}`, stored?.[field], recorded[field], lost);
     }

@@ -1,5 +1,5 @@
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
-import type { AgentRepository } from '../../contract/run/pipeline.ts';
+import type { AgentRepository, AgentSpec, AgentStage } from '../../contract/run/pipeline.ts';
 import type { AgentRecord } from '../agent/record.ts';
 import { REMOVED } from '../retention.ts';
 import { eraseFields, type Erasure } from './fields.ts';
@@ -33,11 +33,11 @@ const AGENT: Erasure<AgentRecord> = {
   sessionless: 'drop',
   withdrawn: 'drop',
   abandoned: 'drop',
-  artifacts: 'keep',
+  artifacts: () => [],
   conduct: 'keep',
   lastErrors: () => [],
   acknowledged: () => [],
-  revocation: 'keep',
+  revocation: (revocation) => ({ ...revocation, reason: REMOVED }),
   error: 'drop',
   confidence: 'drop',
   round: 'drop',
@@ -61,42 +61,62 @@ const AGENT: Erasure<AgentRecord> = {
 const SPEC: Erasure<AgentRunInput> = {
   runId: 'keep',
   path: 'keep',
-  stage: emptyAgentStage,
+  stage: (stage) => eraseFields(stage, STAGE),
   requester: 'keep',
   isNamed: 'keep',
   namedPipeline: 'keep',
   isRequesterKey: 'keep',
   rechecksByDefault: 'keep',
   inputs: () => ({}),
-  artifacts: 'keep',
+  artifacts: () => [],
   names: () => ({}),
   baseDirectory: 'keep',
   chaos: 'keep',
   enforcement: 'keep',
 };
 
+// An agent's stage has its templates filled in, so any of its texts can quote the run's inputs.
+const STAGE: Erasure<AgentStage> = {
+  kind: 'keep',
+  name: 'keep',
+  agent: (agent) => eraseFields(agent, STAGE_AGENT),
+  repository: emptyRepository,
+  plan: 'drop',
+  preflight: () => [],
+  actions: () => [],
+  reads: 'keep',
+  scope: 'drop',
+  task: 'drop',
+  verify: () => [],
+  artifacts: 'keep',
+  baseline: () => [],
+};
+
+const STAGE_AGENT: Erasure<AgentSpec> = {
+  id: 'keep',
+  adapter: 'keep',
+  command: () => [],
+  workflow: 'keep',
+  model: 'keep',
+  sandbox: 'drop',
+  objective: () => REMOVED,
+  tier: 'keep',
+  environment: () => [],
+  timeoutSeconds: 'keep',
+  repeatable: 'keep',
+  heartbeatSeconds: 'keep',
+  minConfidence: 'keep',
+  budget: ({ overseer: _overseer, overseerAgent: _agent, findings: _findings, ...limits }) => limits,
+};
+
 /** Keeps what the track record of an agent needs. */
 export function emptyAgent(agent: AgentRecord): AgentRecord {
-  const emptied = eraseFields(agent, AGENT, 'drop');
-  const { revocation, coding } = agent;
-  // A coding agent's revocation quotes its calls.
-  return revocation && coding ? { ...emptied, revocation: { ...revocation, reason: REMOVED } } : emptied;
+  return eraseFields(agent, AGENT, 'drop');
 }
 
-function emptyAgentStage({
-  plan: _plan,
-  task: _task,
-  repository,
-  ...stage
-}: AgentRunInput['stage']): AgentRunInput['stage'] {
-  const agent = { ...stage.agent, objective: REMOVED };
-  return { ...stage, agent, ...(repository && { repository: emptyRepository(repository) }) };
-}
-
-/** Removes the texts from GitHub. The ids of the comments stay, so that no later task answers them again. */
-function emptyRepository({ feedback, issue, ...repository }: AgentRepository): AgentRepository {
+/** Keeps only the links to GitHub. The ids of the comments stay, so that no later task answers them again. */
+function emptyRepository({ feedback, issue }: AgentRepository): AgentRepository {
   return {
-    ...repository,
     ...(feedback && { feedback: { ...feedback, files: [] } }),
     ...(issue && { issue: { ...issue, files: [] } }),
   };

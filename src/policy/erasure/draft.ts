@@ -1,12 +1,13 @@
-import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
+import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { ActionApproval } from '../../contract/run/pipeline.ts';
 import { toActionError } from '../dispatch/action-error.ts';
 import type { DraftState, PlanApproval } from '../dispatch/draft-state.ts';
 import type { ActionRuling } from '../dispatch/ruling.ts';
 import { REMOVED } from '../retention.ts';
+import { emptyAction } from './action.ts';
 import { emptyCall } from './call.ts';
-import { emptyAction, eraseFields, type Erasure } from './fields.ts';
+import { eraseFields, type Erasure } from './fields.ts';
 
 const REMOVED_ERROR = toActionError('other', REMOVED);
 
@@ -26,13 +27,13 @@ const DRAFT: Erasure<DraftState> = {
   outdatedRecheck: 'keep',
   notCoveredBy: 'keep',
   result: 'keep',
-  receipt: 'keep',
-  error: 'keep',
-  errorCause: 'keep',
+  receipt: () => ({}),
+  error: () => REMOVED,
+  errorCause: ({ code }) => ({ code }),
   isGivenBack: 'keep',
   hasErred: 'keep',
   attemptError: 'drop',
-  deferred: 'keep',
+  deferred: (deferred) => ({ ...deferred, reason: REMOVED }),
   waits: 'keep',
   begunAtMs: 'keep',
   looks: 'keep',
@@ -44,7 +45,7 @@ const DRAFT: Erasure<DraftState> = {
   restoredFrom: 'keep',
   confirmedGapUntil: 'keep',
   isKeyConfirmed: 'keep',
-  correction: (correction) => ({ ...correction, reason: REMOVED }),
+  correction: (correction) => ({ ...correction, reason: REMOVED, receipt: {} }),
   key: 'keep',
   gists: 'keep',
   parsedDigest: 'keep',
@@ -109,16 +110,14 @@ const RULING: Erasure<ActionRuling> = {
 };
 
 export function emptyDraft(draft: DraftState): DraftState {
-  return {
-    ...eraseFields(draft, DRAFT),
-    // The error of a rejection quotes the reason of an approver or a rule.
-    ...(draft.status === 'rejected' && REMOVED_ERROR),
-    ...(draft.correction && { error: REMOVED }),
-    ...(draft.request.action.kind === TOOL_CALL && emptyOutcome(draft)),
-  };
+  // With their codes alone, a rejection and the error of a call would be explained without their reasons.
+  const needsValues = draft.status === 'rejected' || (draft.call !== undefined && draft.error !== undefined);
+  return { ...eraseFields(draft, DRAFT), ...(needsValues && REMOVED_ERROR) };
 }
 
-/** Removes what a tool has returned, and texts that may quote its arguments. */
-function emptyOutcome({ receipt, error }: DraftState): Partial<DraftState> {
-  return { ...(receipt && { receipt: {} }), ...(error !== undefined && REMOVED_ERROR) };
+/** Empties the action in a claim. The digest of a pushed bundle stays, because it shows that a clone may be deleted. */
+export function emptySignedDraft({ adjustments: _adjustments, ...draft }: Draft): Draft {
+  const { bundle } = draft.payload;
+  const isPush = draft.kind === 'git_push' && bundle !== undefined;
+  return { ...draft, ...emptyAction(draft), ...(isPush && { payload: { bundle } }) };
 }

@@ -1,5 +1,3 @@
-import type { Action } from '../../contract/action.ts';
-
 /** Says what retention does with each field. The compiler refuses a table that lacks one. */
 export type Erasure<Value> = {
   readonly [Name in keyof Required<Value>]:
@@ -20,8 +18,4 @@ export function eraseFields<Value extends object>(
     return [[name, typeof rule === 'function' ? rule(field) : field]];
   });
   return Object.fromEntries(fields) as Value;
-}
-
-export function emptyAction(action: Action): Action {
-  return { ...action, payload: {} };
 }

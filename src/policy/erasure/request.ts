@@ -2,8 +2,9 @@ import type { Decision } from '../../contract/approval/terms.ts';
 import type { ApprovalQuestion, RequestState, Subject } from '../approval/request-state.ts';
 import { TAKEN_BACK, takesBack, type AcceptedDecision, type ApprovalState, type Vote } from '../approval/state.ts';
 import { REMOVED } from '../retention.ts';
+import { emptyAction } from './action.ts';
 import { emptyDraft } from './draft.ts';
-import { emptyAction, eraseFields, type Erasure } from './fields.ts';
+import { eraseFields, type Erasure } from './fields.ts';
 
 const REQUEST: Erasure<RequestState> = {
   requestId: 'keep',
@@ -66,7 +67,7 @@ const DECISION: Erasure<Decision> = {
   despite: 'keep',
 };
 
-/** Removes titles, payloads and reasons. IDs, people, kind, target, digests, outcome and times stay. */
+/** Removes titles, targets, payloads, receipts and reasons. IDs, people, kind, digests, outcome and times stay. */
 export function emptyRequest(request: RequestState): RequestState {
   return eraseFields(request, REQUEST);
 }

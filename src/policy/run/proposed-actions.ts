@@ -5,6 +5,8 @@ import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { asText } from '../../values/own-value.ts';
+import { isContentErased } from '../ledger-content.ts';
+import { REMOVED } from '../retention.ts';
 import { readPlannedSteps } from '../plan/recording.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
 import { findCorrected, isIdentical, isProposedAfter, type Attempt } from './corrections.ts';
@@ -63,8 +65,8 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
     const actionId = asText(body['draftId']) ?? '';
     const findEntry = (type: LedgerEntry['type']): LedgerEntry | undefined => lastEntries.get(`${type} ${actionId}`);
     const created = findEntry('draft.created')?.body;
-    const action = Action.safeParse(created?.['action']).data;
-    const edited = Action.safeParse(findEntry('approval.edited')?.body['action']).data;
+    const action = readAction(findEntry('draft.created'));
+    const edited = readAction(findEntry('approval.edited'));
     const editedKey = edited && kinds.digestKey(edited, Adjustments.safeParse(created?.['adjustments']).data?.inputs);
     const { status = 'pending', digests, errorCause } = effects.get(actionId) ?? {};
     // Nothing makes up for a corrected action while it still counts as done.
@@ -86,8 +88,8 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
       status,
       isWithdrawn: status === 'cancelled',
       flaw: status === 'rejected' ? findFlaw(actionId, action) : undefined,
-      digest: digests?.at(-1) ?? asText(created?.['digest']),
-      keyDigest: editedKey ?? asText(body['keyDigest']),
+      digest: asDigest(digests?.at(-1) ?? created?.['digest']),
+      keyDigest: editedKey ?? asDigest(body['keyDigest']),
       planId: step?.planId,
       siblings: step?.siblings,
       positions: { proposed: position, started: findEntry('effect.claimed')?.position ?? ended, ended },
@@ -153,6 +155,16 @@ function linkRefusedStep(action: ProposedAction, steps: readonly PlannedStep[]):
   return step === undefined ? action : { ...action, planId: step.planId, siblings: step.siblings };
 }
 
+/** After retention, all actions of a kind would look identical. */
+function readAction(entry: LedgerEntry | undefined): Action | undefined {
+  if (entry === undefined || isContentErased(entry)) return undefined;
+  return Action.safeParse(entry.body['action']).data;
+}
+
+function asDigest(value: unknown): string | undefined {
+  return value === REMOVED ? undefined : asText(value);
+}
+
 const FLAWS = new Map<unknown, ProposedAction['flaw']>([
   ['Intervention', 'withheld'],
   ['TooLarge', 'invalid'],
@@ -170,18 +182,18 @@ function readRefused(entry: LedgerEntry, overflow: readonly unknown[]): Proposed
     run,
     stage: asText(body['stage']) ?? '',
     status: 'refused',
-    keyDigest: asText(body['keyDigest']),
+    keyDigest: asDigest(body['keyDigest']),
     positions: { proposed: position, started: position, ended: position },
     siblings: [...readPlannedSteps(body), ...(isOverflow(entry) ? overflow : [])],
   } as const;
-  const targetDigest = asText(body['targetDigest']);
+  const targetDigest = asDigest(body['targetDigest']);
   if (type === 'message.refused')
     return { ...refused, kind: asText(body['actionKind']) ?? '', flaw: 'unreadable', targetDigest };
 
   const flaw = FLAWS.get(body['outcome']);
-  const action = Action.safeParse(body['action']).data;
+  const action = readAction(entry);
   // A proposal that exceeds a limit isn't recorded in full.
   if (action === undefined)
-    return { ...refused, kind: asText(body['kind']) ?? '', flaw, digest: asText(body['digest']), targetDigest };
+    return { ...refused, kind: asText(body['kind']) ?? '', flaw, digest: asDigest(body['digest']), targetDigest };
   return { ...refused, kind: action.kind, flaw, digest: digestOf(action), ...describeParts(action) };
 }

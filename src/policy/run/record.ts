@@ -56,7 +56,7 @@ export interface RunRecord {
   readonly refused: number;
 }
 
-/** What tells a run from others of its pipeline. It's redacted, and stays out of the ledger so that it can be pruned. */
+/** What tells a run from others of its pipeline. It's redacted. */
 export interface RunLabel extends RunSubject {
   /** The title and the objective in lower case, because SQLite only ignores the case of ASCII letters. */
   readonly searchText: string;

@@ -1,4 +1,5 @@
 import { sql, type Kysely, type Transaction } from 'kysely';
+import { digestOf } from '../../contract/canonical.ts';
 import type { ProposalAnswer } from '../../policy/agent/proposal.ts';
 import { emptyProofAnswer, emptyProposalAnswer } from '../../policy/erasure/answers.ts';
 import { REMOVED, type RetentionPeriod } from '../../policy/retention.ts';
@@ -6,7 +7,7 @@ import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
 
 // Saved answers quote content: taking back an approval names the call, and a refusal names the edits. Their rows stay,
-// because they prevent that a proof or the id of a proposal is used again.
+// because they prevent that a proof is used again, and link a proposal to its action.
 
 export type ProofRow = Pick<Tables['used_proofs'], 'proof' | 'answer'>;
 
@@ -19,7 +20,7 @@ export async function emptyAnswersAbout(tx: Transaction<Tables>, requestIds: rea
 }
 
 /**
- * Returns the due answers that no tool call takes with it: those about runs and other actions, and those to orders,
+ * Returns the due answers that no request takes with it: those about runs, and those to orders,
  * which version 0.3.0 saved without their request.
  */
 export function listDueAnswers(
@@ -43,7 +44,7 @@ export async function emptyProofAnswers(tx: Transaction<Tables>, rows: readonly 
   }
 }
 
-/** Removes the actions that the agents of these runs have proposed, and the texts of their answers. */
+/** Removes the actions that the agents of these runs have proposed, and the texts of their IDs and answers. */
 export async function emptyProposals(tx: Transaction<Tables>, runs: readonly string[]): Promise<void> {
   const agents = tx.selectFrom('agents').select('id').where('run', 'in', runs);
   const rows = await tx
@@ -55,7 +56,7 @@ export async function emptyProposals(tx: Transaction<Tables>, runs: readonly str
     const emptied = JSON.stringify(emptyProposalAnswer(JSON.parse(answer) as ProposalAnswer));
     await tx
       .updateTable('proposals')
-      .set({ request: null, answer: emptied })
+      .set({ name: digestOf(name), request: null, answer: emptied })
       .where('agentId', '=', agentId)
       .where('name', '=', name)
       .execute();

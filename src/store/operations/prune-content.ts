@@ -16,7 +16,7 @@ import { eraseReadsOfRequests, eraseReadsOfRuns } from '../agent/kept-reads.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
 import { emptyProposals } from './prune-answers.ts';
-import { eraseCalls, eraseQuotedCalls } from './prune-calls.ts';
+import { emptyWaitingNotifications, eraseCopies } from './prune-copies.ts';
 
 export interface PruneCursor {
   readonly id: string;
@@ -127,7 +127,7 @@ export async function emptyRequests(tx: Transaction<Tables>, ids: readonly strin
     await tx.updateTable('requests').set(columns).where('id', '=', row.id).execute();
     await saveRequestKeys(tx, state, before);
   }
-  await eraseCalls(tx, ids);
+  await eraseCopies(tx, ids);
   await eraseReadsOfRequests(tx, ids);
   await tx.deleteFrom('ledger_contents').where('requestId', 'in', ids).execute();
   const messages = tx.selectFrom('mails').select('messageId').where('requestId', 'in', ids);
@@ -159,9 +159,11 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
   await eraseReadsOfRuns(tx, ids);
   const agents = tx.selectFrom('agents').select('id').where('run', 'in', ids);
   await tx.deleteFrom('agent_logs').where('id', 'in', agents).execute();
-  const entries = tx.selectFrom('ledger').select('position').where('run', 'in', ids);
-  await tx.deleteFrom('ledger_contents').where('position', 'in', entries).execute();
-  await eraseQuotedCalls(tx, ids);
+  // A request that is due later takes its own entries with it.
+  await sql`delete from ledger_contents where position in (select position from ledger where run in (${sql.join(ids)}))
+    and not exists (select 1 from requests where id = ledger_contents.request_id and pruned_at is null)`.execute(tx);
+  await emptyWaitingNotifications(tx, ids);
+  await tx.updateTable('tracked_items').set({ note: null }).where('run', 'in', ids).execute();
   await sql`insert into released_artifacts (digest)
     select distinct artifact_digest from outputs where run in (${sql.join(ids)}) and coalesce(artifact_digest, '') <> ''
     on conflict do nothing`.execute(tx);

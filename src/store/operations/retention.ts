@@ -1,10 +1,12 @@
-import { sql, type RawBuilder } from 'kysely';
+import { sql, type RawBuilder, type Transaction } from 'kysely';
+import { ATTESTATION_LIFE_MS } from '../../policy/dispatch/non-delegable.ts';
 import { REMOVED, type RetentionPeriod } from '../../policy/retention.ts';
 import { OFFERED_AT } from '../call/call-log.ts';
 import type { Database } from '../database/database.ts';
+import type { Tables } from '../database/tables.ts';
 import { PAGE, readPages } from './pages.ts';
 import { emptyProofAnswers, listDueAnswers, type ProofRow } from './prune-answers.ts';
-import { eraseContents, HAS_NO_ACTION, listDueContents, type ContentPlace } from './prune-calls.ts';
+import { eraseContents, HAS_NO_ACTION, listDueContents, type ContentPlace } from './prune-copies.ts';
 import {
   emptyRequests,
   emptyRuns,
@@ -16,6 +18,7 @@ import {
   type DueRequest,
   type PruneCursor,
 } from './prune-content.ts';
+import { emptyRestrictions, emptyStandingApprovals, HAS_REASON } from './prune-orders.ts';
 
 export interface PruneOptions {
   readonly isDryRun: boolean;
@@ -54,16 +57,23 @@ export function createPruning(database: Database) {
   const deleteRows = (rows: DueRows, options: PruneOptions) =>
     changeRows(sql`delete from ${sql.table(rows.table)}`, rows, options);
 
-  const changeRows = async (change: RawBuilder<unknown>, rows: DueRows, options: PruneOptions) => {
-    const key = sql.ref(rows.key ?? 'id');
+  const changeRows = (change: RawBuilder<unknown>, rows: DueRows, options: PruneOptions) =>
+    visitRows(rows, options, (tx, ids) =>
+      sql`${change} where ${sql.ref(rows.key ?? 'id')} in (${sql.join(ids)}) and ${rows.due}`.execute(tx),
+    );
+
+  const visitRows = async (
+    rows: DueRows,
+    options: PruneOptions,
+    change: (tx: Transaction<Tables>, ids: string[]) => Promise<unknown>,
+  ) => {
     let count = 0;
     for await (const page of readPages<PruneCursor>((last) =>
       database.read(async (db) => (await selectDueRows(rows, last).execute(db)).rows),
     )) {
       options.signal?.throwIfAborted();
-      const ids = sql.join(page.map(({ id }) => id));
-      if (!options.isDryRun)
-        await database.write((tx) => sql`${change} where ${key} in (${ids}) and ${rows.due}`.execute(tx));
+      const ids = page.map(({ id }) => id);
+      if (!options.isDryRun) await database.write((tx) => change(tx, ids));
       count += page.length;
     }
     return count;
@@ -78,6 +88,18 @@ export function createPruning(database: Database) {
     }
     const due = sql`time >= ${period.from} and time < ${period.before} and error <> ${REMOVED}`;
     await changeRows(sql`update calls set error = ${REMOVED}`, { table: 'calls', due, isByTime: true }, options);
+  };
+
+  /** Erases the reasons for restrictions, and the texts of standing approvals and attestations that have ended. */
+  const eraseOrders = async ({ from, before }: RetentionPeriod, options: PruneOptions): Promise<void> => {
+    const hasReason = sql`changed_at >= ${from} and changed_at < ${before} and ${HAS_REASON}`;
+    await visitRows({ table: 'restrictions', key: 'subject', due: hasReason }, options, emptyRestrictions);
+    const hasEnded = sql`granted_at >= ${from} and (expires_at < ${before} or withdrawn_at < ${before})
+      and (reason <> ${REMOVED} or withdrawn_because <> ${REMOVED})`;
+    await visitRows({ table: 'mandates', due: hasEnded }, options, emptyStandingApprovals);
+    const expired = new Date(options.nowMs - ATTESTATION_LIFE_MS).toISOString();
+    const due = sql`time >= ${from} and time < ${before} and time < ${expired} and statement <> '{}'`;
+    await changeRows(sql`update attestations set statement = '{}'`, { table: 'attestations', due }, options);
   };
 
   return {
@@ -152,6 +174,7 @@ export function createPruning(database: Database) {
       const logged: DueRows = { table: 'call_log', due: isLogged, isByTime: true };
       await changeRows(sql`update call_log set content = '', series = null`, logged, options);
       await eraseQuotes(period, options);
+      await eraseOrders(period, options);
       // If such an action is just being opened, its facts are looked up again.
       const isUnused = sql`time = ${sql.lit(OFFERED_AT)}
         and not exists (select 1 from requests where id = call_facts.request_id and pruned_at is null)`;

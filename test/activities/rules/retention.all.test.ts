@@ -24,8 +24,8 @@ describeOnEachDatabase('retention', (fresh) => {
       (await findColumnsAt(location, text)).filter((column) => !column.startsWith('notices.'));
     expect(await findColumnsAt(location, IBAN)).toEqual([]);
     expect(await findColumnsAt(location, digestOf({ vendor: bank.vendor }))).toEqual([]);
-    expect(await find(memo.toUpperCase())).toEqual(['ledger.body']);
-    expect(await find('the vendor is blocked')).toEqual(['ledger.body', 'rule_versions.text']);
+    expect(await find(memo.toUpperCase())).toEqual([]);
+    expect(await find('the vendor is blocked')).toEqual(['rule_versions.text']);
     expect(await auditDatabase(desk.store)).toMatchObject({ ok: true });
     expect(await pay({ invoice: 'R-17', amount: 90, memo })).toMatchObject({ errorCause: { code: 'key_used' } });
   });

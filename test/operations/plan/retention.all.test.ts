@@ -55,9 +55,8 @@ describeOnEachDatabase('a signed exact plan', (fresh) => {
 
       await pruneContent(mandate, { days: 431 });
       for (const fact of [IBAN, digestOf({ account: { iban: IBAN } })]) expect(await find(fact)).toEqual([]);
-      for (const text of ['optician', 'Pay expense claim', 'The plan stopped'])
-        expect(await find(text)).toEqual(['ledger.body']);
-      expect(await mandate.verifyLedger()).toMatchObject(verified);
+      for (const text of ['optician', 'Pay expense claim', 'The plan stopped']) expect(await find(text)).toEqual([]);
+      expect(await mandate.verifyLedger()).toMatchObject({ ...verified, signatures: { unchecked: { erased: 1 } } });
       const ana = createMandate(mandate.client, { token: await tokenFor(mandate.store, 'ana') });
       expect(await ana.askAgain(planId, {})).toMatchObject({ outcome: 'accepted' });
     } finally {

@@ -242,7 +242,7 @@ describe.concurrent('a run', () => {
   });
 });
 
-it('retention only leaves questions and answers in the ledger, which agrees with the report', async () => {
+it('retention erases questions and answers, and the ledger still agrees with the report', async () => {
   const { run } = await startAsking(REPLAN, 'Is it Jonas Quistgaard?');
   await run.decide('approve', { reason: 'No, Jonas Vestergaard' });
   (await (await run.next()).step(revoke('Slack'))).finish();
@@ -253,8 +253,8 @@ it('retention only leaves questions and answers in the ledger, which agrees with
   await again.result();
   await pruneContent(world.mandate);
 
-  expect(await findColumns(world.mandate, 'Quistgaard')).toEqual(['ledger.body']);
-  expect(await findColumns(world.mandate, 'Vestergaard')).toEqual(['ledger.body']);
+  expect(await findColumns(world.mandate, 'Quistgaard')).toEqual([]);
+  expect(await findColumns(world.mandate, 'Vestergaard')).toEqual([]);
   expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
   expect((await compareReport(world.mandate.store)).differences).toEqual([]);
 });

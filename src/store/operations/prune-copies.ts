@@ -1,8 +1,8 @@
 import { sql, type Kysely, type Transaction } from 'kysely';
 import { canonicalize } from '../../contract/canonical.ts';
-import type { JsonObject } from '../../contract/json.ts';
+import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { Notification } from '../../contract/notification.ts';
-import { quotesDeniedCall } from '../../policy/call/denial-text.ts';
+import { emptySignedDraft } from '../../policy/erasure/draft.ts';
 import { REMOVED, type RetentionPeriod } from '../../policy/retention.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
@@ -17,15 +17,11 @@ export interface ContentPlace {
 export const HAS_NO_ACTION = sql`not exists (select 1 from tool_calls join requests on requests.id = tool_calls.id
   where tool_calls.identity = mcp_calls.identity and pruned_at is null)`;
 
-/** Erases what the rules have read of pruned requests, and what other tables have of the tool calls among them. */
-export async function eraseCalls(tx: Transaction<Tables>, requestIds: readonly string[]): Promise<void> {
-  if (requestIds.length === 0) return;
-  await tx.updateTable('call_log').set({ content: '', series: null }).where('id', 'in', requestIds).execute();
-  await tx.deleteFrom('call_facts').where('requestId', 'in', requestIds).execute();
-  const ids = (await tx.selectFrom('tool_calls').select('id').where('id', 'in', requestIds).execute()).map(
-    ({ id }) => id,
-  );
+/** Erases what other tables have of pruned requests. */
+export async function eraseCopies(tx: Transaction<Tables>, ids: readonly string[]): Promise<void> {
   if (ids.length === 0) return;
+  await tx.updateTable('call_log').set({ content: '', series: null }).where('id', 'in', ids).execute();
+  await tx.deleteFrom('call_facts').where('requestId', 'in', ids).execute();
   await tx.deleteFrom('call_results').where('id', 'in', ids).execute();
   await tx.deleteFrom('duplicate_calls').where('actionId', 'in', ids).execute();
   await tx.updateTable('later_calls').set({ content: '', error: null }).where('actionId', 'in', ids).execute();
@@ -35,10 +31,10 @@ export async function eraseCalls(tx: Transaction<Tables>, requestIds: readonly s
   await deleteNotifications(tx, ids);
 }
 
-/** Removes the denied calls of these runs from notifications that are not delivered yet. */
-export async function eraseQuotedCalls(tx: Transaction<Tables>, runs: readonly string[]): Promise<void> {
+/** Empties the notifications about these runs that are not delivered yet. */
+export async function emptyWaitingNotifications(tx: Transaction<Tables>, runs: readonly string[]): Promise<void> {
   const waiting = await tx.selectFrom('notices').select(['id', 'notification']).where('toldAt', 'is', null).execute();
-  for (const { id, notification } of waiting.filter((row) => quotesDeniedCall(row.notification))) {
+  for (const { id, notification } of waiting) {
     const stored = JSON.parse(notification) as Notification;
     if (!runs.includes(stored.run)) continue;
     const emptied = JSON.stringify({ ...stored, message: REMOVED, wording: undefined, details: {} });
@@ -47,7 +43,7 @@ export async function eraseQuotedCalls(tx: Transaction<Tables>, runs: readonly s
 }
 
 /**
- * Returns the due contents that no request or run takes with it: those of denied calls, and those that were added
+ * Returns the due contents that no request or run takes with it: those of denied calls and orders, and those that were added
  * after their request was pruned.
  */
 export async function listDueContents(
@@ -73,7 +69,7 @@ export async function eraseContents(tx: Transaction<Tables>, places: readonly Co
     .returning('requestId')
     .execute();
   // A late report or a late notification has also written to other tables.
-  await eraseCalls(tx, [...new Set(rows.flatMap(({ requestId }) => requestId ?? []))]);
+  await eraseCopies(tx, [...new Set(rows.flatMap(({ requestId }) => requestId ?? []))]);
 }
 
 /** An MCP call goes with its last action. */
@@ -92,7 +88,7 @@ async function emptyClaims(tx: Transaction<Tables>, ids: readonly string[]): Pro
     .where('draftId', 'in', ids)
     .execute();
   for (const { draftId, draft, receipt, error } of claims) {
-    const emptied = canonicalize({ ...(JSON.parse(draft) as JsonObject), payload: {} });
+    const emptied = canonicalize(emptySignedDraft(JSON.parse(draft) as Draft));
     await tx
       .updateTable('effect_claims')
       .set({ draft: emptied, receipt: receipt && '{}', error: error && REMOVED })
@@ -102,10 +98,12 @@ async function emptyClaims(tx: Transaction<Tables>, ids: readonly string[]): Pro
 }
 
 async function deleteNotifications(tx: Transaction<Tables>, ids: readonly string[]): Promise<void> {
-  const notices = tx.selectFrom('notices').select('id').where('subject', 'in', ids);
+  // An entry about a notification can also name a tool, which may have newer notifications.
+  const requests = tx.selectFrom('requests').select('id').where('id', 'in', ids);
+  const notices = tx.selectFrom('notices').select('id').where('subject', 'in', requests);
   // The error of an attempt can repeat the message.
   await tx.deleteFrom('calls').where('subject', 'in', notices).execute();
   // Similar notifications about other requests are then sent on their own.
   await tx.updateTable('notices').set({ toldWith: null }).where('toldWith', 'in', notices).execute();
-  await tx.deleteFrom('notices').where('subject', 'in', ids).execute();
+  await tx.deleteFrom('notices').where('subject', 'in', requests).execute();
 }
