@@ -50,6 +50,21 @@ it('erases the arguments and the result of a call, whose key still prevents a re
   expect(await world.call({ ...again, input: { to: 'ada' } })).toMatchObject({ id, status: 'conflict', message });
 });
 
+it('treats a field that it does not know as content, and leaves its type behind', async () => {
+  const { ledger } = world.mandate.store;
+  const body = { stage: 'pay', isNew: true, account: IBAN, number: 202_051, payees: [IBAN], bank: { [IBAN]: 1 } };
+  const time = new Date().toISOString();
+  await ledger.append([{ entryId: 'unknown', run: 'unknown', agent: null, type: 'agent.event', time, body }]);
+  const readBodies = async () => (await ledger.listEntries({ run: 'unknown' })).map((entry) => entry.body);
+  expect(await readBodies()).toEqual([body]);
+
+  await pruneContent(world.mandate);
+
+  expect(await readBodies()).toEqual([
+    { stage: 'pay', isNew: true, account: REMOVED, number: REMOVED, payees: [], bank: {} },
+  ]);
+});
+
 it('checks the content of an entry against its digest', async () => {
   await pay('checked', 'invoice-8');
   const [shown] = await world.mandate.store.ledger.listEntries({ run: 'session/support/checked' });

@@ -17,7 +17,10 @@ import type { Store } from '../../src/store/open.ts';
 import { prune } from '../../src/worker/retention/prune.ts';
 import { anAgentInput, openedAgent } from '../support/agent-record.ts';
 import { describeOnEachDatabase, openFresh } from '../support/databases.ts';
+import { findColumnsAt } from '../support/erasure.ts';
 import { executeAction } from '../support/executed-action.ts';
+import { aFounder, anAttestation } from '../support/founders.ts';
+import { aMandate, grantIn } from '../support/mandates.ts';
 import { PageWorld } from '../support/page-world.ts';
 import { aGate, anAgentStage, aRunRequest } from '../support/pipelines.ts';
 import { openOn } from '../support/requests.ts';
@@ -203,6 +206,47 @@ describeOnEachDatabase('retention', (fresh) => {
     await pruneIn(10_000, store);
 
     expect(await workspaces()).toEqual(['outdated', 'refused', 'uncommitted']);
+    expect(await store.runs.get('pushed')).toMatchObject({ prunedAt: expect.any(String) });
+  });
+
+  it('erases the texts of attestations, and of standing approvals once they have ended', async () => {
+    const database = await fresh();
+    const store = await database.open();
+    await store.migrate();
+    const grant = (text: string, days: number) => {
+      const expiresAt = new Date(Date.now() + days * DAY).toISOString();
+      return grantIn(store, aMandate({ reason: text, expiresAt }, { targets: [{ customer: text }] }));
+    };
+    const [ended, open] = [await grant(SECRET, 1), await grant('still needed', 60)];
+    const time = new Date().toISOString();
+    await store.standingApprovals.withdraw({ id: ended.id, by: 'olga', reason: SECRET, time });
+    await store.attestations.saveAttestation(anAttestation(aFounder(), { evidence: SECRET, time }));
+    expect(await findColumnsAt(database.location, SECRET)).toEqual(
+      expect.arrayContaining(['attestations.statement', 'mandates.scope', 'restrictions.restriction']),
+    );
+
+    await pruneIn(31, store, { content: 30 * 86_400 });
+
+    expect(await findColumnsAt(database.location, SECRET)).toEqual([]);
+    expect(await store.standingApprovals.get(ended.id)).toMatchObject({
+      reason: REMOVED,
+      scope: { kinds: ['webhook'] },
+    });
+    expect(await store.standingApprovals.get(open.id)).toMatchObject(open);
+    expect(await verifyLedger(store.ledger.streamEntries())).toMatchObject({ ok: true });
+  });
+
+  it('erases the ID that an agent gave its proposal', async () => {
+    const database = await fresh();
+    const store = await database.open();
+    await store.migrate();
+    await addRun(store, 'named');
+    await database.execute(`insert into proposals (agent_id, name, digest, answer)
+      values ('agent/named/work', '${SECRET}', '', '{"outcome":"refused","reason":""}')`);
+
+    await pruneIn(401, store);
+
+    expect(await findColumnsAt(database.location, SECRET)).toEqual([]);
   });
 
   it('keeps the ended requests of a run that stays', async () => {

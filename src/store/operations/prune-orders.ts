@@ -23,10 +23,10 @@ export async function emptyRestrictions(tx: Transaction<Tables>, subjects: reado
   }
 }
 
-/** Only takes standing approvals that have ended, because one without targets would cover every target. */
+/** Takes standing approvals that have ended. Their kinds, agents and amounts stay. */
 export async function emptyStandingApprovals(tx: Transaction<Tables>, ids: readonly string[]): Promise<void> {
   for (const row of await tx.selectFrom('mandates').selectAll().where('id', 'in', ids).execute()) {
-    const scope = canonicalize({ ...(JSON.parse(row.scope) as StandingApprovalScope), targets: [] });
+    const scope = canonicalize({ ...(JSON.parse(row.scope) as StandingApprovalScope), targets: [{ target: REMOVED }] });
     await tx
       .updateTable('mandates')
       .set({ scope, reason: REMOVED, withdrawnBecause: row.withdrawnBecause && REMOVED })

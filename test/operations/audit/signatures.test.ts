@@ -209,9 +209,7 @@ it.each([
 });
 
 it("checks a tool call's signature in the content of an export, until that is erased", async () => {
-  const split = plain.map((fact) =>
-    splitFact({ ...fact, body: { ...fact.body, kind: 'tool_call' } }, () => '0'.repeat(32)),
-  );
+  const split = plain.map((fact) => splitFact(fact, () => '0'.repeat(32)));
   const exported = chained(split);
   const erased = exported.map(({ content: _content, ...entry }) => entry);
 
