@@ -51,6 +51,17 @@ describe('configured channels', () => {
     expect(() => createChannels({ ...there, defaults: [] })).toThrow('Name at least one of: log, ops');
   });
 
+  it('has a channel for each named Slack channel, and refuses a name that is taken', () => {
+    const withSlack = (MANDATE_SLACK_CHANNELS: string) =>
+      settings('ops https://example.org/1', SECRET, { MANDATE_SLACK_BOT_TOKEN: 'xoxb-1', MANDATE_SLACK_CHANNELS });
+
+    expect(createChannels(withSlack('finance C01, hr C02')).byName.get('hr')).toMatchObject({ shared: true });
+    expect(() => createChannels(withSlack('ops C01'))).toThrow('Two channels are named ops.');
+    expect(() => createChannels(withSlack('hr C01, hr C02'))).toThrow('Two channels are named hr.');
+    for (const invalid of ['slack C01', 'finance #finance', 'C01'])
+      expect(() => withSlack(invalid)).toThrow('MANDATE_SLACK_CHANNELS');
+  });
+
   it('requires enough independent channels for critical requests at the start', () => {
     const one = settings('ops https://example.org/1,also https://example.org/2', SECRET);
     const two = settings('ops https://example.org/1,pager https://pager.example/', SECRET);

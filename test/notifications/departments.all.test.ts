@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { RunRequest } from '../../src/client.ts';
+import { runWorkflowId, TASK_QUEUES } from '../../src/contract/ids.ts';
 import type { NotificationClass } from '../../src/contract/notification.ts';
 import type { PipelineEntry } from '../../src/contract/run/named-pipeline.ts';
 import { warnOfPause, WARNINGS_RUN } from '../../src/policy/warnings.ts';
@@ -182,6 +183,17 @@ describe('a pipeline without owners', () => {
     await delivery(run.id, 'pause_lasting', 'ops');
     await delivery(run.id, 'pause_lasting', 'finance');
     expect(await listReaders(reason)).toEqual(['finance']);
+  });
+
+  it("tells operators that its schedule couldn't start it, without the inputs", async () => {
+    const mark = createMark();
+    const runId = `contract-${randomUUID()}-2020-01-01T00:00:00Z`;
+    const request = { pipeline: 'contract', requester: 'gus', inputs: { [mark]: 'Acme' } };
+    const options = { taskQueue: TASK_QUEUES.worker, workflowId: runWorkflowId(runId), args: [request] };
+    await office.world.mandate.client.workflow.start('governedRun', options);
+
+    await delivery(runId, 'run_failed', 'ops');
+    expect(await listReaders(mark)).toEqual(['finance']);
   });
 
   it('tells operators that its channel is broken, without any content', async () => {

@@ -1,3 +1,4 @@
+import type { ApplicationFailure } from '@temporalio/common';
 import { expect, it } from 'vitest';
 import { createNotificationActivities } from '../../../src/activities/notification/notification-activities.ts';
 import { validatePossibleApprovals } from '../../../src/activities/approval/prepare-request.ts';
@@ -58,7 +59,7 @@ describeOnSqlite("a pipeline's own channels", (fresh) => {
         Object.keys(received)
           .filter((reader) => received[reader]?.join().includes(SECRET))
           .sort(),
-      async startRun(id: string, origin: object = { isNamed: true }): Promise<RunOnStore> {
+      startRun: async (id: string, origin: object = { isNamed: true }): Promise<RunOnStore> => {
         const run = new RunOnStore(store, id);
         await run.open({ pipeline: PIPELINE, requester: 'fay' });
         await store.runs.upsert({ id, seen: Infinity, call: 'named', nowMs: Date.now() }, (known) => ({
@@ -69,14 +70,16 @@ describeOnSqlite("a pipeline's own channels", (fresh) => {
         return run;
       },
       /** Makes one attempt at every stored notification, including those that wait for their batch. */
-      async send(entry: PipelineAudience = ENTRY): Promise<void> {
+      send: async (entry: PipelineAudience = ENTRY): Promise<void> => {
         const deps = { store, channels, artifacts: NO_FILES, operators: [{ id: 'gus' }], namedPipelines: [entry] };
-        const { tell } = createNotificationActivities(deps);
+        const activities = createNotificationActivities(deps);
         const before = new Date(Date.now() + 3_600_000).toISOString();
         for (const notice of await store.notifications.listDueIds({ before, limit: 10 })) {
           await createActivityEnvironment()
-            .run(() => tell({ notice }))
-            .catch((error: { type?: string }) => expect(error.type).toBe('NotDelivered'));
+            .run(() => activities.tell({ notice }))
+            .catch((error: ApplicationFailure) => {
+              if (error.type !== 'NotDelivered') throw error;
+            });
         }
       },
     };
