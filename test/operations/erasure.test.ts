@@ -44,7 +44,7 @@ it('erases the arguments and the result of a call, whose key still prevents a re
     { call: REMOVED },
     { status: 'completed', receipt: {} },
   ]);
-  const again = { session: 'second', tool: 'pay', key: 'invoice-7' };
+  const again = { session: 'first', tool: 'pay', key: 'invoice-7' };
   const message = expect.stringContaining('Retention has removed');
   expect(await world.call({ ...again, input: { to: IBAN } })).toMatchObject({ id, status: 'done', message });
   expect(await world.call({ ...again, input: { to: 'ada' } })).toMatchObject({ id, status: 'conflict', message });

@@ -111,11 +111,14 @@ export function checkActivities(shop: Shop): void {
       ]);
     });
 
-    it('runs once for a key, in all workflows', async () => {
+    it('runs once for a key, and only returns the result to the workflow that ran it', async () => {
       const step = ['keyed', { amount: 5, order: randomUUID() }];
       const handles = await Promise.all([shop.start([step, step]), shop.start([step])]);
 
-      expect(await Promise.all(handles.map((each) => each.result()))).toEqual([[5, 5], [5]]);
+      expect(await Promise.all(handles.map((each) => each.result()))).toBeOneOf([
+        [[5, 5], [null]],
+        [[null, null], [5]],
+      ]);
       expect(handles.flatMap((each) => shop.paidBy(each))).toEqual(['5']);
     });
 

@@ -101,7 +101,8 @@ describe('duplicate calls', () => {
     const order = randomUUID();
     await call({ order, n: 1 });
 
-    expect(await call({ order, n: 1 }, { session: 'other' })).toBe('ok');
+    expect(await errorOf(call({ order, n: 1 }, { session: 'other' }))).toMatchObject({ status: 'done' });
+    expect(await call({ order, n: 1 })).toBe('ok');
     expect(await errorOf(call({ order, n: 2 }))).toMatchObject({ status: 'conflict' });
     expect(spy).toHaveBeenCalledOnce();
   });

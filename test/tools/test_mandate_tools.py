@@ -159,6 +159,12 @@ class Govern(Case):
         ping(1)
         self.assertEqual(self.error_of(ping, 2).status, "conflict")
 
+    def test_another_session_only_learns_that_a_key_is_done(self):
+        order = uuid.uuid4()
+        governed(key=lambda _: order)(self.tool)(1)
+        other = governed(key=lambda _: order, session="other")(self.tool)
+        self.assertEqual((self.error_of(other, 1).status, len(self.runs)), ("done", 1))
+
     def test_a_missing_key_executes_nothing_and_false_means_no_key(self):
         async def later(_):
             return "A-1"
