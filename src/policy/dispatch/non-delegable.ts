@@ -49,7 +49,7 @@ export function checkAttestationTerms(question: AttestationQuestion): Attestatio
   if (usedBy !== undefined && usedBy !== draftId)
     return refuseAttestation(
       'used',
-      `action ${usedBy} has already used the attestation; sign a new attestation with "mandate attest"`,
+      'another action has already used the attestation; sign a new attestation with "mandate attest"',
     );
   const age = nowMs - Date.parse(statement.time);
   if (age < -SKEW_MS)

@@ -194,6 +194,18 @@ it('tells a follow-up the first task, says that it still conflicts, and delivers
   expect(world.github.isMergeable()).toBe(true);
 });
 
+it("doesn't tell a follow-up the first task of another requester", async () => {
+  const world = await createPullWorld(['echo round > cart.js', 'echo 1 > test.js']);
+  const run = (task: string, ...more: string[]) =>
+    world.run([task, '--branch', PULL_BRANCH, ...more], 'approve\n', { GH_TOKEN: '' });
+  await run('FIRST: round the total');
+
+  await run('add a test', '--as', 'otto');
+
+  expect(world.turn(2)).toContain('You continue a branch');
+  expect(world.turn(2)).not.toContain('earlier task');
+});
+
 it('starts nothing without a reason or a way to deliver, and says why', async () => {
   const world = await createPullWorld();
   const { state } = world.github;

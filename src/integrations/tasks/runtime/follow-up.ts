@@ -21,6 +21,7 @@ const MAX_CONFLICTS = 50;
 
 /** Prepares the fresh clone of an existing branch, and returns what its agent is told about that branch. */
 export async function prepareFollowUp(
+  run: string,
   base: Base,
   { checkout, tree, gitFolder }: Readonly<Record<'checkout' | 'tree' | 'gitFolder', string>>,
   store: Store,
@@ -33,7 +34,7 @@ export async function prepareFollowUp(
   const conflicts = await listConflicts(base.commit, base, inGitFolder(gitFolder, options));
   return {
     conflicts: conflicts.slice(0, MAX_CONFLICTS),
-    ...omitUndefined({ firstTask: await findFirstTask(base, store) }),
+    ...omitUndefined({ firstTask: await findFirstTask(run, base, store) }),
   };
 }
 
@@ -49,8 +50,8 @@ export async function writeGivenFiles({ stage }: AgentRunInput, tree: string, gi
   }
 }
 
-/** Returns the task that created a branch, if one of the latest pushes of this Mandate did. */
-async function findFirstTask({ remote, branch }: Base, store: Store): Promise<string | undefined> {
+/** Returns the task that created a branch, if one of the latest pushes did, and belongs to this run's job. */
+async function findFirstTask(run: string, { remote, branch }: Base, store: Store): Promise<string | undefined> {
   const latest = { beforePosition: Number.MAX_SAFE_INTEGER, limit: LATEST_PUSHES };
   const entries = await store.ledger.listEntries({
     type: 'proposal.accepted',
@@ -64,8 +65,9 @@ async function findFirstTask({ remote, branch }: Base, store: Store): Promise<st
     const action = currentAction(state);
     const target = PushTarget.safeParse(action.target).data;
     if (target?.remote !== remote || target.branch !== branch) continue;
-    if (PushPayload.safeParse(action.payload).data?.isFollowUp !== true)
-      return (await store.agents.findProposingAgent(draftId))?.spec.stage.agent.objective;
+    if (PushPayload.safeParse(action.payload).data?.isFollowUp === true) continue;
+    const isSameJob = await store.jobs.view({ run }).includesRun(state.request.run);
+    return isSameJob ? (await store.agents.findProposingAgent(draftId))?.spec.stage.agent.objective : undefined;
   }
   return undefined;
 }

@@ -51,5 +51,5 @@ export async function cloneSource(
   const source = { base, conventions: await readConventions(folder, gitFolder, options), warning };
   await writeGivenFiles(spec, tree, gitFolder);
   if (base.mergesInto === undefined) return source;
-  return { ...source, followUp: await prepareFollowUp(base, folders, store, options) };
+  return { ...source, followUp: await prepareFollowUp(spec.runId, base, folders, store, options) };
 }
