@@ -77,12 +77,18 @@ export interface RequestView {
  * KB.
  */
 export interface ReadActivities {
+  /** Calls another of these, which then only finds what the owner of a token may see. */
+  readWithToken(query: {
+    readonly tokenId: string;
+    readonly name: keyof ReadActivities;
+    readonly input?: unknown;
+  }): Promise<unknown>;
   readInbox(query: InboxQuery): Promise<readonly InboxRow[]>;
   readRequest(input: { readonly requestId: string }): Promise<RequestView | null>;
   readIds(query: IdQuery): Promise<readonly FoundId[]>;
   readUnknowns(): Promise<DispatchOutcome[]>;
   readUnusedApprovals(): Promise<UnusedApprovals>;
-  readCallDisplay(query: CallDisplayQuery & { readonly omitsFacts?: true }): Promise<CallDisplay>;
+  readCallDisplay(query: CallDisplayQuery): Promise<CallDisplay>;
   readRuns(query: RunsQuery): Promise<readonly RunState[]>;
   readRun(input: { readonly runId: string }): Promise<RunView | null>;
   readRunWorkflowId(input: { readonly runId: string }): Promise<string | null>;

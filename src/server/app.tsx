@@ -176,19 +176,20 @@ function applyBrowserRules(app: Page, options: ServerOptions): void {
 }
 
 function addPageRoutes(app: Page, options: ServerOptions, readReadiness: ReadReadiness): void {
+  // These get their options from each request. The server's own are only for what no viewer's rights can change.
   addAccountRoutes(app, options);
   app.get('/', (context) => context.redirect('/inbox'));
   addOverviewRoute(app, options, readReadiness);
-  addInboxRoutes(app, options);
-  addVisitRoute(app, options);
-  addRequestRoutes(app, options);
-  addRunRoutes(app, options);
-  addRecordRoutes(app, options);
-  addRulesRoutes(app, options);
+  addInboxRoutes(app);
+  addVisitRoute(app);
+  addRequestRoutes(app);
+  addRunRoutes(app);
+  addRecordRoutes(app);
+  addRulesRoutes(app);
   addLedgerRoutes(app, options);
-  addGlobalStopRoutes(app, options);
+  addGlobalStopRoutes(app);
   addLedgerChangeStreamRoute(app, options);
-  addStatusRoute(app, options, readReadiness);
+  addStatusRoute(app, readReadiness);
 }
 
 function addErrorPages(app: Page, { log = logToStderr }: ServerOptions): void {

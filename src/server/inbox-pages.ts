@@ -3,7 +3,7 @@ import type { InboxQuery } from '../contract/read-activities.ts';
 import type { Store } from '../store/open.ts';
 import { createCursor, INBOX_ORDER, splitCursor } from './cursor.ts';
 
-type InboxStore = Pick<Store, 'ledger' | 'requests'>;
+type InboxStore = Pick<Store, 'requests' | 'unfiltered'>;
 
 // Far more than arrive while somebody reads a page.
 const MAX_ARRIVALS = 1_000;
@@ -17,7 +17,7 @@ export async function readInboxPage(
   { limit, ...filters }: Omit<InboxQuery, 'after'>,
   cursor = '',
 ): Promise<{ readonly rows: InboxRow[]; readonly next?: string }> {
-  const head = (await store.ledger.getLastEntry())?.position ?? 0;
+  const head = (await store.unfiltered.ledger.getLastEntry())?.position ?? 0;
   const [, seen, place = cursor] = /^(\d{1,15}) (.*)$/s.exec(cursor) ?? [];
   const after = splitCursor(place, INBOX_ORDER);
   const missed = seen === undefined ? [] : await listMissed(store, { ...filters, after }, Number(seen), head);
@@ -31,7 +31,7 @@ export async function readInboxPage(
 
 /** Returns the requests that have entered the list before its cursor, in the order of their arrival. */
 async function listMissed(
-  { ledger, requests }: InboxStore,
+  { requests, unfiltered: { ledger } }: InboxStore,
   { after, ...filters }: Omit<InboxQuery, 'limit'>,
   seen: number,
   head: number,

@@ -23,6 +23,6 @@ function createSender(options: ServerOptions, trustsName: boolean): OrderSender 
   const sender = toSender(options.mandate);
   return createDirectSender(
     { connect: (work) => work(sender), tellRun: ({ runId }, pause) => isLate(sender.operate(runId, pause)) },
-    { ...options, trustNamespace: trustsName },
+    { ...options, store: options.store.unfiltered, trustNamespace: trustsName },
   );
 }

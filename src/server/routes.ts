@@ -94,6 +94,8 @@ export interface PageEnv {
     agent: Promise<KeyHolder>;
     session: LoginSession;
     viewer: Viewer;
+    /** For the pages: the options whose store and client only know what the viewer may see. */
+    options: ServerOptions;
   };
 }
 

@@ -18,6 +18,8 @@ import { validateRunWorkflowId } from '../policy/run/run-id.ts';
 import type { Store } from '../store/open.ts';
 import { findPendingStart } from './pending-start.ts';
 import type { ServerOptions } from './routes.ts';
+import { isOwnersContinuation } from '../activities/run/owners-continuation.ts';
+import { missingPermissionText } from '../policy/roles.ts';
 
 type NamedRun = AnswerOf<'namedRun'>;
 type Owner = Pick<NamedStart, 'pipeline' | 'requester'>;
@@ -55,6 +57,16 @@ export async function startNamedRun(request: NamedStart, runId: string, options:
   return describeRun(run, options);
 }
 
+/** Throws `NotAllowed` unless a requester who isn't an operator continues a run as an owner of its pipeline. */
+export async function requireOwnersContinuation(
+  request: { readonly requester: string },
+  runId: string,
+  options: ServerOptions,
+): Promise<void> {
+  if (await isOwnersContinuation(request.requester, request, runId, options).catch(rethrowForClient)) return;
+  throw new MandateError('NotAllowed', missingPermissionText('operate', 'person', options) ?? '');
+}
+
 /** Doesn't reveal whether someone else has a run with this ID. */
 export async function readOwnRun(owner: Owner, runId: string, options: ServerOptions): Promise<NamedRun> {
   let run = await findRun(owner, runId, options);
@@ -78,7 +90,10 @@ async function startNewRun(request: NamedStart, runId: string, options: ServerOp
   if (wrongId !== undefined) throw new MandateError('InvalidInput', wrongId);
   rejectLargeIntegers(request);
   try {
-    const admitted = validateRunRequest(await expandNamedStart(request, runId, options).catch(rethrowForClient), runId);
+    const admitted = validateRunRequest(
+      await expandNamedStart(request, runId, { ...options, store: store.unfiltered }).catch(rethrowForClient),
+      runId,
+    );
     if (!admitted.ok) throw createInvalidInputError(admitted.faults);
   } catch (error) {
     // A pipeline that is full or disabled at the moment may no longer be when a worker takes the queued start.
@@ -99,7 +114,7 @@ async function startNewRun(request: NamedStart, runId: string, options: ServerOp
 
 /** Only looks among the pipeline's IDs, so that a starter learns nothing about other runs. */
 async function findRun(owner: Owner, runId: string, { store }: ServerOptions): Promise<RunRecord | undefined> {
-  return isPossibleId(owner, runId) ? store.runs.get(runId) : undefined;
+  return isPossibleId(owner, runId) ? store.unfiltered.runs.get(runId) : undefined;
 }
 
 function isPossibleId({ pipeline }: Owner, runId: string): boolean {

@@ -32,12 +32,9 @@ const ROLES = { worker: 'Workers', agents: 'Agent workers', executor: 'Executors
 type Part = readonly [name: string, state: string, isFine: boolean];
 
 /** Adds the page with the facts of the metrics, for people without Prometheus. */
-export function addStatusRoute(
-  app: Page,
-  { store, temporal }: ServerOptions,
-  readReadiness: () => Promise<Readiness>,
-): void {
+export function addStatusRoute(app: Page, readReadiness: () => Promise<Readiness>): void {
   app.get('/status', async (context) => {
+    const { store, temporal } = context.get('options');
     const [status, { checks }] = await Promise.all([store.readStatus(Date.now()), readReadiness()]);
     const viewer = context.get('viewer');
     const unused = await readUnusedApprovals(store, viewer.clock);

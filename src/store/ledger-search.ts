@@ -65,7 +65,9 @@ export function createLedgerSearch(database: Database): SearchLedger {
     const { run, agent, type, from, to, after, limit } = query;
     const inSessions = agent !== undefined && (await hasSessions(agent));
     const unindexed = listUnindexed(query, inSessions, database.kind);
-    const isNarrowed = run !== undefined || agent !== undefined || type !== undefined || unindexed.length > 0;
+    // No index has the entries that a person may see.
+    const isScan = unindexed.length > 0 || (database.filter !== undefined && run === undefined);
+    const isNarrowed = run !== undefined || agent !== undefined || type !== undefined || isScan;
     const byTime = (from !== undefined || to !== undefined) && !isNarrowed;
     // `coalesce` keeps SQLite from using the index of times. The indexes of runs, agents and types are already in the
     // order of positions.
@@ -86,9 +88,9 @@ export function createLedgerSearch(database: Database): SearchLedger {
       query.omitsEchoes === true && sql`not (${sqlIsEcho(query)})`,
     ].filter((condition) => condition !== false);
     const order = byTime ? sql`time desc, position desc` : sql`position desc`;
-    if (unindexed.length === 0) return select(conditions, order, limit);
+    if (!isScan) return select(conditions, order, limit);
     const found: LedgerEntry[] = [];
-    for await (const window of splitLedger(database, query)) {
+    for await (const window of splitLedger(database, { from, before: after })) {
       found.push(...(await select([window, ...conditions, ...unindexed], order, limit - found.length)));
       if (found.length === limit) break;
     }

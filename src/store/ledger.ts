@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { sql, type Kysely, type Transaction } from 'kysely';
+import { sql, type Kysely, type RawBuilder, type Transaction } from 'kysely';
 import pLimit from 'p-limit';
 import { canonicalize } from '../contract/canonical.ts';
 import { summarizeIssues } from '../contract/issues.ts';
@@ -19,6 +19,7 @@ import { DatabaseSetBack, type Database, type LedgerPlace } from './database/dat
 import { send } from './database/pipeline.ts';
 import type { Tables } from './database/tables.ts';
 import { addContents, saveContents } from './ledger-contents.ts';
+import { splitLedger } from './ledger-windows.ts';
 
 export interface EntriesQuery {
   readonly run?: string | undefined;
@@ -48,14 +49,27 @@ export type Ledger = ReturnType<typeof createLedger>;
 
 export function createLedger(database: Database) {
   const listEntries = async (wanted: EntriesQuery = {}): Promise<LedgerEntry[]> => {
+    const { run, afterPosition: after, beforePosition: before, limit } = wanted;
+    if (database.filter === undefined || run !== undefined || wanted.fields !== undefined) return selectEntries(wanted);
+    // No index has the entries that a person may see.
+    const found: LedgerEntry[] = [];
+    for await (const window of splitLedger(database, { after, before, order: before === undefined ? 'asc' : 'desc' })) {
+      found.push(...(await selectEntries({ ...wanted, limit: limit && limit - found.length }, window)));
+      if (found.length === limit) break;
+    }
+    return found;
+  };
+
+  const selectEntries = async (wanted: EntriesQuery, window?: RawBuilder<boolean>): Promise<LedgerEntry[]> => {
     const { run, agent, type, fields = {}, afterPosition = 0, beforePosition, limit } = wanted;
     const rows = await database.read(async (db) => {
       let query = db
         .selectFrom('ledger')
         .selectAll()
-        .where('position', '>', afterPosition)
         .orderBy('position', beforePosition === undefined ? 'asc' : 'desc');
-      if (beforePosition !== undefined) query = query.where('position', '<', beforePosition);
+      // A window is within the bounds. Given both, SQLite might search from a bound.
+      query = query.where(window ?? sql<boolean>`position > ${afterPosition}`);
+      if (window === undefined && beforePosition !== undefined) query = query.where('position', '<', beforePosition);
       if (run !== undefined) query = query.where('run', '=', run);
       // `coalesce` keeps SQLite from using the indexes of agents and types. Within a run, the index of runs is faster.
       const inRun = run !== undefined;

@@ -24,6 +24,7 @@ import { omitNullFields } from '../../values/omit-null-fields.ts';
 import { explainExtraArguments } from '../../contract/message-arguments.ts';
 import { adviseOnSettled } from '../../policy/dispatch/settled-advice.ts';
 import { digestReceipt, isCorrectable } from '../../policy/dispatch/correction.ts';
+import { isRunOwner } from '../read-visibility.ts';
 
 export interface OpenInput {
   readonly kind: 'approval' | 'action';
@@ -113,8 +114,10 @@ async function reconcileAction(
   const { outcome, url, reason, workerDied } = parsed.data;
   const proven = { draftId: id, outcome, ...omitUndefined({ url, reason, workerDied }) };
   const times = { createdAtMs: state.createdAtMs, arrivedAtMs: call.nowMs };
-  const verified = await verifyOperator(parsed.data, proven, times, deps);
   const name = draftIdentity(existing.state.draft);
+  const verified = await verifyOperator(parsed.data, proven, times, deps, async (person) =>
+    (await isRunOwner(person, name.run, deps.store)) ? 'decide' : 'operate',
+  );
   const digest = currentDigest(existing.state.draft);
   const action = currentAction(existing.state.draft);
   const receiptDigest = isCorrectable(existing.state.draft) ? digestReceipt(existing.state.draft) : undefined;

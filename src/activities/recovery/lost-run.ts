@@ -32,7 +32,8 @@ export async function rebuildRun(
   if (opening === undefined) return undefined;
 
   const nowMs = Date.parse(opening.run.startedAt);
-  const caller = { id: opening.run.runId, seen: 0, call: `restore-start/${workflow.execution}`, nowMs };
+  const continues = opening.continuation?.of;
+  const caller = { id: opening.run.runId, seen: 0, call: `restore-start/${workflow.execution}`, nowMs, continues };
   const { run } = await deps.store.runs.upsert(caller, () => {
     const changing = new RunLifecycle(opening.run, nowMs, newId);
     changing.recordStart(opening.continuation);

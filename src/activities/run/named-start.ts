@@ -88,10 +88,10 @@ export function createFullError(name: string, maxOpenRuns: number): Error {
   return createFailure('Unavailable', message);
 }
 
-async function listNamedPipelines(store: Pick<Store, 'accessSettings'>): Promise<readonly NamedPipeline[]> {
+export async function listNamedPipelines(store: Pick<Store, 'accessSettings'>): Promise<readonly NamedPipeline[]> {
   return (await store.accessSettings.getLimits())?.pipelines ?? [];
 }
 
-async function readStarter(id: string, { store }: Deps): Promise<Starter> {
+export async function readStarter(id: string, { store }: Deps): Promise<Starter> {
   return (await store.principals.get(id)) ?? toTrustedUnregisteredPerson(id);
 }

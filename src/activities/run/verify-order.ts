@@ -5,6 +5,7 @@ import {
   missingPermissionText,
   roleOf,
   toTrustedUnregisteredPerson,
+  type RoleHolder,
   type RolePermission,
   type Roles,
 } from '../../policy/roles.ts';
@@ -33,7 +34,7 @@ export async function verifyOperator(
   proven: Proven | undefined,
   times: Times,
   deps: OperatorDeps,
-  permissionFor: (id: string) => RolePermission = () => 'operate',
+  permissionFor: (person: RoleHolder) => RolePermission | Promise<RolePermission> = () => 'operate',
 ): Promise<OrderVerification> {
   const author = await authenticateAuthor({ by, proof, proven, messageType: 'command' }, times, deps);
   const genuine = author.genuine === true ? omitUndefined({ genuine: proof }) : {};
@@ -41,8 +42,9 @@ export async function verifyOperator(
     const { outcome, message } = author;
     return { ok: false, outcome: outcome === 'Unproven' ? 'NotAnOperator' : outcome, message, ...genuine };
   }
-  const role = roleOf(author.principal ?? toTrustedUnregisteredPerson(author.by), deps);
-  const message = missingPermissionText(permissionFor(author.by), role, deps);
+  const person = author.principal ?? toTrustedUnregisteredPerson(author.by);
+  const role = roleOf(person, deps);
+  const message = missingPermissionText(role === 'operator' ? 'operate' : await permissionFor(person), role, deps);
   if (message === undefined) return { ok: true, by: author.by, ...genuine };
   return { ok: false, outcome: 'NotAnOperator', message, by: author.by, ...genuine };
 }

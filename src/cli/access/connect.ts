@@ -10,6 +10,10 @@ import { getApiAccessRequiringToken } from './api.ts';
 import { referToTeam } from './team-laptop.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
+import { createFilteredReader } from '../../client/filtered-reader.ts';
+import type { Reader } from '../../client/reader.ts';
+import type { Read } from '../../contract/read-activities.ts';
+import { parsePersonalToken } from '../../policy/approval/token.ts';
 
 /** A client with its connection: a Temporal server or the API. */
 export interface ConnectedClient {
@@ -111,9 +115,20 @@ async function findApiSession(config: Config): Promise<ConnectedClient | undefin
 async function createSession(environment: TemporalEnvironment, { token }: Config): Promise<ConnectedClient> {
   // Loaded last: it is slow, and an embedded server can start meanwhile.
   const { createMandate } = await import('../../client.ts');
+  const mandate = createMandate(environment.client, { token });
+  const tokenId = token === undefined ? undefined : parsePersonalToken(token)?.id;
   return {
-    mandate: createMandate(environment.client, { token }),
+    mandate:
+      tokenId === undefined ? mandate : { ...mandate, ...(await createTokenReader(environment, mandate, tokenId)) },
     environment,
     close: () => environment.close(),
   };
+}
+
+/** Returns a reader that only finds what the owner of a token may see. */
+async function createTokenReader({ client }: TemporalEnvironment, mandate: Mandate, tokenId: string): Promise<Reader> {
+  const { readRecords } = await import('../../client/read-from-worker.ts');
+  const read: Read = (name, ...[input]) =>
+    readRecords(client, 'readWithToken', { tokenId, name, input }) as Promise<never>;
+  return createFilteredReader(read, mandate, () => Promise.resolve(true));
 }

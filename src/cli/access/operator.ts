@@ -35,7 +35,7 @@ export async function verifyLocalPerson(
   const word = token === undefined ? { by: currentUser(as) } : { proof: createApiAccessProof(token) };
   const times = { createdAtMs: 0, arrivedAtMs: Date.now() };
   const deps = { store, ...(await readEffectiveAccessSettings(store, config)) };
-  return verifyOperator(word, { to: 'api' }, times, deps, permissionFor);
+  return verifyOperator(word, { to: 'api' }, times, deps, permissionFor && (({ id }) => permissionFor(id)));
 }
 
 /** Records that a command was refused, and throws the reason. */

@@ -7,7 +7,7 @@ import type { Store } from '../../store/open.ts';
 import { pauseText } from '../dispatch/pause-text.ts';
 import { printToStderr } from '../output.ts';
 import { connectToRunningServer } from './connect.ts';
-import { hasAccessToWorkersStore, withStore } from './store.ts';
+import { hasAccessToWorkersStore, withVisibleStore } from './store.ts';
 
 interface ReadOptions {
   /**
@@ -34,7 +34,7 @@ export async function withReader<T>(
   let unknown: unknown;
   if (isNoServerConfigured(process.env) || (prefersStore && hasAccessToWorkersStore(config))) {
     try {
-      return await withStore(async (store) => {
+      return await withVisibleStore(async (store) => {
         // This shell may lack the server's configuration file.
         const { hardening } = (await store.accessSettings.getLimits()) ?? config;
         return run(createReader(readDirectly(createReadActivities({ store, hardening }))), store);

@@ -18,6 +18,8 @@ import { createCommandCopier } from './copier.ts';
 import { findTeamPage, referToTeam } from './team-laptop.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
+import { filterByToken } from '../../activities/read-visibility.ts';
+import { parsePersonalToken } from '../../policy/approval/token.ts';
 
 interface StoreOptions {
   /** Migrates a local database that no server uses, for a command that would otherwise start one. */
@@ -40,6 +42,16 @@ export async function withStore<T>(work: (store: Store) => Promise<T>, config = 
     });
   }
   return withOpenStore(config, work);
+}
+
+/** Like {@link withStore}, for a command that shows records. With a token, it only finds what its owner may see. */
+export function withVisibleStore<T>(work: (store: Store) => Promise<T>, config = readConfig(process.env)): Promise<T> {
+  return withStore(async (store) => work(await filterByOwnToken(store, config)), config);
+}
+
+export async function filterByOwnToken(store: Store, { token }: Config): Promise<Store> {
+  const tokenId = token === undefined ? undefined : parsePersonalToken(token)?.id;
+  return tokenId === undefined ? store : filterByToken(store, tokenId);
 }
 
 /** Runs a command on the database. Returns undefined if the database does not exist. */

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { printAnswer, parseLimitOption, formatTable, printToStderr } from '../output.ts';
 import { toTimeCell } from '../times.ts';
-import { withStore } from '../access/store.ts';
+import { withVisibleStore } from '../access/store.ts';
 
 const AGENT_CALLS =
   'These are calls that Mandate makes. To see an agent\'s calls, list the sessions\nwith "mandate runs --sessions", and show one with: mandate show ID';
@@ -27,7 +27,7 @@ export function addListOutgoingCallsCommand(program: Command): void {
 }
 
 async function printAttempts({ subject, limit, json = false }: CallsOptions): Promise<void> {
-  const listed = await withStore((store) => store.calls.listLatestChronologically({ subject, limit }));
+  const listed = await withVisibleStore((store) => store.calls.listLatestChronologically({ subject, limit }));
   printAnswer(json, listed, () =>
     formatTable(
       ['started', 'call', 'subject', 'attempt', 'outcome', 'duration', 'error'],

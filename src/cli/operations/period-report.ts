@@ -3,7 +3,7 @@ import { isCalendarDay } from '../../contract/date.ts';
 import type { DecisionCounts, PeriodReport } from '../../contract/period-report.ts';
 import { CSV_START, toCsvLine } from '../../server/record/csv.ts';
 import { findApiCaller } from '../access/api.ts';
-import { withStore } from '../access/store.ts';
+import { withVisibleStore } from '../access/store.ts';
 import { invalidOption, usageError } from '../errors.ts';
 import { formatTable, printAnswer } from '../output.ts';
 import { formatAge, formatDuration, formatLocalTime, parsePositiveDurationToMs } from '../times.ts';
@@ -51,7 +51,7 @@ export function parsePeriod(period: Pick<PeriodOptions, 'since' | 'until'>): Rec
 
 async function readReport(since: string, until: string): Promise<PeriodReport> {
   const callApi = await findApiCaller(readConfig(process.env));
-  if (callApi === undefined) return withStore((store) => store.readPeriodReport(since, until));
+  if (callApi === undefined) return withVisibleStore((store) => store.readPeriodReport(since, until));
   return callApi('periodReport', {}, { since, until });
 }
 

@@ -5,7 +5,7 @@ import { missingAmountsText, rowAmountText, rowDecisionText, rowEditsText } from
 import { toCsvParts } from '../../server/record/csv.ts';
 import { toRequestCsv } from '../../server/record/request-csv.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
-import { withStore } from '../access/store.ts';
+import { withVisibleStore } from '../access/store.ts';
 import { toIdCell } from '../ids.ts';
 import { formatTable, printParts, printToStderr, type Cell } from '../output.ts';
 import { createTimeFormatter } from '../times.ts';
@@ -53,7 +53,7 @@ export async function printRequestReport(options: RequestReportOptions): Promise
   const api = getApiAccessRequiringToken(readConfig(process.env));
   if (api !== undefined) return print(await (await import('../../client/api-client.ts')).exportRequestRows(api, query));
   const { streamRequestRows } = await import('../../server/record/request-rows.ts');
-  await withStore((store) => print(streamRequestRows(query, store)));
+  await withVisibleStore((store) => print(streamRequestRows(query, store)));
 }
 
 async function* countRows(rows: Rows, tally: Tally): AsyncGenerator<RequestRow, void> {

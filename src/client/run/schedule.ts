@@ -183,10 +183,11 @@ async function rejectUnknownSchedule<T>(name: string, call: Promise<T>): Promise
     return await call;
   } catch (cause) {
     if (!(cause instanceof ScheduleNotFoundError)) throw cause;
-    throw new MandateError(
-      'UnknownSchedule',
-      `Schedule "${name}" not found. List schedules with: mandate schedule list`,
-      { cause },
-    );
+    throw unknownSchedule(name, { cause });
   }
+}
+
+export function unknownSchedule(name: string, options?: ErrorOptions): MandateError {
+  const message = `Schedule "${name}" not found. List schedules with: mandate schedule list`;
+  return new MandateError('UnknownSchedule', message, options);
 }

@@ -20,6 +20,7 @@ import { checkAgentKey, LapsedKey, RevokedKey, type KeyHolder } from './agent-ke
 import { createApiHandlers, type ApiRequest } from './handlers.ts';
 import { requireAccess } from './caller.ts';
 import { createOpenApiDocument } from './document.ts';
+import { filterOptions } from '../filter-options.ts';
 
 // Fits an action and a pipeline, of at most 256 KB each.
 const MAX_BODY_BYTES = 1024 * 1024;
@@ -31,7 +32,6 @@ const REPORTS: readonly string[] = ['reportCall', 'watchCall', 'releaseCall'] sa
 
 export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler): Page {
   const api: Page = new Hono<PageEnv>();
-  const answers = createApiHandlers(options) as Readonly<Record<string, (asking: ApiRequest<never>) => unknown>>;
   // Created on demand, because it would delay each start.
   let document: ReturnType<typeof createOpenApiDocument> | undefined;
 
@@ -80,7 +80,8 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
       context.header('Cache-Control', 'no-store');
       requireProtocol(context.req.header(PROTOCOL_HEADER));
       const caller = await context.get('caller');
-      requireAccess(caller, operation, options);
+      const filtered = await filterOptions(caller, caller.role, options);
+      requireAccess(caller, operation, filtered);
       const ending = new AbortController();
       const asking = {
         caller,
@@ -89,6 +90,7 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
         lastEventId: requireValidLastEventId(context),
         signal: ending.signal,
       };
+      const answers = createApiHandlers(filtered) as Readonly<Record<string, (asking: ApiRequest<never>) => unknown>>;
       const answer = await answers[name]?.(asking);
       const isQueued = operation.queues === true && (answer as AnswerOf<'namedRun'>).status === 'queued';
       if (operation.streams === undefined) return context.json(answer as object, isQueued ? 202 : 200);

@@ -27,9 +27,11 @@ const LIFE_MS = 15 * 60_000;
 const HOW = 'send the header "Authorization: Bearer PROOF", where PROOF is the output of `mandate prove access`';
 
 /** Throws unless the caller may use the operation. */
-export function requireAccess(caller: Caller, { method, operators, startKeys }: Operation, roles: Roles): void {
+export function requireAccess(caller: Caller, operation: Operation, options: Roles & { readonly store: Store }): void {
+  const { method, operators, owners, startKeys } = operation;
   if (caller.hasStartKey && !startKeys) throw new MandateError('NotSignedIn', `${START_KEY_LIMIT}.`);
-  requirePermission(caller, method === 'get' ? 'read' : operators === true ? 'operate' : 'decide', roles);
+  const isOwner = owners === true && (options.store.visibility?.owned.length ?? 0) > 0;
+  requirePermission(caller, method === 'get' ? 'read' : operators === true && !isOwner ? 'operate' : 'decide', options);
 }
 
 /** Throws `NotAllowed` if the caller lacks the permission. */

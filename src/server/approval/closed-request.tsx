@@ -18,6 +18,7 @@ import { TakeBackForm } from './decide-form.tsx';
 import type { RequestProps } from './request-props.ts';
 import { requestPath } from './request-summary.ts';
 import { Result, StepReceipt } from './result.tsx';
+import { mayReconcile } from '../frame/frame.tsx';
 
 type ClosedProps = Pick<RequestProps, 'item' | 'state' | 'viewer' | 'progress' | 'unused' | 'continuation'>;
 
@@ -50,7 +51,7 @@ export function ClosedRequest({ item, state, viewer, progress, unused, continuat
       {group === 'unknown' && (
         <p class="small">
           This may or may not have gone through, so Mandate won't repeat it automatically.
-          {!viewer.isOperator && !state.draft?.hasErred && (
+          {!mayReconcile(viewer, state.requestId) && !state.draft?.hasErred && (
             <> If you know what happened, tell {escapeMisleadingCharacters(viewer.operators)}.</>
           )}
         </p>

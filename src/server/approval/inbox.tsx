@@ -6,7 +6,7 @@ import type { PlanStop } from '../../policy/plan/state.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
 import { Empty, type CommandHint } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
+import { Frame, ShowMoreLink, type Viewer, mayReconcile } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { BlockingCalls, UnknownOutcomesHint, type BlockedCall } from '../run/unknown-calls.tsx';
 import { AlarmList, type Alarms } from './alarms.tsx';
@@ -125,7 +125,7 @@ export function InboxPage(props: InboxProps): Html {
         )}
       </div>
       <ShowMoreLink next={next} />
-      {!viewer.isOperator && tab !== 'decided' && <UnknownOutcomesHint viewer={viewer} />}
+      {!mayReconcile(viewer) && tab !== 'decided' && <UnknownOutcomesHint viewer={viewer} />}
       {rows.length > 0 && (
         <p class="small hint">
           Requests expire at their deadline, unless they're labelled otherwise.{' '}

@@ -1,7 +1,7 @@
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { summarizeResult } from '../../policy/review/result-line.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import type { Viewer } from '../frame/frame.tsx';
+import { type Viewer, mayReconcile } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { findUrlInReceipt } from '../record/agent-actions.ts';
@@ -30,7 +30,7 @@ export function Result({ state, viewer, hasIcon = true }: ResultProps): Html {
           <a href={url}>See it</a>
         </>
       )}
-      {group === 'unknown' && !state.draft?.hasErred && viewer.isOperator && (
+      {group === 'unknown' && !state.draft?.hasErred && mayReconcile(viewer, state.requestId) && (
         <>
           {' '}
           <a href="/unknown">Record the outcome</a>

@@ -1,6 +1,6 @@
 import { INCOMPLETE, runOrderWithNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
-import type { Page, ServerOptions } from '../routes.ts';
+import type { Page } from '../routes.ts';
 import { showRequest } from './show-request.tsx';
 
 type Messages = Readonly<Record<string, string>>;
@@ -29,8 +29,9 @@ const CORRECT: Messages = {
 };
 
 /** Adds the forms that undo an approval, a rejection or a wrong outcome. */
-export function addUndoRoutes(app: Page, options: ServerOptions): void {
+export function addUndoRoutes(app: Page): void {
   app.post('/requests/:id/correct', async (context) => {
+    const options = context.get('options');
     const requestId = context.req.param('id');
     const { receipt, reason } = await context.req.parseBody();
     if (typeof receipt !== 'string' || typeof reason !== 'string')
@@ -51,6 +52,7 @@ export function addUndoRoutes(app: Page, options: ServerOptions): void {
     ['ask-again', 'askAgain', ASK_AGAIN],
   ] as const) {
     app.post(`/requests/:id/${path}`, async (context) => {
+      const options = context.get('options');
       const requestId = context.req.param('id');
       const reply = await runOrderWithNotice(async () => {
         const { outcome, message } = await ordersOf(context.get('session'), options)[order]({ requestId });

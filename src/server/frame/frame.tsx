@@ -18,6 +18,8 @@ export interface Viewer {
   readonly clock: Clock;
   /** The numbers of requests that this person can decide, of all open requests, and of unknown outcomes. */
   readonly counts: { readonly requests: number; readonly all: number; readonly unknown: number };
+  /** The IDs of the unknown outcomes in the pipelines that this person owns. */
+  readonly ownedUnknowns: readonly string[];
   /** Entries without content, which the navigation leaves out. */
   readonly emptyPlaces: readonly MenuItem[];
   /** Whether something is still stopped by a global stop. */
@@ -31,6 +33,11 @@ export interface Viewer {
 /** Operators and auditors work with IDs, errors and the state of the servers. Approvers don't. */
 export function isOnlyApprover({ isOperator, isAuditor }: Viewer): boolean {
   return !isOperator && !isAuditor;
+}
+
+/** Returns whether the viewer may record the outcome of this action, or without an ID, of any. */
+export function mayReconcile({ isOperator, ownedUnknowns }: Viewer, actionId?: string): boolean {
+  return isOperator || (actionId === undefined ? ownedUnknowns.length > 0 : ownedUnknowns.includes(actionId));
 }
 
 export type MenuItem =

@@ -14,14 +14,17 @@ import { findProblems } from './problems.ts';
 import { createSuggester } from './suggest-rules.ts';
 import { readUnusedApprovals } from './unused-approvals.tsx';
 import { createVisitNotice } from './visit-routes.tsx';
+import type { Store } from '../../store/open.ts';
+import { isOnlyApprover } from '../frame/frame.tsx';
 
 const MAX_ROWS = 4;
 const DAYS: Readonly<Record<string, number>> = { '24h': 1, '7d': 7, '30d': 30 };
 
-export function addOverviewRoute(app: Page, options: ServerOptions, readReadiness: () => Promise<Readiness>): void {
-  const { store } = options;
-  const suggestRules = createSuggester(options);
+export function addOverviewRoute(app: Page, server: ServerOptions, readReadiness: () => Promise<Readiness>): void {
+  const suggestRules = createSuggester(server);
   app.get('/overview', async (context) => {
+    const options = context.get('options');
+    const { store } = options;
     const viewer = context.get('viewer');
     const { person, clock, counts } = viewer;
     const wanted = context.req.query('period');
@@ -32,7 +35,8 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
       readUnusedApprovals(store, clock),
       store.requests.listInbox({ who: counts.requests > 0 ? person : undefined, waitingFirst: true, limit: MAX_ROWS }),
       store.roster.listByActivity({ nowMs: clock.nowMs, limit: MAX_ROWS, isBusy: true }),
-      readActivity(DAYS[shown.query.period] ?? 7, clock),
+      // The figures add up everyone's work.
+      isOnlyApprover(viewer) ? undefined : readActivity(DAYS[shown.query.period] ?? 7, clock, store),
       // An open page does not replace them, so that a selected line stays selected.
       viewer.isOperator && context.req.header('X-Live-Update') === undefined ? suggestRules(clock) : [],
       createVisitNotice(context, store, 'overview'),
@@ -54,7 +58,7 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
   });
 
   /** Returns undefined if no agent has done anything yet. */
-  async function readActivity(days: number, clock: Clock): Promise<ActivityFigures | undefined> {
+  async function readActivity(days: number, clock: Clock, store: Store): Promise<ActivityFigures | undefined> {
     if (!(await store.overview.hasRecord())) return undefined;
     const buckets = splitPeriod(days, clock);
     const [previous, ...figures] = await store.overview.readFigures([buckets.previous, ...buckets.current]);

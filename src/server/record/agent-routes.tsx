@@ -4,7 +4,7 @@ import { createCursor, splitCursor, TIMELINE_ORDER } from '../cursor.ts';
 import { listFirstSteps } from '../frame/first-steps.ts';
 import { INCOMPLETE, runOrderWithNotice, readReason, type PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
-import type { PageEnv, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page } from '../routes.ts';
 import { CSV_HEAD, listActionCsvRows } from './agent-actions.ts';
 import { AgentPage, toPeriodQuery } from './agent.tsx';
 import { agentPath, AgentsPage, loadAgentRuns, listWaitingIds } from './agents.tsx';
@@ -20,10 +20,10 @@ const PAGE = 50;
 const LATEST_SESSIONS = 5;
 
 /** Adds the lists of agents and laptops, and the page of each agent, where operators can revoke it. */
-export function addAgentRoutes(app: Page, options: ServerOptions): void {
-  const { store } = options;
-
+export function addAgentRoutes(app: Page): void {
   app.get('/agents', async (context) => {
+    const options = context.get('options');
+    const { store } = options;
     const viewer = context.get('viewer');
     const [{ rows, hasMore }, sessions, hasLaptops] = await Promise.all([
       store.roster.listByActivity({ nowMs: viewer.clock.nowMs, after: context.req.query('after'), limit: PAGE }),
@@ -43,6 +43,7 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
   });
 
   app.get('/laptops', async (context) => {
+    const { store } = context.get('options');
     const found = await store.laptops.list({ after: context.req.query('after'), limit: PAGE + 1 });
     const laptops = await compareRules(found.slice(0, PAGE), store);
     const next = found.length > PAGE ? `/laptops?after=${encodeURIComponent(laptops.at(-1)?.agent ?? '')}` : undefined;
@@ -52,11 +53,12 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
   app.get('/agents/:id', (context) => showAgent(context));
 
   app.get('/agents/:id/actions.csv', async (context) => {
+    const { store, page } = context.get('options');
     const agent = context.req.param('id');
     const shown = parsePeriodQuery(context.req.query(), context.get('viewer').clock, '7d');
     if (shown.problem !== undefined) return context.text(shown.problem, 400);
     const period = toPeriodWithBounds(shown);
-    const origin = options.page?.url ?? new URL(context.req.url).origin;
+    const origin = page?.url ?? new URL(context.req.url).origin;
     await recordExport(store.ledger, { by: context.get('viewer').person, via: 'page', what: 'actions', agent });
     return streamCsvFile(context, CSV_HEAD, listActionCsvRows(store, { agent, period, origin }));
   });
@@ -66,7 +68,9 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
     if (order !== 'revoke' && order !== 'reinstate') return showAgent(context, INCOMPLETE);
     const agent = context.req.param('id');
     const given = { agent, order, reason: readReason(reason) } as const;
-    const result = await runOrderWithNotice(() => ordersOf(context.get('session'), options).orderAgent(given));
+    const result = await runOrderWithNotice(() =>
+      ordersOf(context.get('session'), context.get('options')).orderAgent(given),
+    );
     // Redirects, so that a reload does not repeat the order.
     return result.isAccepted ? context.redirect(agentPath(agent), 303) : showAgent(context, result, asText(reason));
   });
@@ -76,6 +80,7 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
     { notice, status }: PageNotice = {},
     typedReason?: string,
   ): Promise<Response> {
+    const { store } = context.get('options');
     const agent = context.req.param('id') ?? '';
     const viewer = context.get('viewer');
     const shown = parsePeriodQuery(context.req.query(), viewer.clock, '7d');

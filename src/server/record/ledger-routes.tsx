@@ -19,17 +19,20 @@ import { parsePeriodQuery } from './period.tsx';
 import { VerificationNotice } from './verification-notice.tsx';
 import { createLedgerVerifier } from './verification.ts';
 import { recordExport } from './record-export.ts';
+import { isOnlyApprover } from '../frame/frame.tsx';
 
 const PAGE = 50;
 
 /** Adds the pages of the ledger: a search, single entries, the export and the verification. */
-export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store'>): void {
-  const { ledger } = store;
-  const verifier = createLedgerVerifier(store);
+export function addLedgerRoutes(app: Page, server: Pick<ServerOptions, 'store'>): void {
+  const verifier = createLedgerVerifier(server.store);
 
   app.get('/ledger', (context) => showLedger(context));
 
   app.get('/ledger/verify', async (context) => {
+    // The chain runs through everyone's entries, and a finding quotes them.
+    if (isOnlyApprover(context.get('viewer')))
+      return sendNotFound(context, 'Only operators and auditors can verify the ledger.');
     const progress = await verifier.poll(context.req.query('started'));
     const { startedAt, result } = progress;
     // Reloads the page until the result is available, also without scripts.
@@ -38,6 +41,7 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
   });
 
   async function showLedger(context: Context<PageEnv>, notice?: Html): Promise<Response> {
+    const { store } = context.get('options');
     const query = context.req.query();
     const viewer = context.get('viewer');
     const search = parseLedgerSearch(query);
@@ -54,11 +58,12 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
 
   // What the page shows, from all its pages.
   app.get('/ledger/:file{found\\.(?:csv|jsonl)}', async (context) => {
+    const { store } = context.get('options');
     const { person, clock } = context.get('viewer');
     const [search, shown] = [parseLedgerSearch(context.req.query()), parsePeriodQuery(context.req.query(), clock)];
     if (shown.problem !== undefined) return context.text(shown.problem, 400);
     const query = toEntryQuery(search, shown);
-    await recordExport(ledger, { by: person, via: 'page', what: 'ledger', run: query.run ?? null });
+    await recordExport(store.ledger, { by: person, via: 'page', what: 'ledger', run: query.run ?? null });
     if (context.req.param('file') === 'found.csv')
       return streamCsvFile(context, LEDGER_CSV_HEAD, listLedgerCsvRows(query, store));
     context.header('Content-Disposition', 'attachment');
@@ -66,8 +71,12 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
   });
 
   app.get('/ledger/:position{[1-9][0-9]{0,14}}', async (context) => {
+    const { store } = context.get('options');
     const position = Number(context.req.param('position'));
-    const around = await ledger.listEntries({ afterPosition: Math.max(position - 2, 0), limit: 3 });
+    const around = await store.ledger.listEntries({
+      afterPosition: Math.max(position - 2, 0),
+      beforePosition: position + 2,
+    });
     const findLoadedEntry = (wanted: number) => around.find((each) => each.position === wanted);
     const entry = findLoadedEntry(position);
     if (entry === undefined) return sendNotFound(context, 'Entry not found.');
@@ -83,6 +92,7 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
 
   // The same lines as those of `mandate ledger export`.
   app.get('/ledger.jsonl', async (context) => {
+    const { ledger } = context.get('options').store;
     const run = context.req.query('run');
     await recordExport(ledger, { by: context.get('viewer').person, via: 'page', what: 'ledger', run: run ?? null });
     context.header('Content-Disposition', 'attachment; filename="ledger.jsonl"');

@@ -7,14 +7,14 @@ import { addAgentRoutes } from './agent-routes.tsx';
 import { INCOMPLETE, Notice, runOrderWithNotice, type PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import { LimitsPage, ActiveStandingApprovalsPage } from './records.tsx';
-import type { PageEnv, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page } from '../routes.ts';
 import { describeStandingScope } from './standing-scope.ts';
 
 /** Adds the pages of agents, standing approvals and limits, where operators can change them. */
-export function addRecordRoutes(app: Page, options: ServerOptions): void {
-  const { store, limits } = options;
-  addAgentRoutes(app, options);
+export function addRecordRoutes(app: Page): void {
+  addAgentRoutes(app);
   app.get('/mandates', async (context) => {
+    const { store } = context.get('options');
     const withdrawn = await store.standingApprovals.get(context.req.query('withdrawn') ?? '');
     if (typeof withdrawn?.withdrawnAt !== 'string') return showActiveStandingApprovals(context);
     return showActiveStandingApprovals(
@@ -23,6 +23,8 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
     );
   });
   app.post('/mandates', async (context) => {
+    const options = context.get('options');
+    const { store } = options;
     const { withdraw: id } = await context.req.parseBody();
     if (typeof id !== 'string') return showActiveStandingApprovals(context, INCOMPLETE.notice, 400);
     const { person: by, isOperator } = context.get('viewer');
@@ -38,7 +40,7 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
     const { order } = await context.req.parseBody();
     if (order !== 'pause' && order !== 'resume' && order !== 'reset') return showLimits(context, INCOMPLETE);
     const result = await runOrderWithNotice(() =>
-      ordersOf(context.get('session'), options).orderLimits({ order, reason: NO_REASON }),
+      ordersOf(context.get('session'), context.get('options')).orderLimits({ order, reason: NO_REASON }),
     );
     // Redirects, so that a reload does not repeat the order.
     return result.status === 200 ? context.redirect('/limits', 303) : showLimits(context, result);
@@ -49,12 +51,13 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
     notice?: Html,
     status: 200 | 400 | 403 = 200,
   ): Promise<Response> {
+    const { store, loadRules } = context.get('options');
     const { clock } = context.get('viewer');
     const active = await store.standingApprovals.list({ liveAt: new Date().toISOString() });
     const rows = await Promise.all(
       active.map(async (each) => ({
         ...each,
-        covers: await describeStandingScope(each.scope, options.loadRules, clock),
+        covers: await describeStandingScope(each.scope, loadRules, clock),
       })),
     );
     return context.html(
@@ -64,6 +67,7 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
   }
 
   async function showLimits(context: Context<PageEnv>, { notice, status = 200 }: PageNotice = {}): Promise<Response> {
+    const { store, limits } = context.get('options');
     const now = new Date().toISOString();
     const rows = await store.limits.listActiveLimits({
       limits,

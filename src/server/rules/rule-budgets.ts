@@ -37,6 +37,8 @@ export async function readBudgetBalances(
   store: Store,
   audience: Audience,
 ): Promise<BudgetBalance[]> {
+  // A balance adds up everyone's calls.
+  if (store.visibility !== undefined) return [];
   const balances: BudgetBalance[] = [];
   for (const budget of listBudgets(rule)) {
     const limit = toLimit(rule, budget, rules.lines);

@@ -3,16 +3,16 @@ import { asText } from '../../values/own-value.ts';
 import { toAudience } from '../frame/clock.ts';
 import { sendNotFound } from '../frame/message.tsx';
 import { parsePeriodQuery } from '../record/period.tsx';
-import type { Page, PageEnv, ServerOptions } from '../routes.ts';
+import type { Page, PageEnv } from '../routes.ts';
 import { readRulesRecord } from './rule-record.ts';
 import { listShownRules } from './rule-sets.ts';
 import { RuleSetPage, RulesPage } from './rules.tsx';
 import { tryCall, type TrialCall } from './try-call.ts';
 
 /** Adds the list of the rules in force, and a page for each set, where people can try a call. */
-export function addRulesRoutes(app: Page, options: ServerOptions): void {
+export function addRulesRoutes(app: Page): void {
   app.get('/rules', async (context) =>
-    context.html(<RulesPage viewer={context.get('viewer')} all={await listShownRules(options)} />),
+    context.html(<RulesPage viewer={context.get('viewer')} all={await listShownRules(context.get('options'))} />),
   );
 
   app.get('/rules/:sort', (context) => showRules(context));
@@ -25,6 +25,7 @@ export function addRulesRoutes(app: Page, options: ServerOptions): void {
   });
 
   async function showRules(context: Context<PageEnv>, trial?: TrialCall): Promise<Response> {
+    const options = context.get('options');
     const viewer = context.get('viewer');
     const { id: wanted = '', period: length } = context.req.query();
     const all = await listShownRules(options);

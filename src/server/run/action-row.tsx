@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../contract/json.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import type { Viewer } from '../frame/frame.tsx';
+import { type Viewer, mayReconcile } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon, type ResultKind } from '../frame/result.tsx';
 import type { OutcomeReason } from '../record/outcome-reason.ts';
@@ -39,7 +39,7 @@ export function ActionRow({ title, requestId, result, claim, receipt, viewer }: 
       <span>{requestId === undefined ? name : <a href={requestPath(requestId)}>{name}</a>}</span>
       <div class={kind !== 'running' && needsAttention(kind) ? 'danger' : ''}>
         {escapeMisleadingCharacters(text)}{' '}
-        {kind === 'unknown' && viewer.isOperator && <a href="/unknown">Did it happen?</a>}
+        {kind === 'unknown' && mayReconcile(viewer, requestId) && <a href="/unknown">Did it happen?</a>}
         <ActionErrorDetail outcome={result} viewer={viewer} />
       </div>
       <ResultSummary result={summarizeResult(receipt ?? {})} />

@@ -22,8 +22,9 @@ const ALREADY_SENT =
 const MAY_HAVE_STARTED = "The run may have started. Press Start again to find out, which won't start a second one.";
 
 /** Adds the form that starts a pipeline by name. */
-export function addStartRoutes(app: Page, options: ServerOptions): void {
+export function addStartRoutes(app: Page): void {
   app.on(['GET', 'POST'], '/pipelines/:name', async (context: Context<PageEnv>) => {
+    const options = context.get('options');
     const viewer = context.get('viewer');
     const startable = await listStartable(viewer.person, options);
     const entry = startable.find(({ name }) => name === context.req.param('name'));

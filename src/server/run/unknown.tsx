@@ -7,7 +7,7 @@ import { requestPath } from '../approval/request-summary.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { INVALID_FIELD, InvalidFieldNote } from '../frame/field-error.tsx';
-import { BackLink, Frame } from '../frame/frame.tsx';
+import { BackLink, Frame, mayReconcile } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { NoDefaultButton } from '../frame/no-default-button.tsx';
 import { ResultIcon } from '../frame/result.tsx';
@@ -103,6 +103,7 @@ function UnknownOutcomeForm({ state, calls, values, runs, viewer, typed, advice,
   const { run = '', agent = '' } = draft?.request ?? {};
   const { call, step } = draft ?? {};
   const { unknown } = getRequestOutcome(state);
+  const isOwn = mayReconcile(viewer, requestId);
   return (
     <>
       <h2>{(question ?? step) === undefined ? title : <a href={requestPath(requestId)}>{title}</a>}</h2>
@@ -133,10 +134,10 @@ function UnknownOutcomeForm({ state, calls, values, runs, viewer, typed, advice,
             )}
           </a>
         )}
-        . {viewer.isOperator && unknown === undefined && 'Check the system it was sent to, then record what you found.'}
+        . {isOwn && unknown === undefined && 'Check the system it was sent to, then record what you found.'}
       </p>
-      {!viewer.isOperator && <TellOperator viewer={viewer} />}
-      {viewer.isOperator && (
+      {!isOwn && <TellOperator viewer={viewer} />}
+      {isOwn && (
         <form class="finding" autocomplete="off" method="post" action={`/unknown/${encodeURIComponent(requestId)}`}>
           <input type="hidden" name="form" value={viewer.formToken} />
           <NoDefaultButton />

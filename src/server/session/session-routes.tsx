@@ -7,18 +7,19 @@ import { listFirstSteps, START_TASK } from '../frame/first-steps.ts';
 import { INCOMPLETE, readReason, runOrderWithNotice, sendNotFound, type PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import { readTimelineEvents } from '../record/timeline-event.ts';
-import type { PageEnv, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page } from '../routes.ts';
 import { CodingAgentSessionPage, type SessionRun } from './session.tsx';
 import { CodingAgentSessionListPage } from './sessions.tsx';
+import type { Store } from '../../store/open.ts';
 
 const PAGE = 50;
 const CALLS_PER_PAGE = 100;
 
 /** Adds the pages of coding agents' sessions, which operators can revoke. */
-export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): void {
-  const { store } = options;
-
+export function addCodingAgentSessionRoutes(app: Page): void {
   app.get('/sessions', async (context) => {
+    const options = context.get('options');
+    const { store } = options;
     const after = splitCursor(context.req.query('after'), SESSIONS_ORDER);
     const sessions = await store.timelines.addNames(await store.agentSessions.list({ limit: PAGE, after }));
     const last = sessions.length < PAGE ? undefined : sessions.at(-1);
@@ -40,7 +41,9 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
     if (order === undefined) return showCodingAgentSession(context, INCOMPLETE);
     const agent = scope === 'client' ? client : `${client}/${id}`;
     const wanted = { agent, order: order as 'revoke' | 'reinstate', reason: readReason(reason) };
-    const result = await runOrderWithNotice(() => ordersOf(context.get('session'), options).orderAgent(wanted));
+    const result = await runOrderWithNotice(() =>
+      ordersOf(context.get('session'), context.get('options')).orderAgent(wanted),
+    );
     // Redirects, so that a reload does not repeat the order.
     return result.isAccepted
       ? context.redirect(sessionPagePath(`${client}/${id}`), 303)
@@ -52,6 +55,7 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
     { notice, status = 200 }: PageNotice = {},
     typedReason?: string,
   ): Promise<Response> {
+    const { store } = context.get('options');
     const client = context.req.param('client') ?? '';
     const sessionId = `${client}/${context.req.param('id') ?? ''}`;
     const [stored, stage, ofSession, ofClient] = await Promise.all([
@@ -65,7 +69,7 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
     const after = splitCursor(context.req.query('after'), TIMELINE_ORDER);
     const [items, inRun] = await Promise.all([
       store.timelines.listOfSession({ sessionId, stage, limit: CALLS_PER_PAGE + 1, after }),
-      stage && readSessionRun(stage),
+      stage && readSessionRun(stage, store),
     ]);
     const viewer = context.get('viewer');
     const events = await readTimelineEvents(items.slice(0, CALLS_PER_PAGE), store, viewer.clock);
@@ -79,7 +83,7 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
     );
   }
 
-  async function readSessionRun(stage: SessionStage): Promise<SessionRun> {
+  async function readSessionRun(stage: SessionStage, store: Store): Promise<SessionRun> {
     return { ...stage, ...(await store.timelines.countStageCalls(stage)) };
   }
 }

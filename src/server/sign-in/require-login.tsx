@@ -11,6 +11,10 @@ import { isOwnForm, resumeLoginSession, type LoginSession } from './session.ts';
 import { getSafeNextPath } from './sign-in-routes.tsx';
 import { createUnsentFormPage } from './unsent-form.tsx';
 import type { RateGuard } from './rate-guard.ts';
+import { ownsRun } from '../../policy/visibility.ts';
+import type { Store } from '../../store/open.ts';
+import { groupByKey } from '../../values/group-by.ts';
+import { filterOptions } from '../filter-options.ts';
 
 /** Limits the rate of sign-in attempts. */
 export function limitSignIns(app: Page, applyRateLimit: RateGuard): void {
@@ -54,10 +58,12 @@ export function requireLogin(app: Page, options: ServerOptions, applyRateLimit: 
       );
     }
     const role = roleOf({ ...session, id: session.person }, options);
-    const refusal = missingPermissionText(getPagePermission(context.req), role, options);
+    const filtered = await filterOptions({ id: session.person, groups: session.groups }, role, options);
+    const refusal = missingPermissionText(getPagePermission(context.req, filtered.store), role, options);
     if (refusal !== undefined) return sendRefusal(context, session, refusal);
     context.set('session', session);
-    context.set('viewer', await createViewer(context, session, role, options));
+    context.set('options', filtered);
+    context.set('viewer', await createViewer(context, session, role, filtered));
     return next();
   });
 }
@@ -82,10 +88,19 @@ async function createViewer(
     formToken,
     clock: new Clock(Date.now(), getCookie(context, 'zone')),
     counts: { requests: mine, all, unknown },
+    ownedUnknowns: unknown === 0 ? [] : await listOwnedUnknowns(store),
     emptyPlaces,
     isStopped: globalStop !== undefined,
     areDecisionsStopped: globalStop?.still.includes('decisions') === true,
   };
+}
+
+async function listOwnedUnknowns({ visibility, unknownCalls, runs }: Store): Promise<string[]> {
+  if (visibility === undefined || visibility.owned.length === 0) return [];
+  const owned: string[] = [];
+  for (const [runId, actions] of groupByKey(await unknownCalls.list(), ({ run }) => run))
+    if (ownsRun(visibility, await runs.get(runId))) owned.push(...actions.map(({ draftId }) => draftId));
+  return owned;
 }
 
 function sendTooManyRequests(context: Context<PageEnv>, text: string): Response | Promise<Response> {
@@ -112,9 +127,11 @@ function getPagePath({ req }: Context): string {
 }
 
 /** Returns the permission that a request needs. Unknown forms need that of an operator. */
-function getPagePermission({ method, path }: { readonly method: string; readonly path: string }): RolePermission {
+function getPagePermission({ method, path }: Context['req'], { visibility }: Store): RolePermission {
   if (method === 'GET' || method === 'HEAD' || path === '/sign-out' || path.startsWith('/rules/')) return 'read';
   // The run itself checks who may cancel it.
   if (/^\/runs\/[^/]+\/cancel$/.test(path)) return 'decide';
+  // So does each run and action of an owner.
+  if (visibility?.owned.length && /^\/(runs|unknown)(\/|$)/.test(path)) return 'decide';
   return /^\/(requests|inbox|mandates|pipelines)(\/|$)/.test(path) ? 'decide' : 'operate';
 }

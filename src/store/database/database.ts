@@ -1,6 +1,7 @@
 import type { Kysely, Transaction } from 'kysely';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RecordedRestriction } from '../../policy/restriction.ts';
+import type { Visibility } from '../../policy/visibility.ts';
 import type { Tables } from './tables.ts';
 import { isDiskFullError, retryDatabaseWork } from './unavailable.ts';
 
@@ -29,6 +30,8 @@ export interface Connection {
 /** A database that retries work after temporary errors. All work may therefore run more than once. */
 export interface Database {
   readonly kind: DatabaseKind;
+  /** Set if `read` only finds the rows that one person may see. */
+  readonly filter?: { readonly visibility: Visibility; readonly unfiltered: Database };
   read<T>(work: (db: Kysely<Tables>) => Promise<T>): Promise<T>;
   /** Runs a transaction, which sees all earlier commits. On SQLite it is the only writer from its first statement. */
   write<T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T>;

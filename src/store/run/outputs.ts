@@ -43,6 +43,13 @@ export class OutputChecksumMismatch extends Error {
 
 export function createOutputs(database: Database) {
   return {
+    async hasArtifact(digest: string): Promise<boolean> {
+      const row = await database.read((db) =>
+        db.selectFrom('outputs').select('id').where('artifactDigest', '=', digest).limit(1).executeTakeFirst(),
+      );
+      return row !== undefined;
+    },
+
     /** Saves an output. If the same content was saved before, moves that output to the end and returns it. */
     async saveOutputAsLatest(output: NewOutput): Promise<StoredOutput> {
       const { content, artifactDigest = null, ...its } = output;

@@ -14,11 +14,13 @@ import { readRunNames, sqlLabelContains, sqlObjectiveOfTask } from './run-names.
 import { readPlanningAgents, readPlanStops, type PlanningAgent } from './run-plans.ts';
 import { IS_STALLED, readRunWaits } from './run-waits.ts';
 import { findBlockingRequests, WITH_FINDING } from './stops.ts';
+import { selectWatchedRuns, sqlCountWatchedRuns } from './watched-runs.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
 
 // Literal conditions, because databases do not use a partial index for parameters.
 const AT_WORK = sql<boolean>`runs.ended_at is null`;
+const HAS_FAILURE = sql<boolean>`(runs.status = 'failed' or runs.has_failed_action = 1)`;
 const WAITS = sql<boolean>`exists (select 1 from requests where requests.run = runs.id and requests.ended = 0
   and (requests.status in ('pending', 'suspended', 'needs_reconciliation')
     or (requests.status = 'approved' and requests.restored_from is not null)))`;
@@ -42,6 +44,7 @@ function createFilters({ kind }: Database): Readonly<Record<RunFilter, RawBuilde
 
 export function createRunStateQueries(database: Database) {
   const filters = createFilters(database);
+  const visibility = database.filter?.visibility;
   return {
     /** Lists runs, the newest first. */
     listRuns: ({ limit, after, only, search }: RunsQuery): Promise<RunState[]> =>
@@ -49,6 +52,8 @@ export function createRunStateQueries(database: Database) {
         let query = selectRuns(db);
         if (only !== undefined) query = query.where(filters[only]);
         if (search !== undefined) query = query.where(matchesSearch(database, search));
+        if (visibility !== undefined && (only ?? search) === undefined)
+          query = query.where('runs.id', 'in', selectWatchedRuns(visibility, { limit, after }));
         if (after !== undefined)
           query = query.where((eb) =>
             eb(eb.refTuple('runs.startedAt', 'runs.id'), '<', eb.tuple(after.startedAt, after.runId)),
@@ -59,14 +64,22 @@ export function createRunStateQueries(database: Database) {
 
     /** Counts the runs that a search finds, by filter. */
     async countRunsByFilter({ search }: Pick<RunsQuery, 'search'>): Promise<RunCounts> {
-      const { rows } = await database.read((db) =>
-        sql<RunCounts>`
-          select count(*) as "all",
-            count(*) filter (where ${filters.running}) as running,
-            count(*) filter (where ${filters.waiting}) as waiting,
-            count(*) filter (where ${filters.failed}) as failed
-          from runs where ${search === undefined ? ALL : matchesSearch(database, search)}`.execute(db),
-      );
+      // Without a search, indexes have the few runs of each filter, and only the total needs all that a person sees.
+      const query =
+        visibility !== undefined && search === undefined
+          ? sql<RunCounts>`
+            select ${sqlCountWatchedRuns(visibility)} as "all",
+              count(*) filter (where ${filters.running}) as running,
+              count(*) filter (where ${filters.waiting}) as waiting,
+              (select count(*) from runs where ${HAS_FAILURE} and ${filters.failed}) as failed
+            from runs where ${AT_WORK}`
+          : sql<RunCounts>`
+            select count(*) as "all",
+              count(*) filter (where ${filters.running}) as running,
+              count(*) filter (where ${filters.waiting}) as waiting,
+              count(*) filter (where ${filters.failed}) as failed
+            from runs where ${search === undefined ? ALL : matchesSearch(database, search)}`;
+      const { rows } = await database.read((db) => query.execute(db));
       return rows[0] ?? { all: 0, running: 0, waiting: 0, failed: 0 };
     },
 

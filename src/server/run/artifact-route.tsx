@@ -1,0 +1,43 @@
+import { readPatches } from '../../activities/review/read-patches.ts';
+import { listRequestFiles } from '../approval/files.tsx';
+import { MessagePage } from '../frame/message.tsx';
+import type { Page, ServerOptions } from '../routes.ts';
+
+/** Adds the download of the files that agents have made. */
+export function addArtifactRoute(app: Page): void {
+  app.get('/artifacts/:digest{sha256:[0-9a-f]{64}}', async (context) => {
+    const options = context.get('options');
+    const digest = context.req.param('digest');
+    const isVisible = await maySeeArtifact(digest, context.req.query('request'), options);
+    const bytes = isVisible ? await options.artifacts?.read(digest) : undefined;
+    if (bytes === undefined) {
+      const { isOperator, operators } = context.get('viewer');
+      const advice = isOperator
+        ? `On the machine where the agent ran, use: mandate artifact ${digest}`
+        : `Ask ${operators} for a copy.`;
+      return context.html(
+        <MessagePage title="File not available" text={`This file isn't on this server. ${advice}`} />,
+        404,
+      );
+    }
+    // Files of agents are only downloaded: a browser must not run them as part of this site.
+    return context.body(new Uint8Array(bytes), 200, {
+      'Content-Type': 'application/octet-stream',
+      'Content-Disposition': 'attachment',
+    });
+  });
+}
+
+/** A file belongs to the runs that made it, and to the requests that name it. */
+async function maySeeArtifact(
+  digest: string,
+  requestId: string | undefined,
+  { store, artifacts }: ServerOptions,
+): Promise<boolean> {
+  if (store.visibility === undefined || (await store.outputs.hasArtifact(digest))) return true;
+  const request = requestId === undefined ? undefined : await store.requests.get(requestId);
+  const action = request?.state.question?.approval.action;
+  if (action === undefined) return false;
+  const files = [...(await listRequestFiles(action, artifacts)), ...(await readPatches(action, artifacts))];
+  return files.some((file) => file.digest === digest);
+}
