@@ -1,5 +1,5 @@
 import { createReadActivities } from '../activities/read-activities.ts';
-import { readVisibility } from '../activities/read-visibility.ts';
+import { readVisibility } from '../store/read-visibility.ts';
 import { createFilteredReader } from '../client/filtered-reader.ts';
 import type { Mandate } from '../client/mandate.ts';
 import { createOrders, toSender } from '../client/orders.ts';

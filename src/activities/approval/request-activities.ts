@@ -24,7 +24,7 @@ import { omitNullFields } from '../../values/omit-null-fields.ts';
 import { explainExtraArguments } from '../../contract/message-arguments.ts';
 import { adviseOnSettled } from '../../policy/dispatch/settled-advice.ts';
 import { digestReceipt, isCorrectable } from '../../policy/dispatch/correction.ts';
-import { isRunOwner } from '../read-visibility.ts';
+import { isRunOwner } from '../../store/read-visibility.ts';
 
 export interface OpenInput {
   readonly kind: 'approval' | 'action';

@@ -6,7 +6,7 @@ import { validateNamedRunId } from '../../policy/run/named-start.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import { SCHEDULED_AT } from '../../policy/run/run-id.ts';
 import type { Store } from '../../store/open.ts';
-import { isRunOwner } from '../read-visibility.ts';
+import { isRunOwner } from '../../store/read-visibility.ts';
 import { listNamedPipelines, readStarter } from './named-start.ts';
 
 type Deps = Roles & { readonly store: Pick<Store, 'accessSettings' | 'principals' | 'runs'> };

@@ -3,7 +3,7 @@ import type { Times } from '../../policy/approval/token.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Store } from '../../store/open.ts';
 import { verifyOperator, type OperatorDeps, type OrderVerification } from './verify-order.ts';
-import { isRunOwner } from '../read-visibility.ts';
+import { isRunOwner } from '../../store/read-visibility.ts';
 
 /** Returns whether a person started this run by name, and so may cancel it without being an operator. */
 export function isStarterOf(person: string, run: RunRecord | undefined): boolean {

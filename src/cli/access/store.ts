@@ -18,7 +18,7 @@ import { createCommandCopier } from './copier.ts';
 import { findTeamPage, referToTeam } from './team-laptop.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
-import { filterByToken } from '../../activities/read-visibility.ts';
+import { filterByToken } from '../../store/read-visibility.ts';
 import { parsePersonalToken } from '../../policy/approval/token.ts';
 
 interface StoreOptions {

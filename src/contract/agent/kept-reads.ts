@@ -1,7 +1,7 @@
 import type { JsonObject } from '../json.ts';
 import type { ReadAnswer } from './reads.ts';
 
-// Only a plan's approvers and operators may see these. They never enter the ledger, a payload, a message or a log.
+// Only those whom `maySeeReads` names may see these. They never enter the ledger, a payload, a message or a log.
 
 /** A read with its answer. A failure counts too, because a plan may rest on something not existing. */
 export interface KeptRead {

@@ -40,7 +40,7 @@ export type ShownRecheck = z.infer<typeof ShownRecheck>;
 
 /** What an agent read for an exact plan, as far as one person may see it. */
 export const ShownReads = z.object({
-  /** Reads and differences are only included with `shown`. `restricted` is for all but approvers and operators. */
+  /** Reads and differences are only included with `shown`. `restricted` is for all but approvers, owners and operators. */
   access: z.enum(['shown', 'restricted', 'erased']),
   count: z.int(),
   /** Whether Mandate repeats the reads before the first step. */

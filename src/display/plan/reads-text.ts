@@ -5,7 +5,7 @@ import { countText } from '../../values/count-text.ts';
 
 export const READS_HEADING = 'What the agent read';
 export const CHANGES_HEADING = 'What had changed when the last plan was withdrawn';
-export const RESTRICTED_CHANGES = "Only the plan's approvers and operators can see what had changed.";
+export const RESTRICTED_CHANGES = "Only the plan's approvers, owners and operators can see what had changed.";
 
 const MAX_LABEL_INPUT = 120;
 
@@ -30,7 +30,7 @@ export function introduceReads({ access, count, areRepeated, onlyIfDelayed }: Sh
   return [
     access === 'shown'
       ? `The agent chose ${count === 1 ? 'this read' : `these ${reads}`} itself, so it may have missed something.`
-      : `The agent made ${reads}, which only the plan's approvers and operators can see.`,
+      : `The agent made ${reads}, which only the plan's approvers, owners and operators can see.`,
     onlyIfDelayed
       ? `The plan was allowed by the rules, so Mandate only repeats ${them} before step 1 after a pause, or if five minutes have passed since the last read.`
       : describeRepetition(areRepeated, them),

@@ -6,19 +6,21 @@ import { currentApprovers } from '../approval/state.ts';
 import { roleOf, toTrustedUnregisteredPerson, type Roles } from '../roles.ts';
 
 /**
- * Returns whether someone may see a plan's reads and their differences: operators, and those who have been asked to
- * decide it. `account` is only missing for a name that a trusted namespace vouches for.
+ * Returns whether someone may see a plan's reads and their differences: operators, the owners of its pipeline, and those
+ * who have been asked to decide it. `account` is only missing for a name that a trusted namespace vouches for.
  */
 export function maySeeReads(
   id: string,
   account: Principal | undefined,
   { approval, askedAs }: ApprovalQuestion,
   roles: Roles,
+  isOwner = false,
 ): boolean {
   if (account !== undefined && (account.kind !== 'person' || account.disabledAt !== null)) return false;
   const person = account ?? toTrustedUnregisteredPerson(id);
   const role = roleOf(person, roles);
   if (role !== 'person') return role === 'operator';
+  if (isOwner) return true;
   const { terms, level } = approval;
   if (isBarredFromDeciding(terms, id) || !currentApprovers(approval).some((each) => each.id === id)) return false;
 

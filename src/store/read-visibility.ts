@@ -1,6 +1,6 @@
 import { roleOfAccount, toTrustedUnregisteredPerson, type Role, type RoleHolder } from '../policy/roles.ts';
 import { findVisibility, ownsRun, type Visibility } from '../policy/visibility.ts';
-import type { Store } from '../store/open.ts';
+import type { Store } from './open.ts';
 
 /** Returns undefined for someone who sees everything. */
 export async function readVisibility(
