@@ -1,11 +1,14 @@
 // How long a colleague's pages take, against the same pages without a filter:
-// npm run bench:colleague -- [--runs 50000] [--url postgres://...] [--baseline FOLDER_OF_ANOTHER_VERSION]
+// npm run bench:colleague -- [--runs 50000] [--url postgres://...] [--baseline FOLDER]
+// The folder has another version of Mandate.
+import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { sql } from 'kysely';
+import { register } from 'tsx/esm/api';
 import type { Mandate } from '../src/client.ts';
 import { createApiAccessProof } from '../src/client/prove-order.ts';
 import type * as App from '../src/server/app.tsx';
@@ -107,7 +110,9 @@ interface Served {
 }
 
 async function serve(root: string, location: StoreLocation, auditors: readonly string[]): Promise<Served> {
-  const load = (file: string): Promise<unknown> => import(pathToFileURL(path.resolve(root, file)).href);
+  const version = register({ namespace: randomUUID(), tsconfig: path.resolve(root, 'tsconfig.json') });
+  const load = (file: string): Promise<unknown> =>
+    version.import(pathToFileURL(path.resolve(root, file)).href, import.meta.url);
   const store = await ((await load('src/store/open.ts')) as typeof Open).openStore(location);
   const app = ((await load('src/server/app.tsx')) as typeof App).createApp({
     store,

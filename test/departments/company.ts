@@ -168,6 +168,19 @@ export class Company extends Offboarding {
     return run;
   }
 
+  /** Makes a tool call, and runs it if the rules allow that. */
+  async call(key: string, name: string, to: string): Promise<{ id: string }> {
+    const post = async (path: string, body: object) => {
+      const init = { method: 'POST', headers: { Authorization: `Bearer ${key}` }, body: JSON.stringify(body) };
+      return (await fetch(`${this.url}/api${path}`, init)).json() as Promise<{ status: string; id: string }>;
+    };
+    const attempt = randomUUID();
+    const { status, id } = await post('/calls', { tool: name, input: { to }, session: 'chat', attempt });
+    if (status === 'run') await post(`/calls/${id}/outcome`, { attempt, outcome: 'happened', result: to });
+    if (status === 'waiting') await this.client.request(id);
+    return { id };
+  }
+
   async fill(name: Department): Promise<Work> {
     const { mark, starter, approver, owner } = DEPARTMENTS[name];
     const { store } = this.mandate;
@@ -179,15 +192,7 @@ export class Company extends Offboarding {
 
     const agent = `${name}-bot`;
     const key = await issueAgentKey(store, agent);
-    const post = async (path: string, body: object) => {
-      const init = { method: 'POST', headers: { Authorization: `Bearer ${key}` }, body: JSON.stringify(body) };
-      return (await fetch(`${this.url}/api${path}`, init)).json() as Promise<{ status: string; id: string }>;
-    };
-    for (const each of ['look_up', 'erase', `${name}_letter`]) {
-      const attempt = randomUUID();
-      const { status, id } = await post('/calls', { tool: each, input: { to: mark }, session: 'chat', attempt });
-      if (status === 'run') await post(`/calls/${id}/outcome`, { attempt, outcome: 'happened', result: mark });
-    }
+    for (const each of ['look_up', 'erase', `${name}_letter`]) await this.call(key, each, mark);
 
     const action = { kind: 'holiday', target: { of: mark }, payload: {} };
     const question = { title: `Leave for ${mark}`, action, approvers: [{ id: approver }], requester: starter };

@@ -7,6 +7,7 @@ import { Run } from '../workflows/workflow-agent/world.ts';
 import { Company, type Person } from './company.ts';
 import { aKeptRead, preparePlanWithReads } from '../support/plan-reads.ts';
 import { openOn } from '../support/requests.ts';
+import { issueAgentKey } from '../support/agent-key.ts';
 
 const company = new Company();
 beforeAll(() => company.open());
@@ -156,6 +157,19 @@ describe("a pipeline's owner", () => {
     expect(await cli.json(['pause', open.id])).toMatchObject({ outcome: 'accepted' });
     const { runId } = await cli.json<{ runId: string }>(['run', '--of', rejected.id, '--from', 'ask', '--detach']);
     expect(await company.as('fred').show(runId)).toMatchObject({ pipeline: 'finance_review' });
+  });
+});
+
+describe('an agent that serves both departments in one session', () => {
+  it("shows one department's approver that it has asked the other, without the values", async () => {
+    const key = await issueAgentKey(company.mandate.store, 'shared-bot');
+    await company.call(key, 'staff_letter', 'Zwiebelin');
+    const { id } = await company.call(key, 'finance_letter', 'Quarnstrom');
+    const { html } = await openPage('fay', `/requests/${id}`);
+
+    expect(html).toMatch(/Other calls in this session.*Staff letter.*It went to other approvers/s);
+    expect(html).not.toContain('Zwiebelin');
+    expect((await openPage('gus', `/requests/${id}`)).html).toContain('Zwiebelin');
   });
 });
 

@@ -9,3 +9,9 @@ import type { Store } from '../../store/open.ts';
 export function getContextStore(state: RequestState, store: Store): Store {
   return isCall(state) ? store.unfiltered : store;
 }
+
+/** Returns the store from which to describe a request's run, with what that has inherited from the runs it continues. */
+export async function findRunStore({ question, draft }: RequestState, store: Store): Promise<Store> {
+  const run = question?.subject.run ?? draft?.request.run;
+  return store.visibility !== undefined && run !== undefined && (await store.runs.has(run)) ? store.unfiltered : store;
+}

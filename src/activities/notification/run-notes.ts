@@ -9,7 +9,7 @@ import { findActionTitle } from '../run/action-titles.ts';
 /** Returns what the messages of a notification say about its run and its action. */
 export async function readRunNotes(
   { class: type, run, subject, details }: Notification,
-  store: Pick<Store, 'agents' | 'ledger' | 'requests' | 'runs' | 'standingApprovals' | 'unfiltered' | 'visibility'>,
+  store: Pick<Store, 'agents' | 'ledger' | 'requests' | 'runs' | 'standingApprovals'>,
 ): Promise<Pick<Delivery, 'runTitle' | 'runNotices' | 'actionTitle'>> {
   const isAboutAction = (type === 'effect_refused' || type === 'effect_unknown') && details['kind'] !== TOOL_CALL;
   const action = isAboutAction ? await store.requests.get(subject) : undefined;

@@ -2,6 +2,7 @@ import { readRunContext, type RunContext } from '../../activities/approval/run-c
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { Store } from '../../store/open.ts';
 import { groupSimilar } from './similar-requests.ts';
+import { findRunStore } from '../../activities/approval/context-store.ts';
 
 /** Returns the run of each row that may be decided without opening it, by request ID. Similar rows share one. */
 export async function loadBatchContexts(rows: readonly InboxRow[], store: Store): Promise<Map<string, RunContext>> {
@@ -10,7 +11,7 @@ export async function loadBatchContexts(rows: readonly InboxRow[], store: Store)
     const [first] = similar;
     if (similar.length < 2 || first?.stage === undefined) continue;
     const stored = await store.requests.get(first.requestId);
-    const job = stored && (await readRunContext(stored.state, store));
+    const job = stored && (await readRunContext(stored.state, await findRunStore(stored.state, store)));
     if (job !== undefined) for (const { requestId } of similar) jobs.set(requestId, job);
   }
   return jobs;

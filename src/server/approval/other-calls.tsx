@@ -6,6 +6,9 @@ import { Fold } from '../frame/fold.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { readTimelineEvents, type TimelineEvent } from '../record/timeline-event.ts';
 import { Timeline } from '../record/timeline.tsx';
+import { getContextStore } from '../../activities/approval/context-store.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { withholdOthersCalls } from './withheld-calls.ts';
 
 const MAX_OTHER_CALLS = 5;
 
@@ -16,14 +19,16 @@ export interface RequestSession extends AgentSession {
 
 export async function readOtherCalls(
   sessionId: string,
-  store: Store,
+  state: RequestState,
+  reader: Store,
   clock: Clock,
 ): Promise<RequestSession | undefined> {
+  const store = getContextStore(state, reader);
   const session = await store.agentSessions.get(sessionId);
   if (session === undefined) return undefined;
   // One may be the request's own call, and another shows that there are more.
   const items = await store.timelines.listOfSession({ sessionId, stage: undefined, limit: MAX_OTHER_CALLS + 2 });
-  return { ...session, events: await readTimelineEvents(items, store, clock) };
+  return { ...session, events: await withholdOthersCalls(await readTimelineEvents(items, store, clock), reader) };
 }
 
 interface OtherCallsProps {

@@ -40,7 +40,7 @@ export function RequestPage(props: RequestProps): Html {
   const isHeld = paused !== undefined && ['pending', 'approved'].includes(state.draft?.status ?? '');
   const author = findAuthor(state);
   const { requestId } = item;
-  const isSessionFolded = earlierCalls !== undefined && earlierCalls.calls.length > 0;
+  const isSessionFolded = earlierCalls !== undefined && earlierCalls.events.length > 0;
   return (
     <Frame
       title={summary.sentence}
