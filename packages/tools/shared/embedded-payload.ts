@@ -13,7 +13,7 @@ const FIELD_VALUE = /^([\w.-]{1,64}):([A-Za-z0-9+/=]+)"}]?$/;
 
 /** Returns the encrypted original inside such a payload. Returns any other payload as it is. */
 export function findOriginal(payload: Payload): Payload {
-  if (!payload.data || readKeyId(payload) !== undefined) return payload;
+  if (!payload.data?.length || readKeyId(payload) !== undefined) return payload;
   const json = Buffer.from(payload.data.buffer, payload.data.byteOffset, payload.data.length);
   const start = json.lastIndexOf(FIELD_START);
   if (start === -1) return payload;
