@@ -4,7 +4,7 @@ import path from 'node:path';
 import { expect, inject, it } from 'vitest';
 import { replayFiles } from '../src/testing/replay.ts';
 import { readHistory } from '../src/testing/saved-workflow.ts';
-import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
+import { bundleWorkflows, GUARD_MODULE } from '../src/worker/workflow-bundle.ts';
 import { AGENTS_PATH } from './support/recorded/workflow-agents.ts';
 
 const HISTORIES = path.join(import.meta.dirname, 'histories');
@@ -16,7 +16,7 @@ it('replays every history after an operator has turned on encryption and traces'
   const { resolve } = createRequire(import.meta.url);
   const extended = await bundleWorkflows({
     failureConverterPath: resolve('../src/workflows/shared/failure-converter.cjs'),
-    workflowInterceptorModules: [resolve('../src/workflows/shared/trace-headers.cjs')],
+    workflowInterceptorModules: [GUARD_MODULE, resolve('../src/workflows/shared/trace-headers.cjs')],
   });
 
   const replayed = await replayFiles(files, extended);

@@ -3,6 +3,8 @@ import { ApplicationFailure, TimeoutFailure } from '@temporalio/common';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { effectActivityId } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
+import type { Origin } from '../contract/payload-origin.ts';
+import { findGuard } from '../lib/payload-guard.ts';
 import { errorMessage } from '../contract/text.ts';
 import { looksLikeFailedAction, type AskedAction } from '../../packages/tools/shared/guessed-error.ts';
 import { isRecord } from '../values/own-value.ts';
@@ -49,16 +51,37 @@ export const LATE_RESULT_MS = 65 * 60_000;
 /** Returns undefined if Temporal has no such activity. An activity for facts has no `action`. */
 export async function readAttempt(client: Client, id: string, action?: AskedAction): Promise<AttemptState | undefined> {
   try {
-    const handle = createOutcomeReader(client).getHandle(id);
+    const origins: (Origin | undefined)[] = [];
+    const handle = createOutcomeReader(client, origins).getHandle(id);
     const described = await client.withDeadline(Date.now() + DESCRIBE_MS, () =>
       handle.describe({ includeOutcome: true }),
     );
-    return await toAttemptState(described, action);
+    const attempt = await toAttemptState(described, action);
+    return refuseKeyless(client, described, origins) ?? attempt;
   } catch (error) {
     if (error instanceof ActivityNotFoundError) return undefined;
     throw error;
   }
 }
+
+/**
+ * Anyone can answer an activity, even while its real worker runs it. A forged failure would lead to a second attempt, so
+ * an answer without the key always leaves the outcome unknown.
+ */
+function refuseKeyless(
+  client: Client,
+  { activityId: id, status, scheduleTime, taskQueue, lastWorkerIdentity = '' }: ActivityExecutionDescription,
+  origins: readonly (Origin | undefined)[],
+): AttemptState | undefined {
+  const guard = findGuard(client);
+  if (guard === undefined || (status !== 'COMPLETED' && status !== 'FAILED')) return undefined;
+  if (scheduleTime !== undefined && scheduleTime.getTime() < guard.sinceMs) return undefined;
+  if (origins.length > 0 && !origins.includes('keyless')) return undefined;
+  guard.onKeylessWorker({ identity: lastWorkerIdentity, taskQueue });
+  return { id, is: 'failed', message: KEYLESS_ANSWER, isFinal: true };
+}
+
+const KEYLESS_ANSWER = "Mandate refused its worker's answer, because that worker doesn't have the payload key";
 
 /** Returns the attempt that determines an action's outcome: one that has completed or is open, or else the last. */
 export async function findDecisiveAttempt(

@@ -2,6 +2,8 @@
 import { ActivityClient, type Client } from '@temporalio/client';
 import { RawValue, type Payload, type PayloadConverter } from '@temporalio/common';
 import type { JsonObject } from '../contract/json.ts';
+import type { Origin } from '../contract/payload-origin.ts';
+import { recordOrigins } from '../lib/payload-guard.ts';
 
 const PROTOBUF_JSON = 'json/protobuf';
 
@@ -11,14 +13,14 @@ export function toProtobufArgument(fields: JsonObject, messageType: string): Raw
   return RawValue.fromPayload({ metadata, data: Buffer.from(JSON.stringify(fields)) });
 }
 
-/** Returns a client that also reads messages in results and in the details of errors. */
-export function createOutcomeReader({ connection, options }: Client): ActivityClient {
+/** Returns a client that also reads messages in results and in the details of errors. It records their `origins`. */
+export function createOutcomeReader({ connection, options }: Client, origins: (Origin | undefined)[]): ActivityClient {
   const { payloadConverter: plain } = options.loadedDataConverter;
   const payloadConverter: PayloadConverter = {
     toPayload: (value) => plain.toPayload(value),
     fromPayload: (payload) => plain.fromPayload(relabelAsPlain(payload)),
   };
-  const dataConverter = { ...options.loadedDataConverter, payloadConverter };
+  const dataConverter = recordOrigins({ ...options.loadedDataConverter, payloadConverter }, origins);
   return new ActivityClient({ connection, namespace: options.namespace, dataConverter });
 }
 

@@ -51,20 +51,23 @@ const DEFAULT_MODE: Mode = {
 export function decideMode(dataFolder: string, server: ServerFile | undefined, given: GivenSettings): Mode {
   if (server === undefined) return DEFAULT_MODE;
   requireServerSettings(dataFolder, server, given);
-  // A shell may have the embedded server's address in TEMPORAL_ADDRESS.
-  const isExternal = server.temporal === undefined ? given.hasTemporal : server.temporal === 'external';
   return {
     startCommand: 'mandate start',
     createCommand: server.database === undefined ? 'mandate start' : 'mandate restore BACKUP',
     stopAdvice: 'Stop the server where you started it: with Ctrl-C, "systemctl stop" or "docker stop".',
     startsOnDemand: false,
     hostsAgents: false,
-    supportsAgentsRole: isExternal,
+    supportsAgentsRole: usesExternalTemporal(server, given.hasTemporal),
     isQuiet: false,
     // A restore needs Temporal's records since the backup, and one day would barely cover a nightly one.
     embeddedTemporal: { hasUi: false, keepsPort: true, isDurable: true, retentionDays: 3 },
     localUrl: server.localUrl,
   };
+}
+
+export function usesExternalTemporal(server: ServerFile, hasTemporal: boolean): boolean {
+  // A shell may have the embedded server's address in TEMPORAL_ADDRESS.
+  return server.temporal === undefined ? hasTemporal : server.temporal === 'external';
 }
 
 function requireServerSettings(dataFolder: string, server: ServerFile, given: GivenSettings): void {

@@ -107,6 +107,7 @@ export const LedgerEntryType = z.enum([
   'limit.eased',
   'pause.lasting',
   'worker.unhandled_rejection',
+  'worker.refused',
 ]);
 export type LedgerEntryType = z.infer<typeof LedgerEntryType>;
 

@@ -21,6 +21,7 @@ export const NotificationClass = z.enum([
   'executor_missing',
   'executor_returned',
   'worker_missing',
+  'worker_refused',
   'limit_near',
   'pause_lasting',
   'unhandled_rejection',

@@ -30,3 +30,22 @@ function isUnfinished(file: string): boolean {
     database?.close();
   }
 }
+
+/** Returns whether Temporal remembers a workflow on any task queue besides these and its own. */
+export function hasOtherTaskQueues(file: string, known: readonly string[]): boolean {
+  const listed = known.map((name) => `'${name}'`).join(', ');
+  const database = new Database(file);
+  try {
+    // Like REQUIRE_NAMESPACE, this answers by failing.
+    database.exec(`
+      pragma temp_store = memory;
+      create temp table found (name check (name is null));
+      insert into found select task_queue from executions_visibility
+        where task_queue not in (${listed}, '') and task_queue not like 'temporal-sys-%' and workflow_type_name <> '' limit 1`);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'SQLITE_CONSTRAINT_CHECK';
+  } finally {
+    database.close();
+  }
+}

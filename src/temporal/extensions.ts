@@ -11,10 +11,16 @@ export interface Extensions {
 }
 
 /** Loads only the code of what is turned on. */
-export async function loadExtensions({ payloadKeys, isTraced }: Config): Promise<Extensions> {
+export async function loadExtensions(config: Config): Promise<Extensions> {
+  const { isTraced } = config;
   const canTrace = isTraced && findTraceProblem({ isTraced }) === undefined;
   const traces = canTrace ? await (await import('./traces.ts')).startTraces() : undefined;
-  const dataConverter =
-    payloadKeys === undefined ? undefined : (await import('./encryption.ts')).createDataConverter(payloadKeys);
+  const dataConverter = await loadDataConverter(config);
   return { options: { ...(dataConverter && { dataConverter }), ...(traces && { plugins: [traces.plugin] }) }, traces };
+}
+
+async function loadDataConverter({ payloadKeys, encryptedSinceMs }: Config): Promise<DataConverter | undefined> {
+  if (payloadKeys === undefined) return undefined;
+  if (encryptedSinceMs === undefined) return (await import('./encryption.ts')).createDataConverter(payloadKeys);
+  return (await import('./guard-codec.ts')).createGuardedConverter(payloadKeys, encryptedSinceMs);
 }

@@ -14,21 +14,24 @@ type Additions = Pick<BundleOptions, 'failureConverterPath' | 'workflowIntercept
 
 /**
  * Returns the bundled workflows: a new bundle when the code runs from source, otherwise the bundle of the build.
- * Temporal's worker only accepts bundles of the same version. For another version, and with additions, a new bundle is
+ * Temporal's worker only accepts bundles of the same version. For another version, or other additions, a new bundle is
  * created once and cached.
  */
 export async function loadWorkflowBundle(cacheFolder: string, additions: Additions): Promise<WorkflowBundle> {
   if (IS_SOURCE) return bundleWorkflows(additions);
-  const codePath = getPrebuiltBundlePath();
-  const names = Object.keys(additions);
-  if (names.length === 0 && existsSync(codePath)) return { codePath };
-  const folder = path.join(cacheFolder, ['workflows', ...names].join('-'));
-  return ensureCachedBundle(folder, () => bundleWorkflows(additions));
+  const codePath = getPrebuiltBundlePath(additions);
+  if (existsSync(codePath)) return { codePath };
+  return ensureCachedBundle(path.join(cacheFolder, nameBundle(additions)), () => bundleWorkflows(additions));
 }
 
 /** Returns the path of the build's bundle for the installed version of Temporal's worker. */
-export function getPrebuiltBundlePath(): string {
-  return fileURLToPath(new URL(`workflows-${readTemporalWorkerVersion()}.bundle.js`, CODE_FOLDER));
+export function getPrebuiltBundlePath(additions: Additions = {}): string {
+  return fileURLToPath(new URL(`${nameBundle(additions)}-${readTemporalWorkerVersion()}.bundle.js`, CODE_FOLDER));
+}
+
+function nameBundle({ failureConverterPath, workflowInterceptorModules = [] }: Additions): string {
+  const files = [failureConverterPath ?? [], workflowInterceptorModules].flat();
+  return ['workflows', ...files.map((file) => path.parse(file).name)].join('-');
 }
 
 /**
@@ -36,7 +39,7 @@ export function getPrebuiltBundlePath(): string {
  * bundle.
  */
 export async function ensureCachedBundle(folder: string, bundle = bundleWorkflows): Promise<{ code: string }> {
-  const sources = await Promise.all(Object.values(ENTRIES).map((entry) => readFile(entry)));
+  const sources = await Promise.all([...Object.values(ENTRIES), GUARD_MODULE].map((entry) => readFile(entry)));
   const file = path.join(folder, `${readTemporalWorkerVersion()}-${computeDigest(...sources).slice(0, 16)}.js`);
   const [, digest, cached = ''] = /^\/\/ (\w+)\n(.*)$/s.exec(await readFile(file, 'utf8').catch(() => '')) ?? [];
   // A power failure may have left an incomplete file.
@@ -58,6 +61,18 @@ const ENTRIES = {
   workflowsPath: getWorkflowFilePath('index'),
   payloadConverterPath: getWorkflowFilePath('shared/payload-converter'),
 };
+
+/** The interceptors of a server that requires encryption. */
+export const GUARD_MODULE = getWorkflowFilePath('shared/guard');
+
+/** The build bundles the workflows for `mandate dev`, and for `mandate start` with its embedded Temporal. */
+export const PREBUILT: readonly Additions[] = [
+  {},
+  {
+    failureConverterPath: fileURLToPath(new URL('workflows/shared/failure-converter.cjs', CODE_FOLDER)),
+    workflowInterceptorModules: [GUARD_MODULE],
+  },
+];
 
 function getWorkflowFilePath(name: string): string {
   return fileURLToPath(new URL(`workflows/${name}.${IS_SOURCE ? 'ts' : 'js'}`, CODE_FOLDER));

@@ -39,7 +39,7 @@ describe.skipIf(!isLinux)('the workflow template on a team server', () => {
   });
 
   it("completes the client's run after a colleague's approvals, although Mandate restarts in between", async () => {
-    const client = machine.run('ada', quoteGuide('npm run client').replace('mdt_...', tokens.ada));
+    const client = machine.run('ada', (await quoteWithKeys('npm run client')).replace('mdt_...', tokens.ada));
     const plan = await waitForRequest('Plan:', client);
     expect(plan.requester).toBe('ada');
     const unproven = machine.run('mandate', `mandate approve ${plan.requestId} --as lea`);
@@ -61,6 +61,7 @@ describe.skipIf(!isLinux)('the workflow template on a team server', () => {
     .runIf(HAS_SEPARATE_USERS)
     .each([
       'cat /var/lib/mandate/data/mandate.db',
+      'cat /var/lib/mandate/data/payload-keys.json',
       'cat /etc/mandate.env',
       'touch /opt/oncall/mandate.rules.yaml',
       'touch /opt/oncall/src/actions/add-servers.ts',
@@ -99,9 +100,13 @@ async function deployProject(): Promise<void> {
   await machine.run('root', quoteGuide('systemctl restart mandate'));
   await machine.getService('mandate').waitFor(READY);
   await machine.write('root', '/etc/systemd/system/oncall.service', quoteGuide('User=oncall'));
-  await machine.run('root', quoteGuide('systemctl enable --now oncall'));
+  await machine.run('root', await quoteWithKeys('systemctl enable --now oncall'));
   await machine.getService('oncall').waitFor(/scripted model/);
   tokens.lea = await signIn(await operate(quoteGuide('mandate people invite lea')));
+}
+
+async function quoteWithKeys(text: string): Promise<string> {
+  return quoteGuide(text).replace("'PAYLOAD_KEYS'", `'${(await operate('mandate payload-keys')).trim()}'`);
 }
 
 /** Opens the link in a command's output, and returns the personal token. */

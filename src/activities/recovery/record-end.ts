@@ -15,6 +15,7 @@ import { rebuildRun } from './lost-run.ts';
 import { tryRecordingActionEnd } from './record-action.ts';
 import type { CompletedWorkflow, RecoveryDeps } from './recovery-deps.ts';
 import { readWorkflowStart } from './workflow-history.ts';
+import { readResult, RefusedResult } from '../../lib/payload-guard.ts';
 
 /**
  * Records the end of a completed workflow in a restored database. Repeating it changes nothing. Returns false if the
@@ -27,7 +28,13 @@ export async function tryRecordingWorkflowEnd(
 ): Promise<boolean> {
   // Excludes a later workflow with the same id.
   const handle = deps.workflows.getHandle(workflowId, execution, { followRuns: false });
-  const result: unknown = await handle.result();
+  let result: unknown;
+  try {
+    result = await readResult(handle, execution);
+  } catch (error) {
+    if (error instanceof RefusedResult) return false;
+    throw error;
+  }
   const described = await describeWorkflow(deps.workflows, workflowId, execution);
   if (described === undefined) return false;
   const { runId, type, closeTime = new Date() } = described;

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { digestFile } from '../../store/artifact-store.ts';
 import { getStoreLocation, isTemporalConfigured, type Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
+import { PAYLOAD_KEY_FILE, restorePayloadKeys } from '../../config/payload-key-file.ts';
 import { readServerFile, requireServerUser, saveServerFile, SERVER_FILE_NAME } from '../../config/server-file.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import { claimFolder, findDevServer, isFolderClaimed } from '../../dev/environment.ts';
@@ -201,6 +202,8 @@ async function install(installation: Installation): Promise<Restored> {
       if (name === TEMPORAL_DATABASE) await removeJournal(file);
       await copyDurably(copy, file);
       created.push(file);
+    } else if (name === PAYLOAD_KEY_FILE) {
+      restorePayloadKeys(path.join(folder, DATA), dataFolder);
     } else if (name.startsWith('artifacts/sha256/')) {
       if ((await digestFile(file)) !== `sha256:${path.basename(name)}`) await copyDurably(copy, file);
     } else {

@@ -64,7 +64,8 @@ export async function planStart(options: ServerStartOptions, env: NodeJS.Process
   const defaultUrl =
     givenUrl ??
     saved?.url ??
-    readConfig({ ...env, MANDATE_CONFIG: findServerConfig(dataFolder, { configFile }) }).page.url;
+    readConfig({ ...env, MANDATE_PAYLOAD_KEYS: '', MANDATE_CONFIG: findServerConfig(dataFolder, { configFile }) }).page
+      .url;
   if (defaultUrl === undefined) {
     throw usageError('The first start needs the URL at which your team will reach the server.', {
       field: 'url',

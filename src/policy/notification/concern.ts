@@ -23,6 +23,7 @@ const CONCERNS: Readonly<Record<AlertClass, Concern | typeof SERVER>> = {
   token_recovered: SERVER,
   everything_stopped: SERVER,
   executor_missing: SERVER,
+  worker_refused: SERVER,
   executor_returned: SERVER,
   limit_near: SERVER,
   unhandled_rejection: SERVER,

@@ -12,6 +12,7 @@ import { findFreePorts } from '../../../src/dev/temporal-server.ts';
 import { countPollers } from '../../../src/temporal/pollers.ts';
 import { until } from '../../support/until.ts';
 import { openCli, type Cli, type Running } from '../support/mandate-cli.ts';
+import { redeem } from './leave-server.ts';
 import { PUBLIC_URL } from './server-folder.ts';
 
 const START = ['start', '--url', PUBLIC_URL, '--operator', 'ada', '--listen', '127.0.0.1:0', '--json'];
@@ -45,12 +46,7 @@ async function waitUntilReady(running: Running): Promise<{ signIn?: string }> {
   return shown;
 }
 
-async function signIn(link = ''): Promise<string> {
-  const body = new URLSearchParams({ token: link.replace(`${PUBLIC_URL}/sign-in#`, '') });
-  const welcome = await fetch(`${localUrl}/sign-in`, { method: 'POST', headers: { origin: PUBLIC_URL }, body });
-  return /name="token" value="([^"]*)"/.exec(await welcome.text())?.[1] ?? '';
-}
-
+const signIn = (link?: string) => redeem(localUrl, link);
 const waitForRequest = () => until('the request', async () => (await as('ben').inbox())[0]);
 
 beforeAll(async () => {

@@ -2,6 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { WorkflowClient } from '@temporalio/client';
 import type { ProtoFailure } from '@temporalio/common';
 import { EVENT_WORKFLOW, turnWorkflowId } from '../../../contract/ids.ts';
+import { ENCRYPTED } from '../../../../packages/tools/shared/encrypted.ts';
+import { findGuard } from '../../../lib/payload-guard.ts';
 import { countQueuePollers } from '../../../lib/pollers.ts';
 import { readPayload } from '../../../lib/read-payload.ts';
 import { describeWorkflow, toDate, type DescribedWorkflow } from '../../../lib/read-workflows.ts';
@@ -81,7 +83,13 @@ async function findFailure(workflows: WorkflowClient, workflow: DescribedWorkflo
     const lastTask = history?.events?.find(
       (event) => event.workflowTaskFailedEventAttributes ?? event.workflowTaskCompletedEventAttributes,
     );
-    const { failure, cause } = lastTask?.workflowTaskFailedEventAttributes ?? {};
+    const { failure, cause, identity } = lastTask?.workflowTaskFailedEventAttributes ?? {};
+    if (failure && lacksKey(failure)) {
+      const worker = { identity: identity ?? '', taskQueue: workflow.taskQueue };
+      findGuard(workflows)?.onKeylessWorker(worker);
+      const message = `The worker ${toSafeText(worker.identity, 200)} can't decrypt the workflow ${type}. Give it Mandate's codec and MANDATE_PAYLOAD_KEYS.`;
+      return { code: 'task_failing', message };
+    }
     if (failure) {
       const message = `The workflow ${type} is failing: ${await quote(workflows, failure)}`;
       const advice =
@@ -117,6 +125,11 @@ async function findMissingWorker(
     return undefined;
   const message = `No worker has picked up the agent's work on the task queue ${queue}. Check that your worker is running, and that it polls this queue.`;
   return { code: 'no_worker', message };
+}
+
+/** Each SDK has its own words for an unknown encoding, but they all name it. */
+function lacksKey({ message, cause }: ProtoFailure): boolean {
+  return message?.includes(ENCRYPTED) === true || (cause !== undefined && cause !== null && lacksKey(cause));
 }
 
 /** With encryption, a failure's message is in a payload. */

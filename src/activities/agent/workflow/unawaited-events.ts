@@ -2,8 +2,9 @@ import { Context } from '@temporalio/activity';
 import { MissingKey } from '../../../../packages/tools/shared/encrypted.ts';
 import { EVENT_WORKFLOW } from '../../../contract/ids.ts';
 import { errorMessage } from '../../../contract/text.ts';
+import { isKeyless } from '../../../lib/payload-guard.ts';
 import { readPayload } from '../../../lib/read-payload.ts';
-import { describeWorkflow } from '../../../lib/read-workflows.ts';
+import { describeWorkflow, toDate } from '../../../lib/read-workflows.ts';
 import { isRecord } from '../../../values/own-value.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
 import type { PlanDeps } from '../../plan/record-step.ts';
@@ -25,13 +26,14 @@ export async function handleUnawaitedEvents(workflowId: string, deps: PlanDeps):
   const cancelled = history.map(
     (event) => event.requestCancelExternalWorkflowExecutionInitiatedEventAttributes?.workflowExecution?.workflowId,
   );
-  for (const { eventId, startChildWorkflowExecutionInitiatedEventAttributes: command } of history) {
+  for (const { eventId, eventTime, startChildWorkflowExecutionInitiatedEventAttributes: command } of history) {
     const historyEventId = Number(eventId);
     if (!command?.workflowId || !unanswered.some(({ initiatedId }) => Number(initiatedId) === historyEventId)) continue;
     if (cancelled.includes(command.workflowId)) {
       await cancelWorkflow(command.workflowId);
       continue;
     }
+    if (await isKeyless(client, command.input?.payloads?.[0], toDate(eventTime))) continue;
     const sender = await requireSender({ parent, historyEventId, eventWorkflowId: command.workflowId });
     const event = await readPayload(client, command.input?.payloads?.[0]).catch(toUndecodable);
     // Nobody is left to get a read's result.

@@ -1,0 +1,37 @@
+import { parseTurnWorkflowId } from './ids.ts';
+
+/**
+ * Who has written a payload. `mandate`: one of Mandate's processes, for this very workflow or activity. `user`: another
+ * program with the key. `keyless`: anyone, because the payload is plain, or a copy of one that Mandate wrote elsewhere.
+ */
+export type Origin = 'mandate' | 'user' | 'keyless';
+
+/** What the codec of a server that requires encryption adds to each decoded payload. */
+export interface OriginMark {
+  readonly origin: Origin;
+  /** Workflows and activities from before this time may have plain payloads. */
+  readonly sinceMs: number;
+}
+
+/** The metadata with the {@link OriginMark}. It only exists between the codec and its process. */
+export const ORIGIN = 'mandate-origin';
+/** The metadata with which a workflow names the fields of a payload that the codec leaves readable. */
+export const PUBLIC_FIELDS = 'mandate-public-fields';
+
+export const KEYLESS_RESULT = 'Mandate refused the result, because its worker has no payload key.';
+export const KEYLESS_INPUT =
+  'Mandate refused the input, because it was sent without the payload key. Set MANDATE_PAYLOAD_KEYS to the output of: mandate payload-keys';
+
+interface Marked {
+  readonly metadata?: Readonly<Record<string, Uint8Array>> | null;
+}
+
+export function readOriginMark(payload: Marked | null | undefined): OriginMark | undefined {
+  const mark = payload?.metadata?.[ORIGIN];
+  return mark === undefined ? undefined : (JSON.parse(new TextDecoder().decode(mark)) as OriginMark);
+}
+
+/** A turn runs on the user's worker. Every other workflow that Mandate waits for is its own. */
+export function isResultTrusted(origin: Origin | undefined, workflowId: string): boolean {
+  return origin === 'mandate' || (origin === 'user' && parseTurnWorkflowId(workflowId) !== undefined);
+}

@@ -1,0 +1,35 @@
+import type { ActivityInterceptorsFactory } from '@temporalio/worker';
+import { KEYLESS_INPUT, readOriginMark, type Origin } from '../contract/payload-origin.ts';
+import { createFailure } from '../failures.ts';
+import type { PayloadGuard } from '../lib/payload-guard.ts';
+
+// Set by temporal/metadata-converter.cjs.
+const METADATA = Symbol.for('mandate.metadata');
+
+/**
+ * Refuses an activity that was scheduled without the key. Only Mandate's workflows schedule its activities, whereas a
+ * user's client may start one by itself, for example to read the inbox.
+ */
+export function refuseKeylessInputs(guard: PayloadGuard | undefined): ActivityInterceptorsFactory {
+  return ({ info }) => {
+    if (guard === undefined || info.scheduledTimestampMs < guard.sinceMs) return {};
+    const workflowId = info.workflowExecution?.workflowId;
+    const isRefused = (origin: Origin | undefined): boolean =>
+      origin === 'keyless' || (origin === 'user' && workflowId !== undefined);
+    return {
+      inbound: {
+        execute(input, next) {
+          if (!input.args.map(readOrigin).some(isRefused)) return next(input);
+          if (workflowId !== undefined) guard.onKeylessWorker({ workflowId });
+          throw createFailure('InvalidInput', KEYLESS_INPUT);
+        },
+      },
+    };
+  };
+}
+
+/** Only objects have an origin. No activity takes its instructions from anything else. */
+function readOrigin(argument: unknown): Origin | undefined {
+  const metadata = (argument as { [METADATA]?: Record<string, Uint8Array> } | null | undefined)?.[METADATA];
+  return metadata && readOriginMark({ metadata })?.origin;
+}
