@@ -236,13 +236,14 @@ describeOnEachDatabase('retention', (fresh) => {
     expect(await verifyLedger(store.ledger.streamEntries())).toMatchObject({ ok: true });
   });
 
-  it('erases the ID that an agent gave its proposal', async () => {
+  it('erases the ID that an agent gave its proposal, and the task in its expired lock', async () => {
     const database = await fresh();
     const store = await database.open();
     await store.migrate();
     await addRun(store, 'named');
     await database.execute(`insert into proposals (agent_id, name, digest, answer)
       values ('agent/named/work', '${SECRET}', '', '{"outcome":"refused","reason":""}')`);
+    await database.execute(`insert into locks values ('${SECRET}', 'agent/named/work', '2020-01-01T00:00:00.000Z')`);
 
     await pruneIn(401, store);
 

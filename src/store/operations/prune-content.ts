@@ -158,6 +158,8 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
   await emptyProposals(tx, ids);
   await eraseReadsOfRuns(tx, ids);
   const agents = tx.selectFrom('agents').select('id').where('run', 'in', ids);
+  // A lock on a lost machine expires, but keeps the name of its task.
+  await tx.deleteFrom('locks').where('holder', 'in', agents).where('until', '<', prunedAt).execute();
   await tx.deleteFrom('agent_logs').where('id', 'in', agents).execute();
   // A request that is due later takes its own entries with it.
   await sql`delete from ledger_contents where position in (select position from ledger where run in (${sql.join(ids)}))

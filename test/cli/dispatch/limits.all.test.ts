@@ -1,6 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { LedgerEntry } from '../../../src/contract/ledger.ts';
+import { toShownEntry } from '../../../src/policy/ledger-content.ts';
 import { Hardening, Limits } from '../../../src/contract/dispatch/limits.ts';
 import { migrate } from '../../../src/store/database/migrate.ts';
 import { openStore } from '../../../src/store/open.ts';
@@ -153,7 +155,7 @@ describe('mandate limits', () => {
     await cli.run(['limits', 'reset', '--as', 'ada']);
 
     const { stdout } = await cli.run(['ledger', 'export', '--run', 'limits']);
-    const entries = stdout.split('\n').map((line) => JSON.parse(line) as Entry);
+    const entries = stdout.split('\n').map((line) => toShownEntry(JSON.parse(line) as LedgerEntry));
 
     expect(entries.map(({ type, agent, body }) => ({ type, agent, body }))).toEqual([
       { type: 'limits.paused', agent: 'packer', body: { by: 'ada', reason: 'why not', tool: 'webhook' } },
@@ -190,12 +192,6 @@ interface Shown {
     readonly used?: number;
     readonly of?: number;
   }[];
-}
-
-interface Entry {
-  readonly type: string;
-  readonly agent: string | null;
-  readonly body: object;
 }
 
 function configured(): Record<string, string> {
