@@ -2,7 +2,7 @@
 // type of entry needs no change here unless SQL searches it, or something must read it after retention.
 
 import { RESULT_OUTPUT } from '../../contract/agent/workflow-turn.ts';
-import type { Json, JsonObject } from '../../contract/json.ts';
+import type { Json } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import { isRecord } from '../../values/own-value.ts';
 import { emptyAction } from './action.ts';
@@ -77,7 +77,7 @@ export function emptyField(name: string, value: Json): Json | undefined {
   if (Array.isArray(value)) return [];
   // A plan can be any JSON, and people should read that it was removed.
   if (!isRecord(value) || name === 'plan') return undefined;
-  const { kind, target, code } = value as JsonObject;
+  const { kind, target, code } = value;
   if (name === 'action' && typeof kind === 'string')
     return emptyAction({ kind, target: isRecord(target) ? target : {}, payload: {} });
   return (name === 'errorCause' || name === 'grounds') && typeof code === 'string' ? { code } : {};
