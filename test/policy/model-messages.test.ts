@@ -64,7 +64,7 @@ describe('the outcome of a call with later', () => {
   });
 
   it('does not let a rejected duplicate sound as if the first call had been declined', () => {
-    const duplicate = anAction('rejected', 'rejected', { call: { earlier: 'done' } });
+    const duplicate = anAction('rejected', 'rejected', { call: { sessionId: 'support/kim', earlier: 'done' } });
 
     expect(toLaterOutcome(later, duplicate, 'rejected').message).toContain('The earlier one has run.');
   });

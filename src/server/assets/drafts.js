@@ -6,6 +6,7 @@ const otherTabs = new BroadcastChannel('viewer');
 /** Set while a page that belongs to the previous person is being replaced. */
 let isLeaving = false;
 
+// oxlint-disable-next-line no-unused-vars -- the scripts that are joined after this one use it
 const drafts = {
   get: (key) => sessionStorage.getItem(key),
   set: (key, text) => isLeaving || sessionStorage.setItem(key, text),
