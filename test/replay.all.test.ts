@@ -4,7 +4,7 @@ import path from 'node:path';
 import { expect, inject, it } from 'vitest';
 import { replayFiles } from '../src/testing/replay.ts';
 import { readHistory } from '../src/testing/saved-workflow.ts';
-import { bundleWorkflows, GUARD_MODULE } from '../src/worker/workflow-bundle.ts';
+import { bundleWorkflows, GUARD_MODULE, PREBUILT } from '../src/worker/workflow-bundle.ts';
 import { AGENTS_PATH } from './support/recorded/workflow-agents.ts';
 
 const HISTORIES = path.join(import.meta.dirname, 'histories');
@@ -15,7 +15,7 @@ const files = readdirSync(HISTORIES).map((name) => path.join(HISTORIES, name));
 it('replays every history after an operator has turned on encryption and traces', async () => {
   const { resolve } = createRequire(import.meta.url);
   const extended = await bundleWorkflows({
-    failureConverterPath: resolve('../src/workflows/shared/failure-converter.cjs'),
+    ...PREBUILT.at(-1),
     workflowInterceptorModules: [GUARD_MODULE, resolve('../src/workflows/shared/trace-headers.cjs')],
   });
 
