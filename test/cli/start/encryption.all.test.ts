@@ -5,6 +5,7 @@ import type { Client, WorkflowHandle } from '@temporalio/client';
 import { ApplicationFailure, type DataConverter, type Payload } from '@temporalio/common';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { createDataConverter as createToolsConverter } from '../../../packages/tools/encryption/index.ts';
 import { readKeyId } from '../../../packages/tools/shared/encrypted.ts';
 import { createDataConverter, createMandate } from '../../../src/client.ts';
 import { KEYLESS_INPUT, KEYLESS_RESULT } from '../../../src/contract/payload-origin.ts';
@@ -130,6 +131,19 @@ describe('a worker without the key', () => {
     await server.withWorker({ taskQueue: 'agents', identity: 'forgetful' }, () =>
       server.sees(/The worker forgetful on the task queue agents doesn't have the payload key/),
     );
+
+    const request = await server.withWorker({ taskQueue: 'agents', dataConverter }, () => waitForRequest(run));
+    expect(request.digest).toMatch(/^sha256:/);
+  });
+
+  it.each([
+    { identity: 'unset', keys: '' },
+    { identity: 'mistaken', keys: `other:${'ab'.repeat(32)}` },
+  ])('is also named if it has the codec, with the keys $identity', async ({ identity, keys }) => {
+    const run = await server.startRun('leave');
+
+    const options = { taskQueue: 'agents', identity, dataConverter: createToolsConverter(keys) };
+    await server.withWorker(options, () => waitForRefusal(identity));
 
     const request = await server.withWorker({ taskQueue: 'agents', dataConverter }, () => waitForRequest(run));
     expect(request.digest).toMatch(/^sha256:/);

@@ -54,12 +54,12 @@ it("encrypts the turn and its events if the user's worker has Mandate's codec", 
   expect(await replayHistories(files, { payloadKeys, workflowsPath })).toHaveLength(5);
 });
 
-it("names the encoding in the timeout if the user's worker has no codec", async () => {
+it("names the command for the keys in the timeout if the user's worker has no codec", async () => {
   const { worker, run } = await start({}, 15);
 
   expect(await worker.runUntil(run.result())).toMatchObject({
     status: 'failed',
-    stages: [{ error: expect.stringMatching(/within 15 seconds.*binary\/encrypted/s) }],
+    stages: [{ error: expect.stringMatching(/within 15 seconds.*mandate payload-keys/s) }],
     effects: [],
   });
 });
@@ -67,5 +67,5 @@ it("names the encoding in the timeout if the user's worker has no codec", async 
 it("points to the keys in the timeout if the user's worker has another one", async () => {
   const { worker, run } = await start(createDataConverter(`two:${randomBytes(32).toString('hex')}`), 15);
 
-  expect((await worker.runUntil(run.result())).stages[0]?.error).toContain('the same codec and keys');
+  expect((await worker.runUntil(run.result())).stages[0]?.error).toContain('mandate payload-keys');
 });

@@ -25,7 +25,9 @@ const NONDETERMINISM = 24;
 // Hundreds of busy agents must not multiply the load on Temporal.
 const BETWEEN_TURNS_MS = 100;
 const MAX_WORKFLOWS = 20;
-const UNREADABLE = { message: "Mandate can't decode the error. Give your worker the same codec and keys as Mandate." };
+const UNREADABLE = {
+  message: "Mandate can't decode the error. Give your worker Mandate's codec and the keys from: mandate payload-keys",
+};
 
 /** Records when an agent's workflow gets stuck and when it continues, so that nobody has to wait for its timeout. */
 export async function recordStalls(
@@ -87,7 +89,7 @@ async function findFailure(workflows: WorkflowClient, workflow: DescribedWorkflo
     if (failure && lacksKey(failure)) {
       const worker = { identity: identity ?? '', taskQueue: workflow.taskQueue };
       findGuard(workflows)?.onKeylessWorker(worker);
-      const message = `The worker ${toSafeText(worker.identity, 200)} can't decrypt the workflow ${type}. Give it Mandate's codec and MANDATE_PAYLOAD_KEYS.`;
+      const message = `The worker ${toSafeText(worker.identity, 200)} can't decrypt the workflow ${type}. Give it Mandate's codec and the keys from: mandate payload-keys`;
       return { code: 'task_failing', message };
     }
     if (failure) {
@@ -127,9 +129,10 @@ async function findMissingWorker(
   return { code: 'no_worker', message };
 }
 
-/** Each SDK has its own words for an unknown encoding, but they all name it. */
+/** Each SDK has its own words for an unknown encoding, but they all name it. Mandate's codec names its setting. */
 function lacksKey({ message, cause }: ProtoFailure): boolean {
-  return message?.includes(ENCRYPTED) === true || (cause !== undefined && cause !== null && lacksKey(cause));
+  const namesIt = [ENCRYPTED, 'MANDATE_PAYLOAD_KEYS'].some((name) => message?.includes(name));
+  return namesIt || (cause !== undefined && cause !== null && lacksKey(cause));
 }
 
 /** With encryption, a failure's message is in a payload. */
