@@ -25,6 +25,7 @@ import { copyHistory } from './copy-history.ts';
 import { createDatabase } from './postgresql.ts';
 import { fillSample, SAMPLE_RUNS } from './sample-history.ts';
 import { median } from './statistics.ts';
+import { copyOpenWatchers } from '../src/store/watchers.ts';
 
 const READS = 41;
 const WAITING_SHARE = 0.02;
@@ -68,6 +69,7 @@ async function fill(file: string, runs: number): Promise<void> {
     await sql`insert into run_watchers select id, 'pipeline/' || pipeline, '', started_at from runs`.execute(tx);
     await sql`insert into run_watchers
       select id, 'person/eve', '', started_at from runs order by started_at limit 20`.execute(tx);
+    await copyOpenWatchers(sql`true`).execute(tx);
   });
   await database.close();
 }

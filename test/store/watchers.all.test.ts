@@ -66,6 +66,18 @@ describeOnEachDatabase('the records that a person sees', (fresh) => {
     expect(await ledger.listEntries({ run: 'billing' })).toMatchObject([{ body: { requestId: own.requestId } }]);
   });
 
+  it("include each other's open request if two of one run open at the same time, until it's decided", async () => {
+    const store = await openFresh(fresh);
+    await openRun(store, 'first');
+    const people = ['fay', 'hana', 'ben', 'cleo'];
+    const [own] = await Promise.all(people.map((id) => openOn(store, { run: 'first', approvers: [{ id }] })));
+    for (const id of people) expect(await seenBy(store, id).requests.countLists(id)).toMatchObject({ mine: 1, all: 4 });
+
+    await own?.decide({ by: 'fay', verdict: 'approve' });
+
+    expect(await seenBy(store, 'fay').requests.countLists('fay')).toMatchObject({ mine: 0, all: 3 });
+  });
+
   it('fill whole pages in order, without a run that they see in two ways coming twice', async () => {
     const store = await openFresh(fresh);
     await store.principals.add({ id: 'fay', kind: 'person', groups: ['finance', 'legal'], email: null }, BY);
@@ -125,6 +137,9 @@ it.each(['1', '3', '5', '9-plan', '11', '11-runs'])(
       const { approvers } = question!.approval;
       const run = await store.runs.get(question!.subject.run ?? '');
       for (const { id } of approvers) expect(await seenBy(store, id).requests.get(requestId)).toBeDefined();
+      const open = await store.requests.listInbox({ ids: [requestId], limit: 1 });
+      for (const { id } of approvers)
+        expect(await seenBy(store, id).requests.listInbox({ ids: [requestId], limit: 1 })).toEqual(open);
       if (run === undefined) continue;
       for (const person of [run.request.requester, ...approvers.map(({ id }) => id)])
         expect(await listRunIds(store, person)).toContain(run.runId);

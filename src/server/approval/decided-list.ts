@@ -13,7 +13,7 @@ import { toRequestCsv } from '../record/request-csv.ts';
 import { completeRows, streamRequestRows } from '../record/request-rows.ts';
 import type { PageEnv } from '../routes.ts';
 import { listProjects, readSelection, type FilterChoices, type InboxSelection } from './inbox-filters.tsx';
-import { ROWS_PER_PAGE } from './requests.tsx';
+import { extractInboxRows, ROWS_PER_PAGE } from './requests.tsx';
 
 // A longer menu would not help to find a name.
 const MAX_NAMES = 100;
@@ -36,13 +36,16 @@ export async function listDecided(
 /** No index lists the names in allowed calls, so the menus offer those on the page that is `shown`. */
 export async function listDecidedChoices(
   shown: readonly ListedRequest[],
-  { requestTable, requestPages }: Store,
+  { requestTable, requestPages, visibility }: Store,
 ): Promise<FilterChoices> {
   const [person, agent, tool, rows] = await Promise.all([
     requestTable.listNames('person', MAX_NAMES),
     requestTable.listNames('agent', MAX_NAMES),
     requestTable.listNames('tool', MAX_NAMES),
-    requestPages.listClosedRows(ROWS_FOR_PROJECTS),
+    // Finding that many for one person could read everyone's requests.
+    visibility === undefined
+      ? requestPages.listClosedRows(ROWS_FOR_PROJECTS)
+      : extractInboxRows(shown.map(({ state }) => state)),
   ]);
   const allowed = shown.filter(({ row }) => row.answer === 'allowed');
   return {

@@ -66,10 +66,14 @@ export function createRoster(database: Database) {
   async function listPresences(db: Kysely<Tables>, ids: RawBuilder<unknown>, nowMs: number): Promise<Presence[]> {
     const ofSessions = sql`from agent_sessions where ${agentOfSession} = ids.agent`;
     // With `=` instead of `between`, PostgreSQL would read the whole ledger backwards for an agent without entries.
+    const ofAllRuns = sql`where agent between ids.agent and ids.agent and run not like 'trust/%'
+      order by agent desc, position desc`;
+    // Someone who sees little would wait while all of the agent's entries are checked.
+    const ofLatestRun = sql`where run = (select run from agents where agent = ids.agent order by started_at desc limit 1)
+      and agent || '' = ids.agent order by position desc`;
     const { rows } = await sql<Presence>`
       select agent,
-        (select time from ledger where agent between ids.agent and ids.agent and run not like 'trust/%'
-          order by agent desc, position desc limit 1) as last_entry_at,
+        (select time from ledger ${database.filter === undefined ? ofAllRuns : ofLatestRun} limit 1) as last_entry_at,
         (select max(last_call_at) ${ofSessions}) as last_call_at,
         (select max(time) from watched_calls where agent = ids.agent) as last_watched_at,
         (select id from requests where agent = ids.agent and ${UNDECIDED}

@@ -66,7 +66,7 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
 
     action_digests: ofRequest(),
     action_keys: ofRequest(),
-    asked: ofRequest(),
+    asked: `own.request_id in (select request_id from open_watchers where who in (${keys}) and ${IS_STILL_MEMBER})`,
     awaited_requests: ofRequest(),
     budget_uses: ofRequest('own.draft_id'),
     call_facts: ofRequest(),
@@ -124,6 +124,7 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
     limiter_holds: ALL,
     limiter_leases: ALL,
     notification_routes: ALL,
+    open_watchers: ALL,
     operator_rules: ALL,
     principal_groups: ALL,
     request_watchers: ALL,

@@ -5,7 +5,7 @@ import type { RequestState } from '../../../policy/approval/request-state.ts';
 import type { RunRecord } from '../../../policy/run/record.ts';
 import { listAskedWatchers, listRequestWatchers, listRunWatchers } from '../../../policy/visibility.ts';
 import { readPages } from '../../operations/pages.ts';
-import { inheritWatchers } from '../../watchers.ts';
+import { copyOpenWatchers, inheritWatchers } from '../../watchers.ts';
 import type { Tables } from '../tables.ts';
 
 const PAGE = 200;
@@ -22,9 +22,14 @@ export const watchers: Migration = {
     await sql`create table request_watchers (
       workflow_id text not null, who text not null, via text not null, primary key (workflow_id, who, via)
     ) ${storage}`.execute(db);
+    await sql`create table open_watchers (
+      request_id text not null, who text not null, via text not null, primary key (request_id, who, via)
+    ) ${storage}`.execute(db);
     await fillFromRuns(db);
     await fillFromRequests(db);
     await fillFromEarlierRuns(db);
+    await copyOpenWatchers(sql`true`).execute(db);
+    await sql`create index open_watchers_by_who on open_watchers (who, via, request_id)`.execute(db);
     await sql`create index run_watchers_by_time on run_watchers (who, started_at, run, via)`.execute(db);
   },
 };
