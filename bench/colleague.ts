@@ -27,6 +27,8 @@ import { fillSample, SAMPLE_RUNS } from './sample-history.ts';
 import { median } from './statistics.ts';
 import { copyOpenWatchers } from '../src/store/watchers.ts';
 
+// PostgreSQL plans a statement anew for its first executions on each connection.
+const WARM_UP = 30;
 const READS = 41;
 const WAITING_SHARE = 0.02;
 const PATHS = ['/inbox', '/runs', '/api/requests', '/api/runs'];
@@ -96,9 +98,9 @@ async function compare(location: StoreLocation): Promise<void> {
     const headers = await signIn(person, own);
     for (const page of PATHS) {
       const times: [number[], number[]] = [[], []];
-      for (let read = 0; read < READS; read += 1)
+      for (let read = 0; read < WARM_UP + READS; read += 1)
         for (const [index, { app }] of [own, other].entries()) times[index]?.push(await time(app, page, headers));
-      const [filtered, whole] = times.map(median) as [number, number];
+      const [filtered, whole] = times.map((each) => median(each.slice(WARM_UP))) as [number, number];
       const figures = `${filtered.toFixed(1)} ms against ${whole.toFixed(1)} ms, ${(filtered / whole).toFixed(2)}`;
       console.log(`${own.store.kind}, ${sees}, ${page}: ${figures}`);
     }

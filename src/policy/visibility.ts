@@ -35,7 +35,7 @@ export function findVisibility(
   return { person: person.id, owned: owned.map(({ name }) => name) };
 }
 
-/** Returns the values of `who` that a person stands for. */
+/** Returns the values of `who` that a person stands for: their own, and then one for each of their pipelines. */
 export function listWatcherKeys({ person, owned }: Visibility): string[] {
   return [toPersonWatcher(person).who, ...owned.map((name) => toPipelineWatcher(name).who)];
 }

@@ -9,9 +9,7 @@ const OUTSIDERS: readonly [Person, Department][] = [
   ['hana', 'finance'],
   ['hugo', 'finance'],
   ['eve', 'finance'],
-  ['sam', 'staff'],
   ['fay', 'staff'],
-  ['fred', 'staff'],
 ];
 
 describeOnSharedDatabases('two departments on one server', (env) => {
@@ -77,7 +75,7 @@ describeOnSharedDatabases('two departments on one server', (env) => {
     expect(exchanges.filter(({ status }) => status >= 500).map(({ sent }) => sent)).toEqual([]);
     expect(listMarkedPaths(exchanges, 'finance')).toEqual(
       expect.arrayContaining([
-        ...['/runs', '/inbox?tab=all', '/unknown', '/ledger', '/ledger.jsonl', '/inbox/decided.csv'].map(
+        ...['/runs', '/inbox?tab=all', '/unknown', '/ledger/found.csv', '/ledger.jsonl', '/inbox/decided.csv'].map(
           (path) => `GET ${path}`,
         ),
         ...runs.map((run) => `GET /runs/${run}`),
@@ -140,6 +138,7 @@ describeOnSharedDatabases('two departments on one server', (env) => {
       requests: { mine: 3, all: 3, unknown: 1 },
     });
     expect(await count('sam', ['finance'])).toMatchObject({ runs: { all: 3 }, requests: { mine: 0, all: 2 } });
+    expect(await count('sam', ['finance', 'staff'])).toMatchObject({ runs: { all: 5 } });
     expect(await count('eve')).toEqual({
       runs: { all: 0, running: 0, waiting: 0, failed: 0 },
       requests: { mine: 0, all: 0, unknown: 0 },

@@ -77,7 +77,7 @@ async function createViewer(
   const { store } = options;
   const [{ mine, all, unknown }, globalStop, emptyPlaces] = await Promise.all([
     store.requests.countLists(person),
-    store.globalStops.getGlobalStop(),
+    store.unfiltered.globalStops.getGlobalStop(),
     findEmptyPlaces(options),
   ]);
   return {

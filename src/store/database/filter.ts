@@ -1,21 +1,26 @@
 import { CompiledQuery, DummyDriver, Kysely, type DatabaseConnection, type QueryResult } from 'kysely';
+import { LRUCache } from 'lru-cache';
 import { listWatcherKeys, type Visibility } from '../../policy/visibility.ts';
 import type { Database, DatabaseKind } from './database.ts';
 import type { Tables } from './tables.ts';
 import { listRowConditions } from './visible-rows.ts';
+
+// A statement is the same for everyone with as many keys. Queries with lists have one for each length.
+const STATEMENTS = new LRUCache<string, string>({ max: 500 });
 
 /**
  * Returns a database whose reads only find the rows that a person may see. Each statement starts with a `with` clause
  * that hides its tables behind their visible rows, so no query can forget the filter. Writes aren't filtered.
  */
 export function filterDatabase(database: Database, visibility: Visibility): Database {
-  const parameters = [visibility.person, ...listWatcherKeys(visibility)];
-  const restrict = (query: CompiledQuery): CompiledQuery => restrictQuery(database.kind, query, parameters);
+  const own = [visibility.person, ...listWatcherKeys(visibility)];
+  const restrict = (query: CompiledQuery): CompiledQuery => restrictQuery(database.kind, query, own);
+  let filtered: Kysely<Tables> | undefined;
   const ignore = (): void => undefined;
   return {
     ...database,
     filter: { visibility, unfiltered: database },
-    read: (work) => database.read((db) => work(rewriteQueries(db, restrict))),
+    read: (work) => database.read((db) => work((filtered ??= rewriteQueries(db, restrict)))),
     // The unfiltered store has set these, and they must see everything.
     setAppendHook: ignore,
     setRestrictionHook: ignore,
@@ -24,32 +29,37 @@ export function filterDatabase(database: Database, visibility: Visibility): Data
   };
 }
 
+/** `own` has the person's ID, and then their watcher keys. */
 function restrictQuery(kind: DatabaseKind, query: CompiledQuery, own: readonly string[]): CompiledQuery {
   // SQLite numbers a plain `?` after the highest number before it, so the filter's parameters come first there.
   const isSqlite = kind === 'sqlite';
   const marks = own.map((_, index) => (isSqlite ? `?${index + 1}` : `$${query.parameters.length + index + 1}`));
-  const [person = '', ...keys] = marks;
+  const key = `${marks.join()} ${query.sql}`;
+  const statement = STATEMENTS.get(key) ?? addViews(kind, query.sql, marks);
+  STATEMENTS.set(key, statement);
+  if (statement === query.sql) return query;
+  return CompiledQuery.raw(statement, isSqlite ? [...own, ...query.parameters] : [...query.parameters, ...own]);
+}
 
+function addViews(kind: DatabaseKind, statement: string, [person = '', ...marks]: readonly string[]): string {
+  const keys = marks.join(', ');
   // A condition may use the tables before its own, so they're chosen from the last to the first.
   const views: string[] = [];
-  let text = query.sql;
-  for (const [table, condition] of listRowConditions(keys.join(', ')).toReversed()) {
+  let text = statement;
+  for (const [table, condition] of listRowConditions(keys).toReversed()) {
     if (!new RegExp(`\\b${table}\\b`).test(text)) continue;
     // Only SQLite would take the table's name for that of the view.
-    const source = isSqlite ? `main.${table}` : table;
+    const source = kind === 'sqlite' ? `main.${table}` : table;
     views.unshift(`${table} as not materialized (select * from ${source} as own where ${condition})`);
     text += ` ${condition}`;
   }
-  if (views.length === 0) return query;
+  if (views.length === 0) return statement;
 
   // This uses all parameters, because both databases refuse one that's left over.
-  const reader = `reader_groups as not materialized (
-    select group_name from principal_groups where principal = ${person} and '' not in (${keys.join(', ')}))`;
-  const statement = /^\s*with\b/.test(query.sql) ? `select * from (${query.sql}) as found` : query.sql;
-  return CompiledQuery.raw(
-    `with ${[reader, ...views].join(', ')} ${statement}`,
-    isSqlite ? [...own, ...query.parameters] : [...query.parameters, ...own],
-  );
+  const groups = `reader_groups as not materialized (
+    select group_name from principal_groups where principal = ${person} and '' not in (${keys}))`;
+  const query = /^\s*with\b/.test(statement) ? `select * from (${statement}) as found` : statement;
+  return `with ${[groups, ...views].join(', ')} ${query}`;
 }
 
 /** Plugins only see the tree of a query, and much of the store is written as SQL. */

@@ -68,7 +68,11 @@ export async function openPostgresql(
   });
   // An idle connection that fails must not end the process; the pool replaces it.
   pool.on('error', () => {});
-  pool.on('connect', (client) => client.on('error', () => {}));
+  pool.on('connect', (client) => {
+    client.on('error', () => {});
+    // The server overestimates subqueries, and would compile for half a second what then runs in milliseconds.
+    client.query('set jit = off').catch(() => {});
+  });
   const bounded = addQueryTimeout(pool, queryTimeoutMs, new PreparedStatements(preparesStatements));
   const kysely = createKysely(bounded, BEGIN);
   // Schema changes of large tables take long, so they have no timeout. They use the same pool, which is closed only

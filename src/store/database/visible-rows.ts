@@ -8,7 +8,7 @@ const ALL = { are: 'all' } as const;
 const NONE = '1 = 0';
 
 /** A condition on a watcher's row. Each statement of a filtered database has `reader_groups`. */
-export const IS_STILL_MEMBER = `(via = '' or via in (select group_name from reader_groups))`;
+const IS_STILL_MEMBER = `(via = '' or via in (select group_name from reader_groups))`;
 
 /** Unlike `exists`, this is checked row by row in PostgreSQL too, so a query stops when its page is full. */
 function sqlHasRow(from: string): string {
@@ -66,7 +66,8 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
 
     action_digests: ofRequest(),
     action_keys: ofRequest(),
-    asked: `own.request_id in (select request_id from open_watchers where who in (${keys}) and ${IS_STILL_MEMBER})`,
+    // With `is true`, PostgreSQL keeps the order of urgency instead of joining and sorting.
+    asked: `(own.request_id in (select request_id from open_watchers where who in (${keys}) and ${IS_STILL_MEMBER})) is true`,
     awaited_requests: ofRequest(),
     budget_uses: ofRequest('own.draft_id'),
     call_facts: ofRequest(),

@@ -14,7 +14,7 @@ import { readRunNames, sqlLabelContains, sqlObjectiveOfTask } from './run-names.
 import { readPlanningAgents, readPlanStops, type PlanningAgent } from './run-plans.ts';
 import { IS_STALLED, readRunWaits } from './run-waits.ts';
 import { findBlockingRequests, WITH_FINDING } from './stops.ts';
-import { selectWatchedRuns, sqlCountWatchedRuns } from './watched-runs.ts';
+import { sqlCountWatchedRuns, sqlIsOnWatchedPage, sqlIsWatched } from './watched-runs.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
 
@@ -44,16 +44,19 @@ function createFilters({ kind }: Database): Readonly<Record<RunFilter, RawBuilde
 
 export function createRunStateQueries(database: Database) {
   const filters = createFilters(database);
-  const visibility = database.filter?.visibility;
+  // Whoever sees a run sees all of it, so a list only has to choose its runs.
+  const { visibility, unfiltered = database } = database.filter ?? {};
+  const isVisible = visibility === undefined ? ALL : sqlIsWatched(visibility);
   return {
     /** Lists runs, the newest first. */
     listRuns: ({ limit, after, only, search }: RunsQuery): Promise<RunState[]> =>
-      database.read(async (db) => {
+      unfiltered.read(async (db) => {
         let query = selectRuns(db);
+        const isWholeList = (only ?? search) === undefined;
+        if (visibility !== undefined)
+          query = query.where(isWholeList ? sqlIsOnWatchedPage(visibility, { limit, after }) : isVisible);
         if (only !== undefined) query = query.where(filters[only]);
         if (search !== undefined) query = query.where(matchesSearch(database, search));
-        if (visibility !== undefined && (only ?? search) === undefined)
-          query = query.where('runs.id', 'in', selectWatchedRuns(visibility, { limit, after }));
         if (after !== undefined)
           query = query.where((eb) =>
             eb(eb.refTuple('runs.startedAt', 'runs.id'), '<', eb.tuple(after.startedAt, after.runId)),
@@ -62,24 +65,27 @@ export function createRunStateQueries(database: Database) {
         return toRunStates(db, rows);
       }),
 
+    async hasAny(): Promise<boolean> {
+      const isAny = visibility === undefined ? ALL : sqlIsOnWatchedPage(visibility, { limit: 1 });
+      const { rows } = await unfiltered.read((db) => sql`select 1 from runs where ${isAny} limit 1`.execute(db));
+      return rows.length > 0;
+    },
+
     /** Counts the runs that a search finds, by filter. */
     async countRunsByFilter({ search }: Pick<RunsQuery, 'search'>): Promise<RunCounts> {
-      // Without a search, indexes have the few runs of each filter, and only the total needs all that a person sees.
+      const ofOpen = sql`count(*) filter (where ${filters.running}) as running,
+        count(*) filter (where ${filters.waiting}) as waiting`;
+      const all = visibility === undefined ? sql`(select count(*) from runs)` : sqlCountWatchedRuns(visibility);
+      // Without a search, indexes have the few runs of each filter.
       const query =
-        visibility !== undefined && search === undefined
-          ? sql<RunCounts>`
-            select ${sqlCountWatchedRuns(visibility)} as "all",
-              count(*) filter (where ${filters.running}) as running,
-              count(*) filter (where ${filters.waiting}) as waiting,
-              (select count(*) from runs where ${HAS_FAILURE} and ${filters.failed}) as failed
-            from runs where ${AT_WORK}`
-          : sql<RunCounts>`
-            select count(*) as "all",
-              count(*) filter (where ${filters.running}) as running,
-              count(*) filter (where ${filters.waiting}) as waiting,
-              count(*) filter (where ${filters.failed}) as failed
-            from runs where ${search === undefined ? ALL : matchesSearch(database, search)}`;
-      const { rows } = await database.read((db) => query.execute(db));
+        search === undefined
+          ? sql<RunCounts>`select ${all} as "all", ${ofOpen},
+              (select count(*) from runs
+                where ${HAS_FAILURE} and case when ${isVisible} then ${filters.failed} else false end) as failed
+            from runs where ${AT_WORK} and ${isVisible}`
+          : sql<RunCounts>`select count(*) as "all", ${ofOpen}, count(*) filter (where ${filters.failed}) as failed
+            from runs where ${isVisible} and ${matchesSearch(database, search)}`;
+      const { rows } = await unfiltered.read((db) => query.execute(db));
       return rows[0] ?? { all: 0, running: 0, waiting: 0, failed: 0 };
     },
 
