@@ -173,6 +173,24 @@ describe('an agent that serves both departments in one session', () => {
   });
 });
 
+describe.each([
+  ['the API', (person: Person) => company.as(person)],
+  ['Temporal', overTemporal],
+])("a colleague's question, over %s", (_, as) => {
+  it("can't name another department's run or agent, which its approvers would then see", async () => {
+    const run = await startReview();
+    const action = { kind: 'note', target: {}, payload: {} };
+    const ask = async (fields: object) => {
+      const question = { title: 'Look', action, approvers: [{ id: 'hana' }], requester: 'tom', ...fields };
+      return as('tom').request((await as('tom').ask(question)).requestId);
+    };
+
+    await expect(ask({ run: run.id })).rejects.toMatchObject({ type: 'NotAllowed' });
+    await expect(ask({ actingAgent: 'finance-bot' })).rejects.toMatchObject({ type: 'NotAllowed' });
+    expect(await ask({})).toMatchObject({ status: 'pending' });
+  });
+});
+
 describe('a starter', () => {
   it("only sees their own runs of a pipeline, and not their colleagues'", async () => {
     const other = await startReview();
