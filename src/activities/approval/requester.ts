@@ -39,7 +39,7 @@ export async function setRequesterFromOptionalProof(
   const { trustNamespace } = deps;
   if (trustNamespace && typeof proof !== 'string') return { given, isProven: true };
   // Input without a digest is refused when it is parsed.
-  if (!canCanonicalize(sent)) return { given, isProven: trustNamespace };
+  if (!canCanonicalize(given)) return { given, isProven: trustNamespace };
   // An id that ends with a time may be that of a schedule, or the client's own.
   const ids = [...new Set([workflowId.replace(SCHEDULED_AT, ''), workflowId])];
   if (typeof proof !== 'string') {
@@ -47,7 +47,7 @@ export async function setRequesterFromOptionalProof(
     return { given, isProven: answers.includes(true) };
   }
   // The signer may have left the null fields in or out, since both mean the same.
-  const digests = [...new Set([digestOf(given), digestOf(sent)])];
+  const digests = [...new Set([given, sent].filter(canCanonicalize).map((each) => digestOf(each)))];
   const authors = await Promise.all(
     ids.flatMap((id) => digests.map((digest) => authenticateSigner(proof, id, digest, nowMs, deps))),
   );

@@ -6,14 +6,17 @@
 import { ApplicationFailure, type Payload } from '@temporalio/common';
 import type { coresdk } from '@temporalio/proto';
 import { proxySinks, workflowInfo, type Sinks, type WorkflowInterceptors } from '@temporalio/workflow';
+import { namesWork } from '../../contract/approval/names-work.ts';
 import {
   isResultTrusted,
   KEYLESS_INPUT,
   KEYLESS_RESULT,
   PUBLIC_FIELDS,
   readOriginMark,
+  UNPROVEN_INPUT,
   type Origin,
 } from '../../contract/payload-origin.ts';
+import { hasFields } from '../../values/omit-null-fields.ts';
 import { openRequestsQuery } from '../messages.ts';
 import { waitingSignal } from './internal-messages.ts';
 
@@ -47,7 +50,15 @@ export function interceptors(): WorkflowInterceptors {
         },
       },
     ],
-    inbound: [{ execute: (input, next) => (guard.isInputRefused() ? refuseInput() : next(input)) }],
+    inbound: [
+      {
+        execute(input, next) {
+          if (guard.isInputRefused()) return refuseInput();
+          if (!guard.lacksProof(input.args[0])) return next(input);
+          return Promise.reject(ApplicationFailure.nonRetryable(UNPROVEN_INPUT, 'InvalidInput'));
+        },
+      },
+    ],
   };
 }
 
@@ -102,6 +113,15 @@ class Guard {
     const { workflowType, parent } = workflowInfo();
     if (workflowType === 'governedRun') return false;
     return parent !== undefined || (workflowType !== 'approval' && workflowType !== 'action');
+  }
+
+  /**
+   * Without the key, only a proof lets a client name a run or an agent, or continue a run. Its requester and its approvers
+   * would see that work. An action always names a run. The workflow's first activity verifies the proof.
+   */
+  lacksProof(input: unknown): boolean {
+    if (this.inputOrigin !== 'keyless' || !this.isStrict || !hasFields(input)) return false;
+    return typeof input['requesterProof'] !== 'string' && (namesWork(input) || typeof input['of'] === 'string');
   }
 
   private checkActivity(job: coresdk.workflow_activation.IResolveActivity): void {

@@ -8,7 +8,8 @@ import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createDataConverter as createToolsConverter } from '../../../packages/tools/encryption/index.ts';
 import { readKeyId } from '../../../packages/tools/shared/encrypted.ts';
 import { createDataConverter, createMandate } from '../../../src/client.ts';
-import { KEYLESS_INPUT, KEYLESS_RESULT } from '../../../src/contract/payload-origin.ts';
+import { requestIdOf } from '../../../src/contract/ids.ts';
+import { KEYLESS_INPUT, KEYLESS_RESULT, UNPROVEN_INPUT } from '../../../src/contract/payload-origin.ts';
 import { listWorkflows } from '../../../src/lib/read-workflows.ts';
 import type { OpenRequest } from '../../../src/workflows/messages.ts';
 import { until } from '../../support/until.ts';
@@ -110,6 +111,42 @@ describe('a client without the key', () => {
     await run.signal('waiting', undefined);
 
     expect(await run.query('openRequests')).toMatchObject([{ requestId }]);
+  });
+
+  it("can't attach a request, an action or a run to someone else's run without a proof", async () => {
+    const run = await server.startRun('release');
+    await waitForRequest(run);
+    await run.cancel();
+    await run.result();
+    const approvers = [{ id: 'ben' }];
+    const action = { kind: 'note', target: {}, payload: {} };
+    const question = { title: 'Look', action, approvers, requester: 'eve' };
+    const draftId = randomUUID();
+    const draft = { draftId, action, agent: 'bot', run: run.workflowId, requester: 'eve', approval: { approvers } };
+    const start = async (type: string, workflowId: string, input: object) => {
+      await server.keyless.workflow.start(type, { taskQueue: 'mandate', workflowId, args: [input] });
+      return keyed.workflow.getHandle(workflowId);
+    };
+    const ask = (fields: object) => start('approval', `approval/${randomUUID()}`, { ...question, ...fields });
+    const waitForEnd = async (handle: WorkflowHandle) => {
+      await until('the refusal', async () => (await handle.describe()).closeTime);
+      return handle.result();
+    };
+
+    const unproven = [
+      await ask({ run: run.workflowId }),
+      await ask({ actingAgent: 'bot' }),
+      await start('action', `action/${draftId}`, draft),
+      await start('governedRun', randomUUID(), { of: run.workflowId, from: 'ask', requester: 'eve' }),
+    ];
+    for (const each of unproven)
+      await expect(waitForEnd(each)).rejects.toMatchObject({ cause: { message: UNPROVEN_INPUT } });
+    // A field that can't be signed mustn't switch off the check of the proof.
+    const forged = await ask({ run: run.workflowId, requesterProof: 'forged', '\ud800': null });
+    await expect(waitForEnd(forged)).rejects.toMatchObject({ cause: { type: 'InvalidInput' } });
+
+    const own = await ask({ run: null });
+    expect(await createMandate(keyed).request(requestIdOf(own.workflowId))).toMatchObject({ status: 'pending' });
   });
 
   it("can't start Mandate's activities or internal workflows", async () => {
