@@ -235,7 +235,7 @@ export class Company extends Offboarding {
     return granted.mandateId;
   }
 
-  private async saveArtifact(mark: string, run: string): Promise<string> {
+  async saveArtifact(mark: string, run: string): Promise<string> {
     const { store, folder } = this.mandate;
     const file = join(folder, 'letter.txt');
     writeFileSync(file, `Dear ${mark}`);

@@ -191,6 +191,29 @@ describe.each([
   });
 });
 
+describe('a request that names the digest of a file', () => {
+  it("only gives it to the approvers if it's a run's request", async () => {
+    const run = await startReview();
+    const digest = await company.saveArtifact(
+      '\ndiff --git a/a b/a\n--- a/a\n+++ b/a\n@@ -0,0 +1 @@\n+Quarnstrom\n',
+      run.id,
+    );
+    const action = { kind: 'note', target: {}, payload: { artifact: 'letter.diff', digest } };
+    const findFile = async (requester: Person, fields: object) => {
+      const question = { title: 'Look', action, approvers: [{ id: 'hana' }], requester, ...fields };
+      const { requestId } = await company.as(requester).ask(question);
+      await company.as(requester).request(requestId);
+      const path = `/requests/${requestId}`;
+      const paths = [path, `${path}/files/${digest}`, `${path}/diff/${digest}/1`];
+      const pages = [...paths, `/artifacts/${digest}?request=${requestId}`].map((each) => openPage('hana', each));
+      return (await Promise.all(pages)).map(({ html }) => html.includes('Quarnstrom'));
+    };
+
+    expect(await findFile('tom', {})).toEqual([false, false, false, false]);
+    expect(await findFile('gus', { run: 'release-7' })).toEqual([true, true, true, true]);
+  });
+});
+
 describe('a starter', () => {
   it("only sees their own runs of a pipeline, and not their colleagues'", async () => {
     const other = await startReview();

@@ -1,5 +1,5 @@
 import { readPatches } from '../../activities/review/read-patches.ts';
-import { listRequestFiles } from '../approval/files.tsx';
+import { getRequestArtifacts, listRequestFiles } from '../approval/files.tsx';
 import { MessagePage } from '../frame/message.tsx';
 import type { Page, ServerOptions } from '../routes.ts';
 
@@ -28,16 +28,15 @@ export function addArtifactRoute(app: Page): void {
   });
 }
 
-/** A file belongs to the runs that made it, and to the requests that name it. */
-async function maySeeArtifact(
-  digest: string,
-  requestId: string | undefined,
-  { store, artifacts }: ServerOptions,
-): Promise<boolean> {
+/** A file belongs to the runs that made it, and to the runs' requests that name it. */
+async function maySeeArtifact(digest: string, requestId: string | undefined, options: ServerOptions): Promise<boolean> {
+  const { store } = options;
   if (store.visibility === undefined || (await store.outputs.hasArtifact(digest))) return true;
   const request = requestId === undefined ? undefined : await store.requests.get(requestId);
-  const action = request?.state.question?.approval.action;
-  if (action === undefined) return false;
+  const question = request?.state.question;
+  const artifacts = getRequestArtifacts(question?.subject.run, options);
+  if (question === undefined || artifacts === undefined) return false;
+  const { action } = question.approval;
   const files = [...(await listRequestFiles(action, artifacts)), ...(await readPatches(action, artifacts))];
   return files.some((file) => file.digest === digest);
 }
