@@ -214,6 +214,19 @@ describe('a request that names the digest of a file', () => {
   });
 });
 
+describe("a request's page", () => {
+  it('only links to a run that exists', async () => {
+    const run = await startReview();
+    const action = { kind: 'note', target: {}, payload: {} };
+    const question = { title: 'Look', action, approvers: [{ id: 'fay' }], requester: 'gus', run: 'no-such-run' };
+    const { requestId } = await company.as('gus').ask(question);
+    await company.as('gus').request(requestId);
+
+    expect((await openPage('fay', `/requests/${await run.request()}`)).html).toContain(`href="/runs/${run.id}"`);
+    expect((await openPage('fay', `/requests/${requestId}`)).html).not.toContain('href="/runs/');
+  });
+});
+
 describe('a starter', () => {
   it("only sees their own runs of a pipeline, and not their colleagues'", async () => {
     const other = await startReview();

@@ -20,8 +20,7 @@ interface BylineProps {
 export function Byline({ item, author, run, clock }: BylineProps): Html {
   const [who, other] = nameRequesters(item, author);
   const project = findProject(item) ?? run?.project;
-  // The calls of a session are recorded like a run, which has no page.
-  const runId = run !== undefined || readCodingAgentCall(item) === undefined ? item.runId : undefined;
+  // Sessions and standing approvals are recorded like a run, and a client can give any name. Those have no page.
   return (
     <>
       Requested by <b>{escapeMisleadingCharacters(who)}</b>
@@ -33,14 +32,11 @@ export function Byline({ item, author, run, clock }: BylineProps): Html {
         </>
       )}
       , {clock.formatAge(item.createdAt)}.
-      {runId !== undefined && (
+      {run !== undefined && item.runId !== undefined && (
         <>
           {' '}
-          Part of {run?.isTask === false && 'the run '}
-          <a href={runPath(runId)}>
-            {run?.isTask === true ? 'this task' : escapeMisleadingCharacters(run?.title ?? 'this run')}
-          </a>
-          .
+          Part of {!run.isTask && 'the run '}
+          <a href={runPath(item.runId)}>{run.isTask ? 'this task' : escapeMisleadingCharacters(run.title)}</a>.
         </>
       )}
     </>
