@@ -208,6 +208,16 @@ describe('a pipeline without owners', () => {
 });
 
 describe('a run that waits', () => {
+  it('escalates in its own channel, and only tells and shows the levels that it has reached', async () => {
+    const mark = createMark();
+    const run = await start('renewal', 'gus', mark);
+    const sees = (person: string) => office.world.mandate.store.visibleTo({ person, owned: [] }).runs.has(run.id);
+
+    await delivery(run.id, 'approval_escalated', 'finance');
+    expect(await listReaders(mark)).toEqual(['finance', 'ana', 'flo']);
+    expect([await sees('flo'), await sees('ben')]).toEqual([true, false]);
+  });
+
   async function decideAfter(change: Parameters<typeof changeEntries>[0]): Promise<string[]> {
     const run = await start('contract', 'gus', 'Acme');
     await delivery(run.id, 'approval_required', 'finance');

@@ -31,8 +31,8 @@ export function createJob(name: string, approver: string): object {
   };
 }
 
-function createGate(name: string, approver: string): object {
-  const approval = { title: 'Sign {{inputs.customer}}', approvers: [{ id: approver }] };
+function createGate(name: string, approver: string, terms: object = {}): object {
+  const approval = { title: 'Sign {{inputs.customer}}', approvers: [{ id: approver }], ...terms };
   return { name, inputs: { customer: { type: 'string' } }, stages: [{ kind: 'gate', name: 'sign', approval }] };
 }
 
@@ -51,6 +51,7 @@ const CONFIG = {
       notify: [place],
     })),
     { name: 'contract', file: 'contract.json', notify: ['finance'] },
+    { name: 'renewal', file: 'renewal.json', notify: ['finance'] },
     { name: 'lease', file: 'lease.json', notify: ['broken'] },
   ],
 };
@@ -58,6 +59,12 @@ const CONFIG = {
 const FILES = {
   ...Object.fromEntries(DEPARTMENTS.map(({ name, approver }) => [`${name}.json`, createJob(name, approver)])),
   'contract.json': createGate('contract', 'ana'),
+  'renewal.json': createGate('renewal', 'ana', {
+    escalation: [
+      { afterSeconds: 1, to: [{ id: 'flo' }] },
+      { afterSeconds: 3_600, to: [{ id: 'ben' }] },
+    ],
+  }),
   'lease.json': createGate('lease', 'nomail'),
 };
 
