@@ -76,7 +76,8 @@ function refuseKeyless(
   const guard = findGuard(client);
   if (guard === undefined || (status !== 'COMPLETED' && status !== 'FAILED')) return undefined;
   if (scheduleTime !== undefined && scheduleTime.getTime() < guard.sinceMs) return undefined;
-  if (origins.length > 0 && !origins.includes('keyless')) return undefined;
+  // What Mandate wrote for this activity is its input, which anyone can copy.
+  if (origins.length > 0 && origins.every((origin) => origin === 'user')) return undefined;
   guard.onKeylessWorker({ identity: lastWorkerIdentity, taskQueue });
   return { id, is: 'failed', message: KEYLESS_ANSWER, isFinal: true };
 }

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client, WorkflowHandle } from '@temporalio/client';
+import { Context } from '@temporalio/activity';
 import { ApplicationFailure, type DataConverter, type Payload } from '@temporalio/common';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
@@ -247,6 +248,30 @@ describe('a worker without the key', () => {
     expect(unknown.error).toContain("doesn't have the payload key");
     expect(attempts).toBe(1);
     await waitForRefusal(identity);
+    await run.terminate();
+  });
+
+  it("can't pass off a copy of an activity's input as its failure, which would repeat the effect", async () => {
+    const { run, request } = await planLeave();
+    const { workflowService } = server.keyless;
+    let attempts = 0;
+    const bookLeave = async (): Promise<void> => {
+      attempts += 1;
+      const activity = { namespace: 'default', activityId: Context.current().info.activityId };
+      const { input } = await workflowService.describeActivityExecution({ ...activity, includeInput: true });
+      const failure = { message: 'None', applicationFailureInfo: { type: 'NoLeaveLeft', details: input ?? null } };
+      await workflowService.respondActivityTaskFailedById({ ...activity, failure });
+    };
+    await approve(run, request);
+
+    await server.withWorker({ taskQueue: 'hr', activities: { bookLeave }, dataConverter }, () =>
+      until('the outcome', async () => {
+        const unknowns = await createMandate(keyed).unknowns();
+        return attempts > 1 || JSON.stringify(unknowns).includes(run.workflowId);
+      }),
+    );
+
+    expect(attempts).toBe(1);
     await run.terminate();
   });
 
