@@ -19,7 +19,9 @@ export function refuseKeylessInputs(guard: PayloadGuard | undefined): ActivityIn
     return {
       inbound: {
         execute(input, next) {
-          if (!input.args.map(readOrigin).some(isRefused)) return next(input);
+          // An agent's event can be anything, and is refused unless it's an object.
+          const isUnmarked = info.activityType !== 'judgeEvent' && isScalar(input.args[0]);
+          if (!isUnmarked && !input.args.map(readOrigin).some(isRefused)) return next(input);
           if (workflowId !== undefined) guard.onKeylessWorker({ workflowId });
           throw createFailure('InvalidInput', KEYLESS_INPUT);
         },
@@ -28,7 +30,11 @@ export function refuseKeylessInputs(guard: PayloadGuard | undefined): ActivityIn
   };
 }
 
-/** Only objects have an origin. No activity takes its instructions from anything else. */
+/** Only objects have an origin, and an activity would take a scalar for an object without fields. */
+function isScalar(argument: unknown): boolean {
+  return argument !== undefined && typeof argument !== 'object';
+}
+
 function readOrigin(argument: unknown): Origin | undefined {
   const metadata = (argument as { [METADATA]?: Record<string, Uint8Array> } | null | undefined)?.[METADATA];
   return metadata && readOriginMark({ metadata })?.origin;

@@ -217,6 +217,7 @@ describe('a worker without the key', () => {
 
   it.each([
     ['an activity of the executor', 'callActivity', ['carryOut', 'mandate-effects', { seen: 1 }]],
+    ['an activity with a text as its input', 'callActivity', ['carryOut', 'mandate-effects', 'seen']],
     ['a request', 'callChild', ['approval', 'approval/forged', { title: 'Release?' }]],
   ])("can't start %s", async (_what, type, args) => {
     const options = { taskQueue: 'own', workflowId: randomUUID(), args };
