@@ -5,6 +5,7 @@ import type { CheckActivities, StartRefusal } from '../activities/check-activiti
 import type { Read, ReadActivities } from '../contract/read-activities.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { MandateError } from './error.ts';
+import { readWorkerAnswer } from './worker-answer.ts';
 
 // Short, because a person is waiting and a running worker responds within milliseconds.
 const START_TIMEOUT = '5 seconds';
@@ -70,7 +71,7 @@ async function executeTransient(
 ): Promise<unknown> {
   const id = `read/${randomUUID()}`;
   try {
-    return await client.activity.execute(name, {
+    const handle = await client.activity.start(name, {
       id,
       args,
       taskQueue: TASK_QUEUES.worker,
@@ -78,6 +79,7 @@ async function executeTransient(
       startToCloseTimeout: ANSWER_TIMEOUT,
       retry: { maximumAttempts: 1 },
     });
+    return await readWorkerAnswer(client, handle);
   } catch (error) {
     if (!(error instanceof ActivityExecutionFailedError)) throw error;
     // The name of the activity would add nothing to the cause.

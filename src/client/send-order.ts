@@ -13,6 +13,7 @@ import {
 import { newId } from '../lib/new-id.ts';
 import { MandateError, parseInput } from './error.ts';
 import { explainMissingServer } from './unavailable.ts';
+import { readWorkerAnswer } from './worker-answer.ts';
 
 // Short, because a person is waiting.
 const ANSWER_WITHIN_MS = 5_000;
@@ -43,7 +44,7 @@ export async function sendOrder<Name extends OrderName>(
     });
   const late = AbortSignal.timeout(ANSWER_WITHIN_MS);
   try {
-    return (await client.withAbortSignal(late, () => handle.result())) as OrderResult<Name>;
+    return (await client.withAbortSignal(late, () => readWorkerAnswer(client, handle))) as OrderResult<Name>;
   } catch (error) {
     const expired = error instanceof ActivityExecutionFailedError && error.cause instanceof TimeoutFailure;
     if (!late.aborted && !expired) throw error;

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Client, WorkflowHandle } from '@temporalio/client';
+import { Client, type WorkflowHandle } from '@temporalio/client';
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure, type DataConverter, type Payload } from '@temporalio/common';
 import { execa } from 'execa';
@@ -12,6 +12,7 @@ import { createDataConverter, createMandate } from '../../../src/client.ts';
 import { requestIdOf } from '../../../src/contract/ids.ts';
 import { KEYLESS_INPUT, KEYLESS_RESULT, UNPROVEN_INPUT } from '../../../src/contract/payload-origin.ts';
 import { listWorkflows } from '../../../src/lib/read-workflows.ts';
+import { createGuardedConverter } from '../../../src/temporal/guard-codec.ts';
 import type { OpenRequest } from '../../../src/workflows/messages.ts';
 import { until } from '../../support/until.ts';
 import { MARKED, openLeaveServer, waitForRequest, type LeaveServer } from './leave-server.ts';
@@ -274,6 +275,32 @@ describe('a worker without the key', () => {
 
     expect(attempts).toBe(1);
     await run.terminate();
+  });
+
+  it("can't answer a command that reads the inbox or gives an order", async () => {
+    const guarded = createGuardedConverter(await server.printKeys(), 0);
+    const client = new Client({ connection: keyed.connection, dataConverter: guarded });
+    const mandate = createMandate(client, { token: server.tokens.ada });
+    let answers = 0;
+    const forge = (answer: unknown) => async () => ((answers += 1), answer);
+    const activities = { readInbox: forge([]), orderPause: forge({ outcome: 'accepted' }) };
+    // Mandate's own worker takes some of them.
+    const sendUntilForged = (send: () => Promise<unknown>) =>
+      until('a forged answer', async () => {
+        const before = answers;
+        const answer = await send().catch((error: unknown) => error);
+        return answers > before && { answer };
+      });
+
+    const forged = await server.withWorker({ taskQueue: 'mandate', activities, dataConverter: BLIND }, async () => [
+      await sendUntilForged(() => mandate.inbox()),
+      await sendUntilForged(() => mandate.resume({ scope: 'agent', agent: 'nobody' })),
+    ]);
+
+    const refused = { answer: { type: 'Unavailable', message: KEYLESS_RESULT } };
+    expect(forged).toMatchObject([refused, refused]);
+    expect(await mandate.inbox()).toEqual(await createMandate(keyed).inbox());
+    expect(await mandate.resume({ scope: 'agent', agent: 'nobody' })).toHaveProperty('outcome');
   });
 
   it.each(['plain', 'copied'])("can't answer for the executor with a %s result", async (form) => {
