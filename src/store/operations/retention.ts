@@ -6,6 +6,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE, readPages } from './pages.ts';
 import { emptyProofAnswers, listDueAnswers, type ProofRow } from './prune-answers.ts';
+import { findNeededRuns } from './prune-chains.ts';
 import { eraseContents, HAS_NO_ACTION, listDueContents, type ContentPlace } from './prune-copies.ts';
 import {
   emptyRequests,
@@ -208,7 +209,7 @@ export function createPruning(database: Database) {
       )) {
         signal?.throwIfAborted();
         const runs = page.flatMap(({ run }) => (run === null ? [] : [run]));
-        const kept = await database.read((db) => findUnfinishedRuns(db, runs));
+        const kept = await database.read((db) => findNeededRuns(db, runs, period));
         const due = page.filter(({ run }) => run === null || !kept.has(run)).map(({ id }) => id);
         if (due.length === 0) continue;
         const inUse = await database.read((db) => findPlansInUse(db, due, period));
@@ -230,7 +231,7 @@ export function createPruning(database: Database) {
       for await (const page of readPages<PruneCursor>((last) => database.read((db) => listDueRuns(db, period, last)))) {
         signal?.throwIfAborted();
         const all = page.map(({ id }) => id);
-        const kept = await database.read((db) => findUnfinishedRuns(db, all));
+        const kept = await database.read((db) => findNeededRuns(db, all, period));
         const ids = all.filter((id) => !kept.has(id));
         if (ids.length === 0) continue;
         if (isDryRun) await onArtifacts?.(await database.read((db) => listOwnArtifacts(db, ids, period)));

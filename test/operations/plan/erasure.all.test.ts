@@ -18,7 +18,7 @@ import { PageWorld } from '../../support/page-world.ts';
 import { tokenFor } from '../../support/tokens.ts';
 import { until } from '../../support/until.ts';
 import { tool } from '../../workflows/workflow-agent/model.ts';
-import { ANA, type Run, type Setup, type World } from '../../workflows/workflow-agent/world.ts';
+import { ANA, Run, type Setup, type World } from '../../workflows/workflow-agent/world.ts';
 import { AuditedOffboarding, finish } from './world.ts';
 
 // Each text has this name, followed by the place that it comes from.
@@ -230,5 +230,25 @@ describeOnSharedDatabases('a name in a run', (useDatabase) => {
 
     expect(await run.entries('effect.claimed')).toEqual([]);
     expect(await run.entries('draft.ended')).toMatchObject([{ errorCause: { code: 'key_used' } }]);
+  });
+
+  it('stays while a later run continues its run, and goes with that one', async () => {
+    const failed = await world.startJob({ plan: undefined, actions: [{ kind: 'send_letter', approval: ANA }] });
+    (await failed.next()).call(write(`${NAME}Continued`));
+    await world.approve(await failed.request());
+    (await failed.next()).reply({ end: 'fail' });
+    await failed.result();
+    const again = new Run(world, (await world.client.start({ of: failed.id, from: 'work', requester: 'gus' })).runId);
+    const prompt = await again.next();
+
+    await pruneContent(world.mandate);
+    const { draftId } = await failed.action('completed');
+    const kept = await world.mandate.store.requests.get(draftId);
+    prompt.finish();
+    await again.result();
+    await pruneContent(world.mandate);
+
+    expect(kept?.state.draft?.request.action.target).toEqual({ customer: `${NAME}Continued` });
+    expect(await findColumns(world.mandate, `${NAME}Continued`)).toEqual([]);
   });
 });
