@@ -18,6 +18,8 @@ const ServerFile = z.object({
   temporal: z.enum(['embedded', 'external']).optional(),
   /** The version that last ran on `temporal.db`. */
   temporalVersion: z.string().optional(),
+  /** Set once the folder has a payload key file. Releases without encryption drop this field when they start. */
+  hasPayloadKeyFile: z.boolean().optional(),
   /** Where programs on this machine reach the server. */
   localUrl: z.url().optional(),
   /** Set from the backup before an upgrade until the server is ready. */

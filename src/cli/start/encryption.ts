@@ -1,13 +1,17 @@
 import { randomBytes } from 'node:crypto';
+import path from 'node:path';
 import { readConfig, type Config } from '../../config/config.ts';
+import { BadConfiguration } from '../../config/configuration-errors.ts';
 import {
   listEntries,
   NO_ENCRYPTION,
+  PAYLOAD_KEY_FILE,
   readPayloadKeyFile,
   savePayloadKeyFile,
   type PayloadKeyFile,
 } from '../../config/payload-key-file.ts';
 import { readSecret } from '../../config/secret-files.ts';
+import { readServerFile, updateServerFile } from '../../config/server-file.ts';
 import { CALLS_QUEUE, TASK_QUEUES } from '../../contract/ids.ts';
 import { getTemporalDatabasePath, hasTemporalDatabase } from '../../dev/environment.ts';
 import { hasOtherTaskQueues } from '../../dev/temporal-database.ts';
@@ -28,17 +32,30 @@ export function prepareEncryption(config: Config, env: NodeJS.ProcessEnv): Confi
   const isTurnedOff = given[0] === NO_ENCRYPTION;
   const hasGivenKeys = given.some((entry) => entry !== NO_ENCRYPTION);
   const isTurnedOn = hasGivenKeys && !isTurnedOff;
-  const awaitsWorkers = !isTurnedOn && (saved === undefined ? hasOwnWorkers(config) : saved.awaitsWorkers === true);
+  const hadFile = readServerFile(config.dataFolder)?.hasPayloadKeyFile === true;
+  if (hadFile && saved === undefined && !hasGivenKeys && hasTemporalDatabase(config)) throw createLostKeyError(config);
+  // After a rollback, the file is still there, but the earlier release has written plain data since.
+  const lastStart = hadFile ? saved : undefined;
+  const awaitsWorkers =
+    !isTurnedOn && (lastStart === undefined ? hasOwnWorkers(config) : lastStart.awaitsWorkers === true);
   const encrypts = !isTurnedOff && !awaitsWorkers;
   const file: PayloadKeyFile = {
     keys: saved?.keys ?? (hasGivenKeys ? undefined : createKey()),
-    encryptedSince: encrypts ? (saved?.encryptedSince ?? new Date().toISOString()) : undefined,
+    encryptedSince: encrypts ? (lastStart?.encryptedSince ?? new Date().toISOString()) : undefined,
     awaitsWorkers: awaitsWorkers || undefined,
   };
   savePayloadKeyFile(config.dataFolder, file);
+  updateServerFile(config.dataFolder, { hasPayloadKeyFile: true });
   if (!encrypts) printToStderr(isTurnedOff ? TURNED_OFF : AWAITS_WORKERS);
   const { payloadKeys, encryptedSinceMs } = readConfig(env);
   return { ...config, payloadKeys, encryptedSinceMs };
+}
+
+/** With a new key, the server couldn't read its waiting runs and schedules, or would take the loss for an upgrade. */
+function createLostKeyError({ dataFolder }: Config): BadConfiguration {
+  return new BadConfiguration(
+    `${path.join(dataFolder, PAYLOAD_KEY_FILE)} is missing, and waiting runs and schedules need its keys. Copy it from a backup, or set MANDATE_PAYLOAD_KEYS to the value that your workers have. If no copy is left, see "If a key is missing" in docs/operations/secrets.md.`,
+  );
 }
 
 function createKey(): string {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { WorkflowHandle } from '@temporalio/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { createDataConverter } from '../../../src/client.ts';
+import { updateServerFile } from '../../../src/config/server-file.ts';
 import { openLeaveServer, waitForRequest, type LeaveServer } from './leave-server.ts';
 
 const OFF = { MANDATE_PAYLOAD_KEYS: 'none' };
@@ -18,6 +19,7 @@ async function openUnencrypted(hasWorkers: boolean): Promise<LeaveServer> {
 async function upgrade(server: LeaveServer): Promise<void> {
   await server.stop();
   rmSync(join(server.cli.folder, 'payload-keys.json'));
+  updateServerFile(server.cli.folder, { hasPayloadKeyFile: undefined });
   await server.start();
 }
 
