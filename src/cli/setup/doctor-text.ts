@@ -18,6 +18,7 @@ const ROUTINE = new Set([
   'retention',
   'executor',
   'draft key',
+  'encryption',
   'channels',
   'deliveries',
   'trust',

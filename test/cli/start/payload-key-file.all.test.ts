@@ -1,6 +1,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { checkEncryption } from '../../../src/cli/setup/doctor-encryption.ts';
 import { prepareEncryption } from '../../../src/cli/start/encryption.ts';
 import { PAYLOAD_KEY_FILE, readPayloadKeyFile, savePayloadKeyFile } from '../../../src/config/payload-key-file.ts';
 import { updateServerFile } from '../../../src/config/server-file.ts';
@@ -39,4 +40,18 @@ it('keeps its key after a rollback, and accepts the plain data from before the s
 
   expect(upgraded.payloadKeys).toBe(payloadKeys);
   expect(upgraded.encryptedSinceMs).toBeGreaterThanOrEqual(upgradedMs);
+});
+
+it('lets doctor say whether the server encrypts', async () => {
+  const { folder, config, start } = await startOnce();
+  updateServerFile(folder, { temporal: 'embedded' });
+  const diagnose = (): string[] => checkEncryption(config()).map(({ status, detail }) => `${status}: ${detail}`);
+
+  expect(diagnose()).toEqual([expect.stringMatching(/^ok: on since/)]);
+  start({ MANDATE_PAYLOAD_KEYS: 'none' });
+  expect(diagnose()).toEqual([expect.stringMatching(/^warn: off, so/)]);
+  savePayloadKeyFile(folder, { ...readPayloadKeyFile(folder), awaitsWorkers: true });
+  expect(diagnose()).toEqual([expect.stringMatching(/^warn: off until your own workers/)]);
+  rmSync(join(folder, PAYLOAD_KEY_FILE));
+  expect(diagnose()).toEqual([expect.stringMatching(/^fail: .* is missing/)]);
 });
