@@ -18,13 +18,14 @@ interface RebuiltStep {
 export async function rebuildStep(
   { step: copy, kind, run, edited }: RecoverableOutcome,
   { requests }: RecoveryDeps['store'],
+  summary = kind,
 ): Promise<RebuiltStep | undefined> {
   if (copy === undefined) return undefined;
   const { planId, number } = copy;
   const question = (await requests.get(planId))?.state.question;
   const { steps = [], number: planNumber } = readExactPlan(question?.approval.action) ?? {};
   const listed = steps[number - 1];
-  const step = { planId, number, title: listed?.title ?? kind };
+  const step = { planId, number, title: listed?.title ?? summary };
   // Temporal's retention may have deleted the plan.
   if (question?.subject.stage === undefined || listed === undefined) return { draft: { step } };
 

@@ -1,6 +1,7 @@
 import { DispatchInput, type DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { RecoverableOutcome, type ActionCopy } from '../../contract/dispatch/usage.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
+import { toValidTitle } from '../../contract/text.ts';
 import { createEmptyChanges } from '../../policy/approval/request-state.ts';
 import { STARTED_STATUSES } from '../../policy/dispatch/action-key.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
@@ -17,6 +18,8 @@ import { addErrorCause } from '../../policy/old-data/add-codes.ts';
 import { restoreProposal, toLostProposal } from '../../store/agent/earlier-actions.ts';
 import { NO_ANSWER } from '../../store/approval/requests.ts';
 import type { PastEffect } from '../../store/dispatch/claims.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import { closeQuestion } from './lost-question.ts';
 import { rebuildStep } from './lost-step.ts';
 import type { CompletedWorkflow, RecoveryDeps } from './recovery-deps.ts';
@@ -29,6 +32,7 @@ interface LostStep {
   readonly outcome: RecoverableOutcome;
   readonly atMs: number;
   readonly version?: number;
+  readonly summary?: string | undefined;
   readonly isNeeded: (stored: DraftState) => boolean;
   readonly apply: (draft: DraftLifecycle) => void;
 }
@@ -40,6 +44,10 @@ const EFFECTS: Partial<Record<DraftState['status'], PastEffect['outcome']>> = {
   completed: 'success',
   completed_with_error: 'failure',
 };
+
+// Quotes nothing of the action. If its run is lost too, nothing says which channels may read about it.
+const LOST_OUTCOME =
+  "The database was restored to a time before this action started, and Temporal doesn't have its outcome.";
 
 /** Returns false if the action is still open, because its workflow ended without knowing of a lost claim. */
 export async function tryRecordingActionEnd(workflow: CompletedWorkflow, deps: RecoveryDeps): Promise<boolean> {
@@ -64,20 +72,20 @@ export function recordActionStart(
   deps: RecoveryDeps,
 ): Promise<void> {
   const atMs = Date.parse(action.usage?.claimedAt ?? new Date().toISOString());
-  const error = `The database was restored to a time before "${summary}" started, and Temporal doesn't have its outcome.`;
   const step: LostStep = {
     call: 'restore/claim',
     outcome: action,
     atMs,
     version,
+    summary: toValidTitle(redactSecrets(summary)),
     isNeeded: ({ claimedAt }) => claimedAt === undefined,
-    apply: (draft) => restoreDraftStart(draft, action, error, atMs),
+    apply: (draft) => restoreDraftStart(draft, action, LOST_OUTCOME, atMs),
   };
   return recordStep(step, workflow ?? { input: undefined, execution: '', startedMs: atMs }, deps);
 }
 
 async function recordStep(
-  { call, outcome, atMs, version = 0, isNeeded, apply }: LostStep,
+  { call, outcome, atMs, version = 0, summary, isNeeded, apply }: LostStep,
   workflow: WorkflowBeginning,
   deps: RecoveryDeps,
 ): Promise<void> {
@@ -85,7 +93,7 @@ async function recordStep(
   const { execution, startedMs } = workflow;
   const { draftId, kind, agent, status, mandate } = outcome;
   const request = (await store.agents.findAcceptedProposal(draftId))?.request ?? workflow.input;
-  const planned = await rebuildStep(outcome, store);
+  const planned = await rebuildStep(outcome, store, summary);
   const standIn = await findStandInRun(outcome.run, deps);
   const input = DispatchInput.safeParse(request).data ?? { ...createPlaceholderInput(outcome), ...planned?.input };
   const effect = { draftId, kind, target: input.action.target, agent, time: new Date(atMs).toISOString(), mandate };
@@ -96,7 +104,10 @@ async function recordStep(
     counted && { ...effect, outcome: counted },
     limits,
     (existing) => {
-      const state = existing?.state ?? { ...identity, draft: { ...createDraft(input, startedMs), ...planned?.draft } };
+      const state = existing?.state ?? {
+        ...identity,
+        draft: { ...createDraft(input, startedMs), ...omitUndefined({ summary }), ...planned?.draft },
+      };
       if (state.draft === undefined || !isNeeded(state.draft)) return NO_ANSWER;
       const changes = createEmptyChanges();
       const draft = new DraftLifecycle(state.draft, changes);

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { readActionTitles } from '../../../src/activities/run/action-titles.ts';
 import { recordActionStart } from '../../../src/activities/recovery/record-action.ts';
 import { readAppliedPlans } from '../../../src/activities/run/read-plans.ts';
 import { DispatchInput } from '../../../src/contract/dispatch/dispatch.ts';
@@ -81,6 +82,21 @@ it('a recovered action is identical to those with its parsed values and its inpu
   }));
   const identical = Object.fromEntries(await store.identicalActions.map(others, agent));
   expect(identical).toMatchObject({ ada: [{ actionId: lost.request.draftId }], bob: [] });
+});
+
+it('names an action of a lost run in its title, and not in the alert that other departments may read', async () => {
+  const { desk, client } = await openPaymentRuns();
+  const { store } = desk;
+  const lost = createDraft(DispatchInput.parse(anInvoice({ amount: 1 })), Date.now());
+  const action = toRecoverableOutcome({ ...lost, status: 'executing', claimedAt: new Date().toISOString() }, false);
+  const deps = { workflows: client.workflow, store, limits: desk.deps.limits };
+
+  await recordActionStart({ action, summary: 'Pay Quarnstrom', version: 2 }, undefined, deps);
+
+  const alerts = await store.notifications.listAbout(action.draftId);
+  expect(alerts).toMatchObject([{ class: 'effect_unknown' }]);
+  expect(JSON.stringify(alerts)).not.toContain('Quarnstrom');
+  expect((await readActionTitles([action.draftId], store)).get(action.draftId)).toBe('Pay Quarnstrom');
 });
 
 describe('a step that a restore has held, and that is then rejected,', () => {
