@@ -15,6 +15,20 @@ export async function saveRunWatchers(tx: Transaction<Tables>, run: RunRecord, c
   if (continues !== undefined) await inheritWatchers(tx, runId, continues);
 }
 
+/** Lets the people who were asked in these requests see a run that a restore has recovered after them. */
+export async function restoreRunWatchers(
+  db: Kysely<Tables>,
+  run: string,
+  requestIds: readonly string[],
+): Promise<void> {
+  for (const id of requestIds) {
+    await sql`insert into run_watchers (run, who, via, started_at)
+      select runs.id, who, via, runs.started_at from runs, requests, request_watchers
+      where runs.id = ${run} and requests.id = ${id} and request_watchers.workflow_id = requests.workflow_id
+      on conflict do nothing`.execute(db);
+  }
+}
+
 export async function inheritWatchers(db: Kysely<Tables>, run: string, earlierRun: string): Promise<void> {
   await sql`insert into run_watchers (run, who, via, started_at)
     select runs.id, who, via, runs.started_at from runs, run_watchers where runs.id = ${run} and run = ${earlierRun}

@@ -1,4 +1,5 @@
 import { ApprovalRequest } from '../../contract/approval/request.ts';
+import type { Approver } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
@@ -55,11 +56,12 @@ export function rebuildQuestion(
   const { title, context, priority, run, stage, reminders, requester, rule, timeoutSeconds, onTimeout, action } =
     request;
   const terms = { requester, rule, timeoutSeconds, onTimeout, action };
-  const approvers = request.approvers.map((each) =>
-    'group' in each ? { id: each.group, groups: [each.group] } : each,
+  const approvers = request.approvers.flatMap((each) =>
+    'group' in each ? listKnownMembers(each.group, request, voters) : each,
   );
   const digest = digestOf(action);
   let opened = openApproval({ ...terms, digest, approvers }, startedMs);
+  const askedAs = opened.ok ? [request.approvers] : undefined;
   if (!opened.ok) {
     // Terms such as "two of a group" can't be rebuilt, but a rejection or an unticked step must still bind its run.
     const known = { approvers: [...new Set(voters)].map((id) => ({ id })), rule: { requesterMayDecide: true } };
@@ -69,6 +71,12 @@ export function rebuildQuestion(
   const subject = { title, context, priority, reminders, ...(run && { run }), ...(stage && { stage }) };
   const approval = opened.state;
   const warnings = listPlainWarnings(context);
-  const askedAs = listLevels(approval.terms);
-  return { question: { subject, approval, warnings, askedAs, remindedAtMs: startedMs, refused: 0 } };
+  const asked = { askedAs: askedAs ?? listLevels(approval.terms), remindedAtMs: startedMs, refused: 0 };
+  return { question: { subject, approval, warnings, ...asked } };
+}
+
+/** A voter whom the request doesn't name was asked through a group. Without one, the group's name stands in. */
+function listKnownMembers(group: string, { approvers }: ApprovalRequest, voters: readonly string[]): Approver[] {
+  const members = [...new Set(voters)].filter((id) => !approvers.some((each) => 'id' in each && each.id === id));
+  return (members.length === 0 ? [group] : members).map((id) => ({ id, groups: [group] }));
 }

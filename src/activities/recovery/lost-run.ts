@@ -1,6 +1,7 @@
 import { isGrpcServiceError, type WorkflowClient } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { runIdOf } from '../../contract/ids.ts';
+import type { RunReport } from '../../contract/run/run.ts';
 import { newId } from '../../lib/new-id.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { createRunRecord, type RunRecord } from '../../policy/run/record.ts';
@@ -21,7 +22,7 @@ interface Opening {
 /** Records the start of a run that a restore has lost. Returns undefined if too little is left of it. */
 export async function rebuildRun(
   workflow: CompletedWorkflow,
-  requester: string,
+  { requester, approvals, questions = [] }: RunReport,
   deps: RecoveryDeps,
 ): Promise<RunRecord | undefined> {
   const opening = await readOpening(workflow, requester, deps).catch((error: unknown) => {
@@ -34,7 +35,8 @@ export async function rebuildRun(
   const nowMs = Date.parse(opening.run.startedAt);
   const continues = opening.continuation?.of;
   const caller = { id: opening.run.runId, seen: 0, call: `restore-start/${workflow.execution}`, nowMs, continues };
-  const { run } = await deps.store.runs.upsert(caller, () => {
+  const recoveredRequests = [...approvals, ...questions].map(({ requestId }) => requestId);
+  const { run } = await deps.store.runs.upsert({ ...caller, recoveredRequests }, () => {
     const changing = new RunLifecycle(opening.run, nowMs, newId);
     changing.recordStart(opening.continuation);
     return { run: changing.run, facts: changing.facts, answer: null };

@@ -94,7 +94,7 @@ async function tryRecordingRunEnd(workflow: CompletedWorkflow, deps: RecoveryDep
   const { workflowId, execution, endedMs } = workflow;
   const runId = runIdOf(workflowId);
   const report = RunReport.parse(workflow.result);
-  const known = (await runs.get(runId)) ?? (await rebuildRun(workflow, report.requester, deps));
+  const known = (await runs.get(runId)) ?? (await rebuildRun(workflow, report, deps));
   if (known === undefined) return false;
   // The workflow's result is final, so it applies to any version. Retention recognizes the run by this call.
   const caller = { id: runId, seen: Infinity, call: `restore/${execution}`, nowMs: endedMs };

@@ -140,6 +140,26 @@ describe('a run that a restore has lost', () => {
     },
   );
 
+  it.each([{ id: 'fay' }, { group: 'finance' }])('is seen again by the approver who was asked as %o', async (asked) => {
+    const added = { by: 'olga', time: new Date().toISOString() };
+    await mandate.store.principals.add({ id: 'fay', kind: 'person', groups: ['finance'], email: null }, added);
+    await backUp();
+    const runId = await start(aRunRequest([aGate({ approvers: [asked] })]));
+    const { requestId } = await waitForRequest(runId);
+    await castVote(client(), requestId, { by: 'fay', verdict: 'approve' });
+    await finish(runId);
+
+    await restore();
+
+    expect(await acceptWorkflows([runWorkflowId(runId), `approval/${requestId}`])).toEqual([]);
+    const findVisible = async (person: string) => {
+      const { runs, requests } = mandate.store.visibleTo({ person, owned: [] });
+      return [(await runs.get(runId))?.runId, (await requests.get(requestId))?.state.requestId];
+    };
+    expect(await findVisible('fay')).toEqual([runId, requestId]);
+    expect(await findVisible('finance')).toEqual([undefined, undefined]);
+  });
+
   it('is rebuilt if its workflow has continued as new', async () => {
     await backUp();
     const runId = await start(aRunRequest([aGate()]));
