@@ -81,7 +81,7 @@ it('a recovered action is identical to those with its parsed values and its inpu
     ...identifyValues('spelt differently', 'parsed', { adjustments: forCustomer(customer) }),
   }));
   const identical = Object.fromEntries(await store.identicalActions.map(others, agent));
-  expect(identical).toMatchObject({ ada: [{ actionId: lost.request.draftId }], bob: [] });
+  expect(identical).toMatchObject({ ada: [{ run: lost.request.run }], bob: [] });
 });
 
 it('names an action of a lost run in its title, and not in the alert that other departments may read', async () => {
