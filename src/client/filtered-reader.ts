@@ -1,15 +1,16 @@
 import { approvalWorkflowId, runWorkflowId } from '../contract/ids.ts';
 import type { Read } from '../contract/read-activities.ts';
+import { MandateError } from './error.ts';
 import { createReader, unknownRequest, unknownRun, type Reader } from './reader.ts';
 
 /**
  * Returns a reader that only finds what `read` does. A run or a request that has just been started isn't stored yet, so
- * if `mayAwait` allows it, `unfiltered` waits for that, or throws the reason why it was refused.
+ * `unfiltered` waits for that. If it was refused, `isOwnStart` says whether the reader may learn why.
  */
 export function createFilteredReader(
   read: Read,
   unfiltered: Pick<Reader, 'show' | 'request'>,
-  mayAwait: (workflowId: string) => Promise<boolean>,
+  isOwnStart: (workflowId: string) => Promise<boolean>,
 ): Reader {
   async function find<View>(
     workflowId: string,
@@ -17,8 +18,10 @@ export function createFilteredReader(
     awaitOpening: () => Promise<unknown>,
   ): Promise<View | null> {
     const view = await readView();
-    if (view !== null || !(await mayAwait(workflowId))) return view;
-    await awaitOpening();
+    if (view !== null) return view;
+    await awaitOpening().catch(async (error: unknown) => {
+      if (!(error instanceof MandateError) || (await isOwnStart(workflowId))) throw error;
+    });
     return readView();
   }
 

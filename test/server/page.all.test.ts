@@ -691,7 +691,9 @@ describeOnEachDatabase('the page', (fresh) => {
   it('lets operators and its approver withdraw a standing approval', async () => {
     const world = new PageWorld(await openFresh(fresh), { operators: [{ id: 'gus' }] });
     await world.people('ana', 'eve');
-    const { id: withdraw } = await grantIn(world.store, aMandate());
+    const standing = aMandate();
+    await world.ask({}, `approval/${standing.id}`);
+    const { id: withdraw } = await grantIn(world.store, standing);
     const press = async (person: string): Promise<[isOffered: boolean, status: number, shown: boolean]> => {
       const cookie = await world.signIn(person);
       const page = await (await world.get('/mandates', cookie)).text();

@@ -41,8 +41,8 @@ export async function grantIn(
   const { id } = mandate;
   const state = { requestId: id, workflowId: `approval/${id}`, createdAtMs: 0 };
   const happened = { ...createEmptyChanges(), standingApprovals: [granted(mandate)] };
-  await requests.upsertRequest({ id, call: id, execution: id, given: '', nowMs: 0 }, () => ({
-    state,
+  await requests.upsertRequest({ id, call: id, execution: id, given: '', nowMs: 0 }, (existing) => ({
+    state: existing?.state ?? state,
     changes: happened,
     createCallerAnswer: () => null,
   }));

@@ -317,7 +317,7 @@ describe('a starter who is a person', () => {
     const run = await desk.startByName(desk.proof('sam'), 'erasure', inputs);
     const sam = createMandate(desk.mandate.client, { token: desk.tokens.sam });
     const answers = [
-      await desk.as('tom').operate(run.id, { order: 'cancel' }),
+      await createMandate(desk.mandate.client, { token: desk.tokens.tom }).operate(run.id, { order: 'cancel' }),
       await desk.client.operate(run.id, { order: 'cancel', by: 'sam' }),
       await desk.as('sam').operate(run.id, { order: 'pause' }),
       await sam.operate(run.id, { order: 'resume' }),
@@ -325,7 +325,7 @@ describe('a starter who is a person', () => {
     ];
 
     for (const answer of answers) expect(answer.outcome).toBe('NotAnOperator');
-    expect(await readPage('tom', `/runs/${run.id}`)).not.toContain('Cancel run');
+    expect(await readPage('ana', `/runs/${run.id}`)).not.toContain('Cancel run');
     expect((await desk.client.show(run.id)).status).toBe('running');
   });
 

@@ -31,14 +31,16 @@ const TECHNICAL =
 
 let world: CallWorld;
 let page: PageWorld;
-let cookie: string;
+let auditor: string;
+let approver: string;
 let waitingId: string;
 
 beforeAll(async () => {
   world = await CallWorld.start({ rules: RULES });
-  page = new PageWorld(world.mandate.store, { operators: [{ id: 'olga' }] });
-  await page.people('vera');
-  cookie = `${await page.signIn('vera')}; zone=Europe/Berlin`;
+  page = new PageWorld(world.mandate.store, { operators: [{ id: 'olga' }], auditors: [{ id: 'vera' }] });
+  await page.people('vera', 'ana');
+  auditor = `${await page.signIn('vera')}; zone=Europe/Berlin`;
+  approver = `${await page.signIn('ana')}; zone=Europe/Berlin`;
   const { send, decide } = createChatApi(() => ({ world, session: 'chat-1' }));
   const refund = (order: string, amount: number) => send('refund', { order, amount }, { context: { total: 30_000 } });
 
@@ -58,11 +60,11 @@ beforeAll(async () => {
 });
 afterAll(() => world.stop());
 
-const readHtml = async (path: string): Promise<string> => (await page.get(path, cookie)).text();
+const readHtml = async (path: string, cookie = auditor): Promise<string> => (await page.get(path, cookie)).text();
 
-/** Returns what an approver reads without opening a fold. */
-async function read(path: string): Promise<string> {
-  let html = /<main.*<\/main>/s.exec(await readHtml(path))?.[0] ?? '';
+/** Returns what a person reads without opening a fold. */
+async function read(path: string, cookie = auditor): Promise<string> {
+  let html = /<main.*<\/main>/s.exec(await readHtml(path, cookie))?.[0] ?? '';
   const innermostFold = /<details(?:(?!<details).)*?<\/details>/s;
   while (innermostFold.test(html))
     html = html.replace(innermostFold, (fold) => /<summary.*?<\/summary>/s.exec(fold)?.[0] ?? '');
@@ -83,7 +85,7 @@ it.each(['/agents/support', SESSION, '/ledger'])(
 );
 
 it('uses the same names beside a request', async () => {
-  expect(await read(`/requests/${waitingId}`)).toMatch(
+  expect(await read(`/requests/${waitingId}`, approver)).toMatch(
     /Also in this session.*Refund 60.00 EUR.*Refund 999.00 EUR for order A-2.*Refund 12.50 EUR/,
   );
 });
@@ -99,7 +101,8 @@ it('shows an approver technical details only in folds', async () => {
   ];
 
   for (const path of [...lists, ...ledger.map((end) => `/ledger${end}`)])
-    expect(await read(path)).not.toMatch(TECHNICAL);
+    expect(await read(path, approver)).not.toMatch(TECHNICAL);
+  expect(await read(SESSION, approver)).toContain('Refund 60.00 EUR');
   expect(await readHtml(SESSION)).toContain('connect ETIMEDOUT');
 });
 
@@ -149,6 +152,6 @@ it('shows nothing of an erased call', async () => {
 
   for (const path of [SESSION, '/ledger?technical=yes']) {
     expect(await readHtml(path)).not.toMatch(/(?:12.50|999.00) EUR/);
-    expect(await read(path)).not.toMatch(TECHNICAL);
+    expect(await read(path, approver)).not.toMatch(TECHNICAL);
   }
 });

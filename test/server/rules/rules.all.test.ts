@@ -63,7 +63,7 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
       server: { agentCalls: { hookSecret: 'secret', user: 'ana' } },
     });
     file = join(world.mandate.folder, 'applied.yaml');
-    page = new PageWorld(world.mandate.store, { operators: [{ id: 'gus' }] });
+    page = new PageWorld(world.mandate.store, { operators: [{ id: 'gus' }], auditors: [{ id: 'ben' }] });
     await page.people('ana', 'ben', 'gus');
     operator = await page.signIn('gus');
     cookie = await page.signIn('ben');
