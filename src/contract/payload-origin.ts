@@ -22,7 +22,7 @@ export const KEYLESS_RESULT = 'Mandate refused the result, because its worker ha
 export const KEYLESS_INPUT =
   'Mandate refused the input, because it was sent without the payload key. Set MANDATE_PAYLOAD_KEYS to the output of: mandate payload-keys';
 export const UNPROVEN_INPUT =
-  'Mandate refused the input, because it names a run or an agent, but has neither a proof nor the payload key. Sign it with: mandate prove start';
+  'Mandate refused the input, because it names a run, but has neither a proof nor the payload key. Sign it with: mandate prove start';
 
 interface Marked {
   readonly metadata?: Readonly<Record<string, Uint8Array>> | null;

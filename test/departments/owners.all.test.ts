@@ -177,8 +177,10 @@ describe.each([
   ['the API', (person: Person) => company.as(person)],
   ['Temporal', overTemporal],
 ])("a colleague's question, over %s", (_, as) => {
-  it("can't name another department's run or agent, which its approvers would then see", async () => {
+  it('shows its approvers neither the run nor the agent of another department', async () => {
     const run = await startReview();
+    const [agent, time] = [`bot-${run.id}`, new Date().toISOString()];
+    await company.mandate.store.pauses.pause({ scope: 'agent', agent }, { by: 'gus', reason: 'Quarnstrom', time });
     const action = { kind: 'note', target: {}, payload: {} };
     const ask = async (fields: object) => {
       const question = { title: 'Look', action, approvers: [{ id: 'hana' }], requester: 'tom', ...fields };
@@ -186,8 +188,9 @@ describe.each([
     };
 
     await expect(ask({ run: run.id })).rejects.toMatchObject({ type: 'NotAllowed' });
-    await expect(ask({ actingAgent: 'finance-bot' })).rejects.toMatchObject({ type: 'NotAllowed' });
-    expect(await ask({})).toMatchObject({ status: 'pending' });
+    expect(await ask({ actingAgent: agent })).toMatchObject({ status: 'pending' });
+    expect((await openPage('gus', '/stop')).html).toContain('Quarnstrom');
+    expect((await openPage('hana', '/stop')).html).not.toContain('Quarnstrom');
   });
 });
 

@@ -19,8 +19,9 @@ const ofRun = (id = 'own.run'): string => sqlHasRow(`runs where id = ${id}`);
 const ofRequest = (id = 'own.request_id'): string => sqlHasRow(`requests where id = ${id}`);
 const ofStage = (id: string): string => sqlHasRow(`agents where id = ${id}`);
 const ofSession = (id: string): string => sqlHasRow(`requests where run = 'session/' || ${id}`);
+// Anyone can name an agent in a request that belongs to no run.
 const ofAgent = (id: string): string =>
-  `(${sqlHasRow(`agents where agent = ${id}`)} or ${sqlHasRow(`requests where agent = ${id}`)})`;
+  `(${sqlHasRow(`agents where agent = ${id}`)} or ${sqlHasRow(`requests where agent = ${id} and run is not null`)})`;
 
 // The entries of a request are WORKFLOW/VERSION/INDEX, and that of a call's claim is SESSION/REQUEST/claimed.
 const dropNumber = (id: string): string => `rtrim(rtrim(${id}, '0123456789'), '/')`;

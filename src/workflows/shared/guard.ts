@@ -6,7 +6,6 @@
 import { ApplicationFailure, type Payload } from '@temporalio/common';
 import type { coresdk } from '@temporalio/proto';
 import { proxySinks, workflowInfo, type Sinks, type WorkflowInterceptors } from '@temporalio/workflow';
-import { namesWork } from '../../contract/approval/names-work.ts';
 import {
   isResultTrusted,
   KEYLESS_INPUT,
@@ -116,12 +115,14 @@ class Guard {
   }
 
   /**
-   * Without the key, only a proof lets a client name a run or an agent, or continue a run. Its requester and its approvers
+   * Without the key, only a proof lets a client name or continue a run. Its requester and its approvers
    * would see that work. An action always names a run. The workflow's first activity verifies the proof.
    */
   lacksProof(input: unknown): boolean {
     if (this.inputOrigin !== 'keyless' || !this.isStrict || !hasFields(input)) return false;
-    return typeof input['requesterProof'] !== 'string' && (namesWork(input) || typeof input['of'] === 'string');
+    return (
+      typeof input['requesterProof'] !== 'string' && [input['run'], input['of']].some((id) => typeof id === 'string')
+    );
   }
 
   private checkActivity(job: coresdk.workflow_activation.IResolveActivity): void {

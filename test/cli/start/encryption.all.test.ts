@@ -137,7 +137,6 @@ describe('a client without the key', () => {
 
     const unproven = [
       await ask({ run: run.workflowId }),
-      await ask({ actingAgent: 'bot' }),
       await start('action', `action/${draftId}`, draft),
       await start('governedRun', randomUUID(), { of: run.workflowId, from: 'ask', requester: 'eve' }),
     ];

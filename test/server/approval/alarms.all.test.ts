@@ -46,7 +46,7 @@ describeOnEachDatabase('alarms above the inbox', (fresh) => {
     const world = new PageWorld(await openFresh(fresh), { operators: [{ id: 'ana' }] });
     await world.people('ana', 'ben');
     const time = new Date().toISOString();
-    await executeAction(world.store, {}, { proposed: time, executed: time, outcome: 'unknown' });
+    await executeAction(world.store, { requester: 'ben' }, { proposed: time, executed: time, outcome: 'unknown' });
     const read = async (person: string, path: string): Promise<string> =>
       (await world.get(path, await world.signIn(person))).text();
 
