@@ -63,7 +63,7 @@ export class RefusedResult extends WorkflowFailedError {
  * Like `handle.result()`, but throws {@link RefusedResult} if a worker without the key has completed the workflow. Pass
  * `runId` if the handle is for that execution alone.
  */
-export async function readResult<W extends Workflow>(
+export async function readCheckedResult<W extends Workflow>(
   handle: WorkflowHandle<W>,
   runId?: string,
 ): Promise<WorkflowResultType<W>> {

@@ -15,7 +15,7 @@ import { rebuildRun } from './lost-run.ts';
 import { tryRecordingActionEnd } from './record-action.ts';
 import type { CompletedWorkflow, RecoveryDeps } from './recovery-deps.ts';
 import { readWorkflowStart } from './workflow-history.ts';
-import { readResult, RefusedResult } from '../../lib/payload-guard.ts';
+import { readCheckedResult, RefusedResult } from '../../lib/payload-guard.ts';
 
 /**
  * Records the end of a completed workflow in a restored database. Repeating it changes nothing. Returns false if the
@@ -30,7 +30,7 @@ export async function tryRecordingWorkflowEnd(
   const handle = deps.workflows.getHandle(workflowId, execution, { followRuns: false });
   let result: unknown;
   try {
-    result = await readResult(handle, execution);
+    result = await readCheckedResult(handle, execution);
   } catch (error) {
     if (error instanceof RefusedResult) return false;
     throw error;

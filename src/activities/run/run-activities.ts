@@ -20,7 +20,7 @@ import { newId } from '../../lib/new-id.ts';
 import { tryAdvanceRun, type RunDeps } from './judge-run.ts';
 import { openRun } from './open-run.ts';
 import { passDecisions } from './pass-decisions.ts';
-import { readResult } from '../../lib/payload-guard.ts';
+import { readCheckedResult } from '../../lib/payload-guard.ts';
 
 export interface RunActivities {
   /** `execution` is the id of the workflow's first execution. */
@@ -70,7 +70,7 @@ export function createRunActivities(deps: RunDeps): RunActivities {
         throw ApplicationFailure.create({ message, category: 'BENIGN' });
       }
       try {
-        return { outcome: await readResult(child) };
+        return { outcome: await readCheckedResult(child) };
       } catch (error) {
         if (error instanceof WorkflowFailedError) return { error: error.cause?.message ?? error.message };
         throw error;

@@ -10,7 +10,7 @@ import { CommandError } from '../errors.ts';
 import { connect, type ConnectedClient } from '../access/connect.ts';
 import { Screen } from './screen.ts';
 import { InputLines } from './typed-lines.ts';
-import { isUnavailableError, Watcher } from './watch.ts';
+import { isUnavailableError, RunWatcher } from './watch.ts';
 import { withOptionalStore } from '../access/store.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 
@@ -54,7 +54,7 @@ export class FollowedRun {
     const { config, decider, json } = this.options;
     const { mode } = config;
     const usualStart = this.session.environment.source === 'given' ? 'mandate worker' : 'mandate dev --detach';
-    const watcher = new Watcher({
+    const watcher = new RunWatcher({
       runId,
       decider,
       isBrief,

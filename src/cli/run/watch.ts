@@ -13,7 +13,7 @@ export interface WatchOptions extends DecisionPromptOptions {
 }
 
 /** Watches a run and sends decisions from the prompt. Can continue with a new client after a lost connection. */
-export class Watcher {
+export class RunWatcher {
   private readonly options: WatchOptions;
   private readonly prompts: DecisionPrompts;
   private run: LiveRun;

@@ -16,7 +16,7 @@ import { precheckInput } from '../read-from-worker.ts';
 import { requireSameAction, requireSameStartedAction } from '../same-action.ts';
 import { signRequest } from '../sign-request.ts';
 import { convertRequestWorkflowFailure } from './look-up-request.ts';
-import { readResult } from '../../lib/payload-guard.ts';
+import { readCheckedResult } from '../../lib/payload-guard.ts';
 
 export interface AskedRequest {
   readonly requestId: string;
@@ -69,7 +69,7 @@ export async function startApprovalRequest(
     requestId,
     workflowId: handle.workflowId,
     async result() {
-      const result: ApprovalResult = await readResult(handle).catch((error: unknown) => {
+      const result: ApprovalResult = await readCheckedResult(handle).catch((error: unknown) => {
         throw convertRequestWorkflowFailure(requestId, error);
       });
       requireSameAction(result, digest);

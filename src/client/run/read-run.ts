@@ -7,7 +7,7 @@ import { readRecords, readThrough } from '../read-from-worker.ts';
 import { createReader, unknownRun } from '../reader.ts';
 import { explainQueuedRun } from './await-opening.ts';
 import { findRunWorkflow, findRunWorkflowId } from './find-workflow.ts';
-import { readResult } from '../../lib/payload-guard.ts';
+import { readCheckedResult } from '../../lib/payload-guard.ts';
 
 // A running worker opens a new run within moments.
 const OPENED_WITHIN_MS = 5_000;
@@ -46,7 +46,7 @@ export async function waitForRunView(client: Client, runId: string): Promise<Run
 /** Waits for the end of a run and returns its report. Throws `UnknownRun`, or `RunFailed` if the run has no report. */
 export async function waitForReport(client: Client, runId: string): Promise<RunReport> {
   try {
-    return (await readResult(client.workflow.getHandle(await findRunWorkflowId(client, runId)))) as RunReport;
+    return (await readCheckedResult(client.workflow.getHandle(await findRunWorkflowId(client, runId)))) as RunReport;
   } catch (error) {
     // Temporal deletes ended workflows after the retention of the namespace. The ledger keeps their reports.
     if (error instanceof WorkflowNotFoundError) return createReader(readThrough(client)).report(runId);

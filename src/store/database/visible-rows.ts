@@ -93,7 +93,7 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
 
     agent_sessions: ofSession('own.id'),
     laptops: ofAgent('own.agent'),
-    principals: `own.kind = 'person' or ${ofAgent('own.id')}`,
+    principals: `own.kind = 'person' or 'person/' || own.id in (${keys}) or ${ofAgent('own.id')}`,
     trust: `${ofAgent('own.agent')} or ${ofSession('own.agent')}`,
     limiters: `own.scope not like 'agent/%' or ${ofAgent('substr(own.scope, 7)')}`,
     pauses: `case when own.what like 'run/%' then ${ofRun('substr(own.what, 5)')}

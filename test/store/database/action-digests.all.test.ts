@@ -24,15 +24,15 @@ describeOnEachDatabase('the actions of 0.9.0', (fresh) => {
     await migrate(older, Object.fromEntries(Object.entries(MIGRATIONS).filter(([name]) => name < '0062')));
     await older.close();
     for (const { id, status, settledAt, key } of ACTIONS) {
-      const draft = { request: { run: 'other' }, status, digests: ['d'], key };
+      const draft = { request: { run: `run-${id}` }, status, digests: ['d'], key };
       const state = JSON.stringify({ requestId: id, draft });
       await database.execute(`insert into requests
         (id, workflow_id, execution, version, given, last_call, last_answer, state, created_at, run, status, ended)
-        values ('${id}', 'action/${id}', 'e', 1, 'g', 'c', 'null', '${state}', '${BEFORE}', 'other', '${status}', ${settledAt ? 1 : 0})`);
+        values ('${id}', 'action/${id}', 'e', 1, 'g', 'c', 'null', '${state}', '${BEFORE}', 'run-${id}', '${status}', ${settledAt ? 1 : 0})`);
       if (settledAt === undefined) continue;
       await database.execute(`insert into effect_claims
         (draft_id, digest, kind, run, agent, worker, claimed_at, due_at, draft, signature, settled_at, outcome)
-        values ('${id}', 'd', 'pay', 'other', 'clerk', 'w', '${BEFORE}', '${BEFORE}', '{}', 's', '${settledAt}', '${status}')`);
+        values ('${id}', 'd', 'pay', 'run-${id}', 'clerk', 'w', '${BEFORE}', '${BEFORE}', '{}', 's', '${settledAt}', '${status}')`);
     }
 
     const store = await database.open();
@@ -44,8 +44,8 @@ describeOnEachDatabase('the actions of 0.9.0', (fresh) => {
     expect(
       found
         .get('step')!
-        .map(({ actionId }) => actionId)
+        .map(({ run }) => run)
         .toSorted(),
-    ).toEqual(['paid', 'unknown', 'waiting']);
+    ).toEqual(['run-paid', 'run-unknown', 'run-waiting']);
   });
 });

@@ -17,7 +17,7 @@ import { omitUndefined } from '../../../values/omit-undefined.ts';
 import { redactSecrets } from '../../../values/secrets.ts';
 import { findActionCorrection } from '../../approval/sent-back-actions.ts';
 import { findPlainError } from '../../../policy/agent/outcome-text.ts';
-import { readResult } from '../../../lib/payload-guard.ts';
+import { readCheckedResult } from '../../../lib/payload-guard.ts';
 
 type OutcomeStore = Pick<Store, 'agents' | 'requests'>;
 
@@ -101,7 +101,7 @@ export async function readEndInTemporal(draftId: string): Promise<DraftEnd | und
   );
   if (isWorkflowOpen((await workflow.describe()).status.name)) return undefined;
   try {
-    return addErrorCause(await readResult(workflow));
+    return addErrorCause(await readCheckedResult(workflow));
   } catch (error) {
     if (!(error instanceof WorkflowFailedError)) throw error;
     return { status: 'cancelled', error: error.cause?.message ?? error.message };
