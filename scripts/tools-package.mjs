@@ -13,8 +13,8 @@ const ENTRY_POINTS = {
 };
 // The plugin adds this file to the application's bundle of workflows.
 const WORKFLOW_FILE = { 'temporal-workflow': 'packages/tools/temporal/workflow.ts' };
-// Temporal loads this file by its path.
-const FAILURE_CONVERTER = 'packages/tools/encryption/failure-converter.cjs';
+// Temporal loads these files by their paths.
+const COPIED = ['failure-converter.cjs', 'mark-commands.cjs'].map((name) => `packages/tools/encryption/${name}`);
 const PEERS = ['activity', 'common', 'worker', 'workflow'].map((name) => `@temporalio/${name}`);
 const RELATIVE_STATEMENT = /^(import|export) (type )?\{([^}]*)\} from ['"](\.[^'"]+)\.[jt]s['"];\n/gm;
 
@@ -30,7 +30,7 @@ const tools = govern({ refund }, { session: chatId });
 \`\`\`
 
 A Temporal worker that runs a workflow agent or an activity kind needs Mandate's payload key. Set
-\`MANDATE_PAYLOAD_KEYS\`, and pass it \`dataConverter: createDataConverter()\` from \`mandate-tools/encryption\`.
+\`MANDATE_PAYLOAD_KEYS\`, and add \`new EncryptionPlugin()\` to its plugins, from \`mandate-tools/encryption\`.
 
 The manual comes with Mandate: \`docs/guides/tools.md\`, and \`docs/guides/temporal.md\` for Temporal workers.
 `;
@@ -50,7 +50,7 @@ export async function buildToolsPackage(root, folder, types) {
     logLevel: 'warning',
   });
   await writeCommonJs(folder);
-  copyFileSync(join(root, FAILURE_CONVERTER), join(folder, basename(FAILURE_CONVERTER)));
+  for (const file of COPIED) copyFileSync(join(root, file), join(folder, basename(file)));
   for (const [name, text] of Object.entries(types)) {
     writeFileSync(join(folder, `${name}.d.ts`), text);
     writeFileSync(join(folder, `${name}.d.cts`), text);

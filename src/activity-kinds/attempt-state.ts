@@ -7,6 +7,7 @@ import type { Origin } from '../contract/payload-origin.ts';
 import { findGuard } from '../lib/payload-guard.ts';
 import { errorMessage } from '../contract/text.ts';
 import { looksLikeFailedAction, type AskedAction } from '../../packages/tools/shared/guessed-error.ts';
+import { REFUSED_INPUT } from '../../packages/tools/shared/refused-input.ts';
 import { isRecord } from '../values/own-value.ts';
 import { isNestedTooDeeply, MAX_JSON_DEPTH } from '../values/recordable-json.ts';
 import { describeReturnedError } from '../values/returned-error.ts';
@@ -49,15 +50,20 @@ const DESCRIBE_MS = 5_000;
 export const LATE_RESULT_MS = 65 * 60_000;
 
 /** Returns undefined if Temporal has no such activity. An activity for facts has no `action`. */
-export async function readAttempt(client: Client, id: string, action?: AskedAction): Promise<AttemptState | undefined> {
+export async function readAttempt(
+  client: Client,
+  id: string,
+  action?: AskedAction,
+  runId?: string,
+): Promise<AttemptState | undefined> {
   try {
     const origins: (Origin | undefined)[] = [];
-    const handle = createOutcomeReader(client, origins).getHandle(id);
+    const handle = createOutcomeReader(client, origins).getHandle(id, runId);
     const described = await client.withDeadline(Date.now() + DESCRIBE_MS, () =>
       handle.describe({ includeOutcome: true }),
     );
     const attempt = await toAttemptState(described, action);
-    return refuseKeyless(client, described, origins) ?? attempt;
+    return refuseKeyless(client, described, origins) ?? (await doubtCopy(client, described, attempt)) ?? attempt;
   } catch (error) {
     if (error instanceof ActivityNotFoundError) return undefined;
     throw error;
@@ -83,6 +89,28 @@ function refuseKeyless(
 }
 
 const KEYLESS_ANSWER = "Mandate refused its worker's answer, because that worker doesn't have the payload key";
+
+/**
+ * Anyone can reset an activity, or start another under its ID. That this copy had no effect says nothing about the
+ * original, so the outcome is unknown.
+ */
+async function doubtCopy(
+  client: Client,
+  described: ActivityExecutionDescription,
+  { id, is }: AttemptState,
+): Promise<AttemptState | undefined> {
+  const guard = findGuard(client);
+  if (guard === undefined || (is !== 'missed' && is !== 'not_started')) return undefined;
+  if (described.scheduleTime !== undefined && described.scheduleTime.getTime() < guard.sinceMs) return undefined;
+
+  const failure = await described.getOutcomeFailure().catch(() => undefined);
+  if ([failure, failure?.cause].some((each) => each instanceof ApplicationFailure && each.type === REFUSED_INPUT))
+    return { id, is: 'failed', message: explainRefusal(failure), isFinal: true };
+  const others = `ActivityId = ${JSON.stringify(id)} AND RunId != ${JSON.stringify(described.activityRunId)}`;
+  const { count } = await client.withDeadline(Date.now() + DESCRIBE_MS, () => client.activity.count(others));
+  if (count === 0) return undefined;
+  return { id, is: 'failed', message: 'another program has started an activity with its ID', isFinal: true };
+}
 
 /** Returns the attempt that determines an action's outcome: one that has completed or is open, or else the last. */
 export async function findDecisiveAttempt(

@@ -5,6 +5,7 @@ import { errorMessage } from '../contract/text.ts';
 import { waitUnlessAborted } from '../lib/wait.ts';
 import type { AskedAction } from '../../packages/tools/shared/guessed-error.ts';
 import { readAttempt, type AttemptState } from './attempt-state.ts';
+import { sealArguments } from './seal-arguments.ts';
 
 interface SingleAttempt extends Pick<
   ActivityOptions,
@@ -39,18 +40,23 @@ export async function runActivityOnce(
   signal: AbortSignal,
 ): Promise<AttemptState> {
   const { id } = options;
-  const starting = client.withDeadline(scheduleByMs, () => client.activity.start(activity, { ...options, ...ONCE }));
+  const args = sealArguments(client, activity, options.args ?? []);
+  const starting = client.withDeadline(scheduleByMs, () =>
+    client.activity.start(activity, { ...options, args, ...ONCE }),
+  );
   const startError = await starting.then(() => undefined, errorMessage);
+  // Someone else may reuse the ID once the activity has closed.
+  const runId = startError === undefined ? (await starting).runId : undefined;
   const scheduledMs = Date.now();
 
   while (!signal.aborted) {
     if (startError !== undefined && (await occupyId(client, id)))
       return { id, is: 'not_started', message: `Temporal didn't accept it (${startError})`, isFinal: false };
     const pollMs = Math.min(Math.max(scheduledMs + waitMs - Date.now(), RECONNECT_MS), POLL_MS);
-    const result = client.withDeadline(Date.now() + pollMs, () => client.activity.getHandle(id).result());
+    const result = client.withDeadline(Date.now() + pollMs, () => client.activity.getHandle(id, runId).result());
     // A worker's connection ignores abort signals.
     await waitUnlessAborted(result, signal).catch(() => undefined);
-    const attempt = await readAttempt(client, id, action).catch(() => undefined);
+    const attempt = await readAttempt(client, id, action, runId).catch(() => undefined);
     if (attempt !== undefined && attempt.is !== 'open') return attempt;
     if (attempt?.queuedMs !== undefined && Date.now() >= scheduledMs + attempt.queuedMs + waitMs) return attempt;
     await sleep(RECONNECT_MS, undefined, { signal }).catch(() => undefined);

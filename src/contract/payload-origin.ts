@@ -2,7 +2,7 @@ import { parseTurnWorkflowId } from './ids.ts';
 
 /**
  * Who has written a payload. `mandate`: one of Mandate's processes, for this very workflow or activity. `user`: another
- * program with the key. `keyless`: anyone, because the payload is plain, or a copy of one that Mandate wrote elsewhere.
+ * program with the key. `keyless`: anyone, because the payload is plain, or a copy of one that was written elsewhere.
  */
 export type Origin = 'mandate' | 'user' | 'keyless';
 
@@ -18,6 +18,9 @@ export const ORIGIN = 'mandate-origin';
 /** The metadata with which a workflow names the fields of a payload that the codec leaves readable. */
 export const PUBLIC_FIELDS = 'mandate-public-fields';
 
+/** The metadata with which a user's workflow in TypeScript names itself as the sender of an event. */
+const PARENT = 'mandate-parent';
+
 export const KEYLESS_RESULT = 'Mandate refused the result, because its worker has no payload key.';
 export const KEYLESS_INPUT =
   'Mandate refused the input, because it was sent without the payload key. Set MANDATE_PAYLOAD_KEYS to the output of: mandate payload-keys';
@@ -31,6 +34,12 @@ interface Marked {
 export function readOriginMark(payload: Marked | null | undefined): OriginMark | undefined {
   const mark = payload?.metadata?.[ORIGIN];
   return mark === undefined ? undefined : (JSON.parse(new TextDecoder().decode(mark)) as OriginMark);
+}
+
+/** Anyone can reuse the ID of a child workflow that has closed, and start it with the same input from elsewhere. */
+export function isFromOtherParent(input: Marked | null | undefined, parentId: string | undefined): boolean {
+  const sender = input?.metadata?.[PARENT];
+  return sender !== undefined && new TextDecoder().decode(sender) !== parentId;
 }
 
 /** A turn runs on the user's worker. Every other workflow that Mandate waits for is its own. */

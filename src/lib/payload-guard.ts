@@ -7,7 +7,13 @@ import {
   type Workflow,
   type WorkflowResultType,
 } from '@temporalio/common';
-import { isResultTrusted, KEYLESS_RESULT, readOriginMark, type Origin } from '../contract/payload-origin.ts';
+import {
+  isFromOtherParent,
+  isResultTrusted,
+  KEYLESS_RESULT,
+  readOriginMark,
+  type Origin,
+} from '../contract/payload-origin.ts';
 import { describeWorkflow } from './read-workflows.ts';
 
 /** A worker without the payload key, or a workflow in whose history it has written. */
@@ -22,7 +28,7 @@ export interface PayloadGuard extends PayloadCodec {
 }
 
 interface AnyClient {
-  readonly options: { readonly loadedDataConverter: LoadedDataConverter };
+  readonly options: { readonly namespace: string; readonly loadedDataConverter: LoadedDataConverter };
 }
 
 /** Returns undefined if the client's server accepts plain payloads. */
@@ -30,11 +36,23 @@ export function findGuard({ options }: AnyClient): PayloadGuard | undefined {
   return options.loadedDataConverter.payloadCodecs.find((codec): codec is PayloadGuard => 'onKeylessWorker' in codec);
 }
 
-/** Returns whether a payload from a raw history has to be ignored. */
-export async function isKeyless(client: AnyClient, payload: Payload | undefined, written: Date): Promise<boolean> {
+interface ChildStart {
+  readonly parentId: string;
+  readonly workflowId: string;
+  readonly input: Payload | undefined;
+  readonly written: Date;
+}
+
+/** Returns whether a command from a raw history has to be ignored. */
+export async function isKeyless(
+  client: AnyClient,
+  { parentId, workflowId, input, written }: ChildStart,
+): Promise<boolean> {
   const guard = findGuard(client);
   if (guard === undefined || written.getTime() < guard.sinceMs) return false;
-  return payload === undefined || readOriginMark((await guard.decode([payload]))[0])?.origin === 'keyless';
+  if (input === undefined) return true;
+  const [decoded] = await guard.decode([input], { type: 'workflow', namespace: client.options.namespace, workflowId });
+  return readOriginMark(decoded)?.origin === 'keyless' || isFromOtherParent(decoded, parentId);
 }
 
 /** Returns a data converter that adds the origin of each payload that it reads to `origins`. */

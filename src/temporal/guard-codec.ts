@@ -4,17 +4,22 @@
 // This codec refuses nothing, because it can't tell a worker's result from a client's signal. It marks each payload with
 // its origin for those that can: workflows/shared/guard.ts, worker/keyless-inputs.ts and lib/payload-guard.ts.
 import { fileURLToPath } from 'node:url';
-import type { DataConverter, Payload, PayloadCodec, SerializationContext } from '@temporalio/common';
+import type { DataConverter, Payload, PayloadCodec } from '@temporalio/common';
 import { findOriginal } from '../../packages/tools/shared/embedded-payload.ts';
 import { readKeyId } from '../../packages/tools/shared/encrypted.ts';
 import { parsePayloadKeys, type PayloadKeys } from '../../packages/tools/shared/payload-keys.ts';
+import {
+  addPlace,
+  describePlace,
+  MANDATE_PLACE,
+  readMetadata,
+  USER_PLACE,
+} from '../../packages/tools/shared/payload-place.ts';
 import { CODE_FOLDER } from '../code-folder.ts';
 import { ORIGIN, PUBLIC_FIELDS, type Origin, type OriginMark } from '../contract/payload-origin.ts';
 import type { PayloadGuard } from '../lib/payload-guard.ts';
 import { createCodec, createDataConverter } from './encryption.ts';
 import { showFields } from './public-fields.ts';
-
-const PLACE = 'mandate-place';
 
 /** Returns the data converter of a server that has required encryption since this time. */
 export function createGuardedConverter(keys: string, sinceMs: number): DataConverter {
@@ -42,26 +47,22 @@ function createGuard(keys: PayloadKeys, sinceMs: number): PayloadGuard {
   return {
     sinceMs,
     onKeylessWorker: () => undefined,
-    encode: (payloads, context) => Promise.all(payloads.map((each) => encode(each, describePlace(context), codec))),
+    encode: (payloads, context) =>
+      Promise.all(addPlace(payloads, MANDATE_PLACE, describePlace(context) ?? '').map((each) => encode(each, codec))),
     decode: (payloads, context) => Promise.all(payloads.map((each) => decode(each, describePlace(context)))),
   };
 }
 
-async function encode(payload: Payload, place: string | undefined, codec: PayloadCodec): Promise<Payload> {
+async function encode(payload: Payload, codec: PayloadCodec): Promise<Payload> {
   const { [PUBLIC_FIELDS]: fields, ...metadata } = payload.metadata ?? {};
-  const placed = { metadata: { ...metadata, [PLACE]: Buffer.from(place ?? '') }, data: payload.data ?? null };
-  const [encrypted = {}] = await codec.encode([placed]);
+  const [encrypted = {}] = await codec.encode([{ metadata, data: payload.data ?? null }]);
   return fields === undefined ? encrypted : showFields(payload, encrypted, Buffer.from(fields).toString().split(','));
 }
 
-function findOrigin({ metadata }: Payload, place: string | undefined): Origin {
-  const writtenFor = metadata?.[PLACE];
-  if (writtenFor === undefined) return 'user';
-  return Buffer.from(writtenFor).toString() === place ? 'mandate' : 'keyless';
-}
-
-function describePlace(context: SerializationContext | undefined): string | undefined {
-  if (context?.type === 'workflow') return JSON.stringify([context.workflowId]);
-  if (context?.type === 'activity') return JSON.stringify([context.workflowId || '', context.activityId]);
-  return undefined;
+function findOrigin(payload: Payload, place: string | undefined): Origin {
+  const byMandate = readMetadata(payload, MANDATE_PLACE);
+  if (byMandate !== undefined) return byMandate === place ? 'mandate' : 'keyless';
+  // Codecs in other languages may not write a place.
+  const byUser = readMetadata(payload, USER_PLACE);
+  return byUser === undefined || byUser === place ? 'user' : 'keyless';
 }

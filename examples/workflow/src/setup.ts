@@ -1,4 +1,3 @@
-// Shared by the worker and the client.
 import { ServiceError, type ClientOptions } from '@temporalio/client';
 import { loadClientConnectConfig, type ClientConnectConfig } from '@temporalio/envconfig';
 import { createDataConverter } from 'mandate-tools/encryption';

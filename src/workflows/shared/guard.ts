@@ -7,6 +7,7 @@ import { ApplicationFailure, type Payload } from '@temporalio/common';
 import type { coresdk } from '@temporalio/proto';
 import { proxySinks, workflowInfo, type Sinks, type WorkflowInterceptors } from '@temporalio/workflow';
 import {
+  isFromOtherParent,
   isResultTrusted,
   KEYLESS_INPUT,
   KEYLESS_RESULT,
@@ -83,7 +84,7 @@ class Guard {
   /** Replaces a refused result in the job. Returns false if the workflow must not get the job at all. */
   admit(job: Job): boolean {
     const { initializeWorkflow, resolveActivity, resolveChildWorkflowExecution, signalWorkflow } = job;
-    if (initializeWorkflow) this.inputOrigin = this.readOrigin(initializeWorkflow.arguments?.[0]);
+    if (initializeWorkflow) this.inputOrigin = this.readInputOrigin(initializeWorkflow.arguments?.[0]);
     if (resolveActivity) this.checkActivity(resolveActivity);
     if (resolveChildWorkflowExecution) this.checkChild(resolveChildWorkflowExecution);
     if (job.queryWorkflow?.queryType === openRequestsQuery.name)
@@ -147,6 +148,11 @@ class Guard {
     const fields = this.answers.get(id);
     this.answers.delete(id);
     if (fields !== undefined) markPublic(payload, fields);
+  }
+
+  private readInputOrigin(input: Payload | null | undefined): Origin | undefined {
+    const origin = this.readOrigin(input);
+    return isFromOtherParent(input, workflowInfo().parent?.workflowId) ? 'keyless' : origin;
   }
 
   private readOrigin(payload: Payload | null | undefined): Origin | undefined {

@@ -3,9 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Payload } from '@temporalio/common';
+import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { createDataConverter } from '../../../packages/tools/encryption/index.ts';
+import { createDataConverter, EncryptionPlugin } from '../../../packages/tools/encryption/index.ts';
 import { readKeyId } from '../../../packages/tools/shared/encrypted.ts';
+import { addMetadata } from '../../../packages/tools/shared/payload-place.ts';
 import { VECTORS } from './vectors.ts';
 
 const DIGITS = 'ab'.repeat(32);
@@ -39,6 +41,41 @@ async function tryCase(keys: string, payload: string): Promise<object> {
 
 it.each(VECTORS.cases)('$name', async ({ keys, payload, expected }) => {
   expect(await tryCase(keys, payload).catch((error: Error) => ({ error: error.message }))).toEqual(expected);
+});
+
+/** Calls the plugin's codec and its interceptor, as the SDK does. Returns the refusal, or null. */
+function openWorker(keys: string, activity: { workflowId?: string; activityId: string }) {
+  const { dataConverter, interceptors } = new EncryptionPlugin(keys).configureWorker({ taskQueue: 'any' });
+  const { workflowId, activityId } = activity;
+  const info = { activityId, activityType: 'pay', ...(workflowId && { workflowExecution: { workflowId } }) };
+  const { inbound } = interceptors?.activity?.[0]?.({ info } as Parameters<ActivityInterceptorsFactory>[0]) ?? {};
+  return async (input: Payload[]): Promise<string | null> => {
+    const context = { type: 'activity', namespace: 'default', isLocal: false, ...activity } as const;
+    const args = (await dataConverter?.payloadCodecs?.[0]?.decode(input, context)) ?? [];
+    try {
+      await inbound?.execute?.({ args, headers: {} }, async () => undefined);
+      return null;
+    } catch (error) {
+      return (error as Error).message;
+    }
+  };
+}
+
+it.each(VECTORS.inputs)('a worker judges $name', async ({ activity, payloads, refusals }) => {
+  const [sender] = createDataConverter(`one:${DIGITS}`).payloadCodecs ?? [];
+  const plain = toPayload('plain');
+  const encrypting = payloads.map(async (each) => (each ? sender?.encode([addMetadata(plain, each)]) : [plain]));
+  const input = (await Promise.all(encrypting)).flatMap((each) => each ?? []);
+  const offer = openWorker(`one:${DIGITS}`, activity);
+
+  for (const refusal of refusals) expect((await offer(input)) ?? 'It runs.').toContain(refusal ?? 'It runs.');
+  expect(await openWorker(`none,one:${DIGITS}`, activity)(input)).toBeNull();
+});
+
+it("refuses to replace a worker's own codec", () => {
+  const options = { taskQueue: 'any', dataConverter: createDataConverter('') };
+
+  expect(() => new EncryptionPlugin('').configureWorker(options)).toThrow('dataConverter');
 });
 
 it('reads the keys from the variable or its file, unless it is given some', async () => {

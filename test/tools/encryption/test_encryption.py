@@ -13,6 +13,7 @@ from typing import Any
 from unittest import mock
 
 from temporalio.api.common.v1 import Payload
+from temporalio.converter import ActivitySerializationContext, DataConverter
 
 from mandate_tools.encryption import create_data_converter
 
@@ -24,6 +25,24 @@ PAYLOADS = {
     for name, each in VECTORS["payloads"].items()
 }
 DIGITS = "ab" * 32
+
+
+async def offer(worker: DataConverter, activity: dict[str, str], sent: list[Payload]) -> str:
+    """Decodes an activity's input as the SDK does."""
+    context = ActivitySerializationContext(
+        namespace="default",
+        activity_id=activity["activityId"],
+        activity_type="pay",
+        activity_task_queue="any",
+        workflow_id=activity.get("workflowId", ""),
+        workflow_type="",
+        is_local=False,
+    )
+    try:
+        await worker.with_context(context).decode(sent)
+    except Exception as error:
+        return str(error)
+    return "It runs."
 
 
 class Codec(unittest.IsolatedAsyncioTestCase):
@@ -48,6 +67,23 @@ class Codec(unittest.IsolatedAsyncioTestCase):
         for case in VECTORS["cases"]:
             with self.subTest(case["name"]):
                 self.assertEqual(await self.try_case(case["keys"], case["payload"]), case["expected"])
+
+    async def test_judges_the_inputs_of_activities(self) -> None:
+        sender = create_data_converter(f"one:{DIGITS}").payload_codec
+        assert sender is not None
+        plain = PAYLOADS["plain"]
+        for case in VECTORS["inputs"]:
+            with self.subTest(case["name"]):
+                sent: list[Payload] = []
+                for each in case["payloads"]:
+                    added = {name: text.encode() for name, text in (each or {}).items()}
+                    marked = Payload(metadata={**plain.metadata, **added}, data=plain.data)
+                    sent += [plain] if each is None else await sender.encode([marked])
+                worker = create_data_converter(f"one:{DIGITS}")
+                for refusal in case["refusals"]:
+                    self.assertIn(refusal or "It runs.", await offer(worker, case["activity"], sent))
+                decrypting = create_data_converter(f"none,one:{DIGITS}")
+                self.assertEqual(await offer(decrypting, case["activity"], sent), "It runs.")
 
     async def test_reads_the_keys_from_the_variable_or_its_file(self) -> None:
         file = Path(self.enterContext(tempfile.TemporaryDirectory()), "keys")

@@ -1,15 +1,23 @@
 """Encrypts payloads in the format of `packages/tools/shared/payload-codec.ts`."""
 
 import base64
+import copy
 import json
 import re
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, override
+from typing import TYPE_CHECKING, Self, override
 
 from temporalio.api.common.v1 import Payload
-from temporalio.converter import PayloadCodec
+from temporalio.converter import (
+    ActivitySerializationContext,
+    PayloadCodec,
+    SerializationContext,
+    WithSerializationContext,
+)
 
+from ._input_check import InputCheck, MandateRefusedInput
 from ._keys import PayloadKey, PayloadKeys
+from ._place import add_place, remove_place
 
 if TYPE_CHECKING:
     from ._cipher import Cipher
@@ -24,10 +32,18 @@ class MissingKey(Exception):
     """Raised for a payload whose key this process lacks."""
 
 
-class AesCodec(PayloadCodec):
+class AesCodec(PayloadCodec, WithSerializationContext):
     def __init__(self, keys: PayloadKeys) -> None:
         self._keys = keys
         self._ciphers = {key: _load_cipher(key) for key in keys.all}
+        self._inputs = InputCheck()
+        self._context: SerializationContext | None = None
+
+    @override
+    def with_context(self, context: SerializationContext) -> Self:
+        placed = copy.copy(self)
+        placed._context = context
+        return placed
 
     @override
     async def encode(self, payloads: Sequence[Payload]) -> list[Payload]:
@@ -36,12 +52,26 @@ class AesCodec(PayloadCodec):
             return list(payloads)
         metadata = {"encoding": _ENCRYPTED, _KEY_ID: key.id.encode()}
         cipher = self._ciphers[key]
-        return [Payload(metadata=metadata, data=cipher.encrypt(each.SerializeToString())) for each in payloads]
+        placed = add_place(payloads, self._context)
+        return [Payload(metadata=metadata, data=cipher.encrypt(each.SerializeToString())) for each in placed]
 
     @override
     async def decode(self, payloads: Sequence[Payload]) -> list[Payload]:
         # Without any key, the readable fields are better than an error.
-        return [self._decrypt(_find_original(each) if self._ciphers else each) for each in payloads]
+        originals = [_find_original(each) if self._ciphers else each for each in payloads]
+        decrypted = [self._decrypt(each) for each in originals]
+        if self._keys.current is not None and (activity := self._find_starting_activity()) is not None:
+            if not all(_is_encrypted(each) for each in originals):
+                raise MandateRefusedInput("plain")
+            self._inputs.check(decrypted, activity)
+        return [remove_place(each) for each in decrypted]
+
+    def _find_starting_activity(self) -> ActivitySerializationContext | None:
+        """When they read a result, a client has no name for the activity, and a workflow no ID unless it chose one."""
+        context = self._context
+        if isinstance(context, ActivitySerializationContext) and context.activity_id and context.activity_type:
+            return context
+        return None
 
     def _decrypt(self, payload: Payload) -> Payload:
         """Tries each key of the payload's ID, so that operators can add a key that a client has used by mistake."""

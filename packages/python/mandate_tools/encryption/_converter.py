@@ -18,7 +18,7 @@ from ._keys import parse_payload_keys, read_payload_keys
 def create_data_converter(keys: str | None = None) -> DataConverter:
     """Returns the `data_converter` of a Temporal client, which its workers use too.
 
-    Unencrypted payloads stay readable, and without keys nothing is encrypted.
+    Its workers refuse an activity whose input wasn't encrypted for it. Without keys, nothing is encrypted or refused.
 
     Args:
         keys: What `mandate payload-keys` prints. The default is MANDATE_PAYLOAD_KEYS, or the file in

@@ -33,9 +33,11 @@ export async function handleUnawaitedEvents(workflowId: string, deps: PlanDeps):
       await cancelWorkflow(command.workflowId);
       continue;
     }
-    if (await isKeyless(client, command.input?.payloads?.[0], toDate(eventTime))) continue;
+    const input = command.input?.payloads?.[0];
+    const start = { parentId: workflowId, workflowId: command.workflowId, input, written: toDate(eventTime) };
+    if (await isKeyless(client, start)) continue;
     const sender = await requireSender({ parent, historyEventId, eventWorkflowId: command.workflowId });
-    const event = await readPayload(client, command.input?.payloads?.[0]).catch(toUndecodable);
+    const event = await readPayload(client, input).catch(toUndecodable);
     // Nobody is left to get a read's result.
     if (isRecord(event) && event['type'] === 'read') continue;
     await handleWorkflowEvent(event, sender, deps);
