@@ -110,10 +110,11 @@ describe("a pipeline's owner", () => {
 
   it("sees what a plan's agent read, which its starter doesn't", async () => {
     const { store } = company.mandate;
-    const run = await startReview();
+    const start = { pipeline: 'finance_review', inputs: { employee: 'Ann' }, requester: 'sam' };
+    await company.as('sam').start(start, { runId: 'run-with-reads' });
     const reads = [aKeptRead('crm/find', {}, 'On legal hold')];
     const plan = await preparePlanWithReads(store, 'with-reads', { reads, changes: [] });
-    await openOn(store, { ...plan, run: run.id }, {}, 'approval/with-reads');
+    await openOn(store, plan, {}, 'approval/with-reads');
     const read = async (person: Person) => (await company.send(person, '/requests/with-reads/reads')).json();
 
     expect(await read('fred')).toMatchObject({ access: 'shown', reads: [{ tool: 'crm/find' }] });

@@ -23,9 +23,9 @@ const ofSession = (id: string): string => sqlHasRow(`requests where run = 'sessi
 const ofAgent = (id: string): string =>
   `(${sqlHasRow(`agents where agent = ${id}`)} or ${sqlHasRow(`requests where agent = ${id} and run is not null`)})`;
 
-// The entries of a request are WORKFLOW/VERSION/INDEX, and that of a call's claim is SESSION/REQUEST/claimed.
+// The entries of a request are WORKFLOW/VERSION/INDEX, and those of its call are SESSION/REQUEST[/claimed].
 const dropNumber = (id: string): string => `rtrim(rtrim(${id}, '0123456789'), '/')`;
-const WORKFLOW_OF_ENTRY = `case when own.entry_id like 'session/%/claimed'
+const WORKFLOW_OF_ENTRY = `case when own.entry_id like 'session/%'
   then 'action/' || replace(substr(own.entry_id, length(own.run) + 2), '/claimed', '')
   else ${dropNumber(dropNumber('own.entry_id'))} end`;
 
