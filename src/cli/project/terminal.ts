@@ -9,7 +9,7 @@ import { findRequestLink } from '../run/follow.ts';
 import { summaryText } from '../run/report-text.ts';
 import { Screen } from '../run/screen.ts';
 import { InputLines } from '../run/typed-lines.ts';
-import { isUnavailableError, Watcher } from '../run/watch.ts';
+import { isUnavailableError, RunWatcher } from '../run/watch.ts';
 import { PROJECT_CLI } from './settings.ts';
 
 const RETRY_MS = 2_000;
@@ -28,7 +28,7 @@ export class ProjectTerminal {
   async follow(runId: string, mandate: Mandate, config: Config, signal: AbortSignal): Promise<RunReport> {
     followedRuns.add(runId);
     const user = findLoginName();
-    const watcher = new Watcher({
+    const watcher = new RunWatcher({
       runId,
       decider: user === undefined ? undefined : createDecider(undefined, () => user),
       isBrief: false,

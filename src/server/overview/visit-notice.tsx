@@ -8,7 +8,7 @@ import type { SomeRequests, VisitNews } from '../../store/approval/visits.ts';
 import { inboxPath } from '../approval/inbox-filters.tsx';
 import { requestPath } from '../approval/request-summary.ts';
 import { RequestTitle } from '../approval/request-title.tsx';
-import { Origin } from '../approval/row.tsx';
+import { RequestOrigin } from '../approval/row.tsx';
 import { CallTitle } from '../frame/call-name.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -141,7 +141,7 @@ function NewsRow({ request, call, clock, hasResult }: RowProps): Html {
             <b class={`verdict is-${group}`}>{text}</b> ·{' '}
           </>
         )}
-        <Origin row={row} /> · {clock.formatDateTime(row.time)}
+        <RequestOrigin row={row} /> · {clock.formatDateTime(row.time)}
       </p>
     </li>
   );
