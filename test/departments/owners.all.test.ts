@@ -110,10 +110,9 @@ describe("a pipeline's owner", () => {
 
   it("sees what a plan's agent read, which its starter doesn't", async () => {
     const { store } = company.mandate;
-    const start = { pipeline: 'finance_review', inputs: { employee: 'Ann' }, requester: 'sam' };
-    await company.as('sam').start(start, { runId: 'run-with-reads' });
+    const run = await startReview();
     const reads = [aKeptRead('crm/find', {}, 'On legal hold')];
-    const plan = await preparePlanWithReads(store, 'with-reads', { reads, changes: [] });
+    const plan = await preparePlanWithReads(store, 'with-reads', { reads, changes: [] }, {}, run.id);
     await openOn(store, plan, {}, 'approval/with-reads');
     const read = async (person: Person) => (await company.send(person, '/requests/with-reads/reads')).json();
 

@@ -54,8 +54,8 @@ export async function preparePlanRequest(
   store: Store,
   requestId: string,
   overrides: Partial<ExactPlan> = {},
+  run = `run-${requestId}`,
 ): Promise<ApprovalRequestInput> {
-  const run = `run-${requestId}`;
   const input = anAgentInput();
   const spec = { ...input, runId: run, stage: { ...input.stage, plan: { agent: true as const, exact: true } } };
   await store.agents.getOrCreate(agentWorkflowId(run, 'work'), { run, agent: 'offboarder' }, () => {

@@ -18,16 +18,17 @@ export function aPlanAfterWithdrawal(): Partial<ExactPlan> {
   return { ...plan, before: { steps: [], omitted: [], ...plan.before, last } };
 }
 
-/** Stores the reads of a plan in the run `run-<requestId>`, and returns the plan's request. */
+/** Stores the reads of a plan in its run, and returns the plan's request. */
 export async function preparePlanWithReads(
   store: Store,
   requestId: string,
   set: ReadSet,
   plan: Partial<ExactPlan> = {},
+  run = `run-${requestId}`,
 ): Promise<ApprovalRequestInput> {
-  if (set.reads.length > 0) await store.keptReads.saveSet({ requestId, name: 'plan' }, `run-${requestId}`, set);
+  if (set.reads.length > 0) await store.keptReads.saveSet({ requestId, name: 'plan' }, run, set);
   const reads = { set: 'plan', count: set.reads.length, areRepeated: true };
-  return preparePlanRequest(store, requestId, { reads, ...plan });
+  return preparePlanRequest(store, requestId, { reads, ...plan }, run);
 }
 
 export async function recordPlanEvents(store: Store, planId: string, ...bodies: JsonObject[]): Promise<void> {

@@ -280,7 +280,8 @@ allow:
 ask:
   - { tool: pay_out, when: input.amount > 10000, show: { Amount: { money: input.amount, currency: EUR, cents: true } } }
 `;
-    const readRules = async (): Promise<string> => readUnfoldedText(await read('/rules/agent?id=support'));
+    const readRules = async (as = cookie): Promise<string> =>
+      readUnfoldedText(await read('/rules/agent?id=support', as));
     let unused: string;
 
     async function payOut(amount: number, id: string, error?: string): Promise<void> {
@@ -313,8 +314,9 @@ ask:
     });
 
     it('folds conditions, line numbers and the test form for an approver', async () => {
-      expect(await readRules()).not.toMatch(/input\.|10000|15000|line \d|version|yaml|JSON/i);
-      expect(await read('/rules/agent?id=support')).toContain('input.amount &lt;= 10000');
+      const approver = await page.signIn('ana');
+      expect(await readRules(approver)).not.toMatch(/input\.|10000|15000|line \d|version|yaml|JSON/i);
+      expect(await read('/rules/agent?id=support', approver)).toContain('input.amount &lt;= 10000');
     });
 
     it('names calls with unknown outcomes, and folds their errors for an approver', async () => {
