@@ -17,6 +17,7 @@ import { createOneTimeSignInToken } from '../src/server/sign-in/session.ts';
 import type * as Open from '../src/store/open.ts';
 import { openDatabase, openStore, type Store, type StoreLocation } from '../src/store/open.ts';
 import { loadSnapshot, withSnapshot } from '../src/store/operations/snapshot.ts';
+import { copyOpenWatchers } from '../src/store/watchers.ts';
 import { aGate, aRunRequest } from '../test/support/pipelines.ts';
 import { openOn } from '../test/support/requests.ts';
 import { RunOnStore } from '../test/support/run-on-store.ts';
@@ -25,7 +26,6 @@ import { copyHistory } from './copy-history.ts';
 import { createDatabase } from './postgresql.ts';
 import { fillSample, SAMPLE_RUNS } from './sample-history.ts';
 import { median } from './statistics.ts';
-import { copyOpenWatchers } from '../src/store/watchers.ts';
 
 // PostgreSQL plans a statement anew for its first executions on each connection.
 const WARM_UP = 30;
@@ -77,7 +77,8 @@ async function fill(file: string, runs: number): Promise<void> {
 }
 
 async function compareOnPostgresql(file: string, serverUrl: string): Promise<void> {
-  const { url, drop } = await createDatabase(serverUrl);
+  const database = await createDatabase(serverUrl);
+  const { url } = database;
   try {
     const target = await openDatabase({ url });
     await withSnapshot(file, (snapshot) => loadSnapshot(snapshot, target));
@@ -85,7 +86,7 @@ async function compareOnPostgresql(file: string, serverUrl: string): Promise<voi
     await target.close();
     await compare({ url });
   } finally {
-    await drop();
+    await database.drop();
   }
 }
 

@@ -96,7 +96,10 @@ describe('a plan', () => {
   it("accepts the repeat of an application's action without its ID, which the application chose", async () => {
     const jobs = await openJobs(NO_KEY);
     const own = await jobs.start(OPERATIONS);
-    await jobs.payDirectly({ invoice: 'R-17', amount: 20 }, { draftId: 'marked-payment-of-invoice-17', run: 'marked-run' });
+    await jobs.payDirectly(
+      { invoice: 'R-17', amount: 20 },
+      { draftId: 'marked-payment-of-invoice-17', run: 'marked-run' },
+    );
 
     expect(await own.list()).toContain('already ran in another job (started on');
     expect(await own.approveAndApply()).toBeUndefined();

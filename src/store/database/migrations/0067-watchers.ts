@@ -68,7 +68,7 @@ async function fillFromRequests(db: Kysely<Tables>): Promise<void> {
     const ofRequests: Tables['request_watchers'][] = [];
     const ofRuns: Tables['run_watchers'][] = [];
     for (const { workflowId, run, startedAt, ...row } of page) {
-      const state = tryParseJson(row.state) as unknown as RequestState;
+      const state = tryParseJson(row.state) as RequestState;
       ofRequests.push(...skipDamaged(() => listRequestWatchers(state)).map((each) => ({ ...each, workflowId })));
       if (run === null || startedAt === null) continue;
       ofRuns.push(...skipDamaged(() => listAskedWatchers(state)).map((each) => ({ ...each, run, startedAt })));
