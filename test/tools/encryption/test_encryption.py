@@ -8,12 +8,16 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 from unittest import mock
 
+from temporalio import workflow
 from temporalio.api.common.v1 import Payload
+from temporalio.client import WorkflowHistory
 from temporalio.converter import ActivitySerializationContext, DataConverter
+from temporalio.worker import Replayer
 
 from mandate_tools.encryption import create_data_converter
 
@@ -43,6 +47,42 @@ async def offer(worker: DataConverter, activity: dict[str, str], sent: list[Payl
     except Exception as error:
         return str(error)
     return "It runs."
+
+
+@workflow.defn(sandboxed=False)
+class Pay:
+    @workflow.run
+    async def run(self) -> None:
+        await workflow.execute_activity("pay", activity_id="chosen", start_to_close_timeout=timedelta(minutes=1))
+
+
+def create_plain_history() -> WorkflowHistory:
+    """Returns the history of `Pay` on a worker without the key."""
+    result = {"payloads": [{"metadata": {"encoding": base64.b64encode(b"json/plain").decode()}, "data": "MQ=="}]}
+    started = {"workflowType": {"name": "Pay"}, "originalExecutionRunId": "run", "taskQueue": {"name": "any"}}
+    events: list[tuple[str, dict[str, Any]]] = [
+        ("WorkflowExecutionStarted", started),
+        ("WorkflowTaskScheduled", {}),
+        ("WorkflowTaskStarted", {"scheduledEventId": 2}),
+        ("WorkflowTaskCompleted", {"scheduledEventId": 2, "startedEventId": 3}),
+        ("ActivityTaskScheduled", {"activityId": "chosen", "activityType": {"name": "pay"}}),
+        ("ActivityTaskStarted", {"scheduledEventId": 5}),
+        ("ActivityTaskCompleted", {"scheduledEventId": 5, "startedEventId": 6, "result": result}),
+        ("WorkflowTaskScheduled", {}),
+        ("WorkflowTaskStarted", {"scheduledEventId": 8}),
+        ("WorkflowTaskCompleted", {"scheduledEventId": 8, "startedEventId": 9}),
+        ("WorkflowExecutionCompleted", {"workflowTaskCompletedEventId": 10}),
+    ]
+    written = [
+        {
+            "eventId": number,
+            "eventTime": "2026-01-01T00:00:00Z",
+            "eventType": name,
+            f"{name[0].lower()}{name[1:]}EventAttributes": attributes,
+        }
+        for number, (name, attributes) in enumerate(events, start=1)
+    ]
+    return WorkflowHistory.from_json("earlier", {"events": written})
 
 
 class Codec(unittest.IsolatedAsyncioTestCase):
@@ -84,6 +124,11 @@ class Codec(unittest.IsolatedAsyncioTestCase):
                     self.assertIn(refusal or "It runs.", await offer(worker, case["activity"], sent))
                 decrypting = create_data_converter(f"none,one:{DIGITS}")
                 self.assertEqual(await offer(decrypting, case["activity"], sent), "It runs.")
+
+    async def test_lets_a_workflow_read_the_plain_result_of_an_activity_whose_id_it_chose(self) -> None:
+        replayer = Replayer(workflows=[Pay], data_converter=create_data_converter(f"one:{DIGITS}"))
+        replayed = await replayer.replay_workflow(create_plain_history(), raise_on_replay_failure=False)
+        self.assertIsNone(replayed.replay_failure)
 
     async def test_reads_the_keys_from_the_variable_or_its_file(self) -> None:
         file = Path(self.enterContext(tempfile.TemporaryDirectory()), "keys")

@@ -4,6 +4,7 @@ import base64
 import copy
 import json
 import re
+import sys
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Self, override
 
@@ -67,8 +68,10 @@ class AesCodec(PayloadCodec, WithSerializationContext):
         return [remove_place(each) for each in decrypted]
 
     def _find_starting_activity(self) -> ActivitySerializationContext | None:
-        """When they read a result, a client has no name for the activity, and a workflow no ID unless it chose one."""
+        """Returns None for a result. A client that reads one has no name for the activity."""
         context = self._context
+        if _is_read_by_workflow():
+            return None
         if isinstance(context, ActivitySerializationContext) and context.activity_id and context.activity_type:
             return context
         return None
@@ -91,6 +94,16 @@ class AesCodec(PayloadCodec, WithSerializationContext):
             else f"Temporal's data is encrypted with the key {quoted}. Add this key to MANDATE_PAYLOAD_KEYS."
         )
         raise MissingKey(f"{problem} To get the keys that Mandate uses, run on its server: mandate payload-keys")
+
+
+def _is_read_by_workflow() -> bool:
+    """A result's context is the same as its input's, if the workflow chose the activity's ID.
+
+    Only a private variable of the SDK tells them apart. Should it move, results are checked like inputs.
+    """
+    visitor = sys.modules.get("temporalio.worker._command_aware_visitor")
+    command = getattr(visitor, "current_command_info", None)
+    return command is not None and command.get(None) is not None
 
 
 def _is_encrypted(payload: Payload) -> bool:
