@@ -15,8 +15,6 @@ import { readPayloadKeys } from './read-keys.ts';
 
 type ActivityInfo = Parameters<ActivityInterceptorsFactory>[0]['info'];
 
-// The SDK starts an activity right after decoding its input.
-const REMEMBER_MS = 1_000;
 const MARK_COMMANDS = fileURLToPath(new URL('mark-commands.cjs', import.meta.url));
 
 /**
@@ -63,39 +61,43 @@ export class EncryptionPlugin implements WorkerPlugin, BundlerPlugin {
   private remember(checked: CheckedPayloads): void {
     const ofPlace = this.recent.get(checked.place) ?? new Set();
     this.recent.set(checked.place, ofPlace.add(checked));
-    setTimeout(() => {
+    // The SDK creates an activity's interceptors in the same turn of the event loop in which it decodes the input.
+    // Later, the place may be another activity's, because a workflow that continues as new reuses its IDs.
+    setImmediate(() => {
       ofPlace.delete(checked);
       if (ofPlace.size === 0) this.recent.delete(checked.place);
-    }, REMEMBER_MS).unref();
+    });
   }
 
-  private readonly refuseInputs: ActivityInterceptorsFactory = ({ info }) => ({
-    inbound: {
-      execute: (input, next) => {
-        const refusal = input.args.length === 0 ? undefined : this.findRefusal(info);
-        if (refusal === undefined) return next(input);
-        // Mandate knows from the SDK's own words that the activity hasn't started.
-        const { name, message } = new RefusedInput(refusal);
-        throw ApplicationFailure.retryable(
-          `Failed to parse activity args for activity ${info.activityType}: ${message}`,
-          name,
-        );
-      },
-    },
-  });
-
-  private findRefusal({ activityId, activityType, workflowExecution }: ActivityInfo): Refusal | undefined {
-    const workflowId = workflowExecution?.workflowId;
-    const place = describePlace({ type: 'activity', workflowId, activityId });
+  private readonly refuseInputs: ActivityInterceptorsFactory = ({ info }) => {
+    const { activityId, workflowExecution } = info;
+    const place = describePlace({ type: 'activity', workflowId: workflowExecution?.workflowId, activityId });
     const candidates = [...(this.recent.get(place) ?? [])];
-    if (candidates.length === 0)
-      throw new Error("EncryptionPlugin can't check this activity's input. Upgrade Temporal's SDK to 1.24 or later.");
-    const refusal = candidates.findLast((each) => each.refusal !== undefined)?.refusal;
-    if (refusal !== undefined) return refusal;
+    return {
+      inbound: {
+        execute(input, next) {
+          const refusal = input.args.length === 0 ? undefined : findRefusal(info, candidates);
+          if (refusal === undefined) return next(input);
+          // Mandate knows from the SDK's own words that the activity hasn't started.
+          const { name, message } = new RefusedInput(refusal);
+          throw ApplicationFailure.retryable(
+            `Failed to parse activity args for activity ${info.activityType}: ${message}`,
+            name,
+          );
+        },
+      },
+    };
+  };
+}
 
-    const names = candidates.flatMap(({ activities }) => activities);
-    if (names.some((name) => name !== activityType)) return 'misplaced';
-    // Otherwise, another activity's result would pass. Only a client's codec can't name the activity.
-    return workflowId && names.length === 0 ? 'unnamed' : undefined;
-  }
+function findRefusal(info: ActivityInfo, candidates: readonly CheckedPayloads[]): Refusal | undefined {
+  if (candidates.length === 0)
+    throw new Error("EncryptionPlugin can't check this activity's input. Upgrade Temporal's SDK to 1.24 or later.");
+  const refusal = candidates.findLast((each) => each.refusal !== undefined)?.refusal;
+  if (refusal !== undefined) return refusal;
+
+  const names = candidates.flatMap(({ activities }) => activities);
+  if (names.some((name) => name !== info.activityType)) return 'misplaced';
+  // Otherwise, another activity's result would pass. Only a client's codec can't name the activity.
+  return info.workflowExecution?.workflowId && names.length === 0 ? 'unnamed' : undefined;
 }

@@ -1,13 +1,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Payload } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { createDataConverter, EncryptionPlugin } from '../../../packages/tools/encryption/index.ts';
 import { readKeyId } from '../../../packages/tools/shared/encrypted.ts';
-import { addMetadata } from '../../../packages/tools/shared/payload-place.ts';
+import { ACTIVITY, addMetadata } from '../../../packages/tools/shared/payload-place.ts';
 import { VECTORS } from './vectors.ts';
 
 const DIGITS = 'ab'.repeat(32);
@@ -47,11 +48,16 @@ it.each(VECTORS.cases)('$name', async ({ keys, payload, expected }) => {
 function openWorker(keys: string, activity: { workflowId?: string; activityId: string }) {
   const { dataConverter, interceptors } = new EncryptionPlugin(keys).configureWorker({ taskQueue: 'any' });
   const { workflowId, activityId } = activity;
-  const info = { activityId, activityType: 'pay', ...(workflowId && { workflowExecution: { workflowId } }) };
-  const { inbound } = interceptors?.activity?.[0]?.({ info } as Parameters<ActivityInterceptorsFactory>[0]) ?? {};
-  return async (input: Payload[]): Promise<string | null> => {
+  const ids = { activityId, ...(workflowId && { workflowExecution: { workflowId } }) };
+  return async (input: Payload[], activityType = 'pay'): Promise<string | null> => {
+    // Each task arrives in a turn of its own.
+    await setImmediate();
     const context = { type: 'activity', namespace: 'default', isLocal: false, ...activity } as const;
     const args = (await dataConverter?.payloadCodecs?.[0]?.decode(input, context)) ?? [];
+    const started = { info: { ...ids, activityType } } as Parameters<ActivityInterceptorsFactory>[0];
+    const { inbound } = interceptors?.activity?.[0]?.(started) ?? {};
+    // Another plugin's interceptor may come first, and wait.
+    await setImmediate();
     try {
       await inbound?.execute?.({ args, headers: {} }, async () => undefined);
       return null;
@@ -70,6 +76,19 @@ it.each(VECTORS.inputs)('a worker judges $name', async ({ activity, payloads, re
 
   for (const refusal of refusals) expect((await offer(input)) ?? 'It runs.').toContain(refusal ?? 'It runs.');
   expect(await openWorker(`none,one:${DIGITS}`, activity)(input)).toBeNull();
+});
+
+it('runs another activity under the same IDs, as after a workflow has continued as new', async () => {
+  const activity = { workflowId: 'loop', activityId: '1' };
+  const context = { type: 'activity', namespace: 'default', isLocal: false, ...activity } as const;
+  const [sender] = createDataConverter(`one:${DIGITS}`).payloadCodecs ?? [];
+  const encryptFor = async (name: string): Promise<Payload[]> =>
+    (await sender?.encode([addMetadata(toPayload('plain'), { [ACTIVITY]: name })], context)) ?? [];
+  const offer = openWorker(`one:${DIGITS}`, activity);
+
+  expect(await offer(await encryptFor('readOrder'), 'readOrder')).toBeNull();
+  expect(await offer(await encryptFor('pay'), 'pay')).toBeNull();
+  expect(await offer(await encryptFor('readOrder'), 'pay')).toContain("wasn't encrypted for this activity");
 });
 
 it("refuses to replace a worker's own codec", () => {
