@@ -7,6 +7,7 @@ import { isTemporalConfigured, readConfig, type Config } from '../../config/conf
 import { BadConfiguration } from '../../config/configuration-errors.ts';
 import { findDataFolder } from '../../config/data-folder.ts';
 import { PageSettings } from '../../config/page.ts';
+import { PAYLOAD_KEY_FILE } from '../../config/payload-key-file.ts';
 import {
   findServerConfig,
   getServerConfigPath,
@@ -81,7 +82,9 @@ export async function planStart(options: ServerStartOptions, env: NodeJS.Process
   requireLastingKey(config);
   if (saved?.temporal === 'embedded' && isTemporalConfigured(env)) throw new BadConfiguration(OTHER_TEMPORAL);
   if (saved === undefined) await requireAdoptable(config, options);
-  return { options, config, address, temporalPort, server: { ...saved, url, configFile } };
+  // A server that has lost its server file must keep encrypting, whereas an upgrade may wait for the user's workers.
+  const known = saved ?? (existsSync(path.join(dataFolder, PAYLOAD_KEY_FILE)) ? { hasPayloadKeyFile: true } : {});
+  return { options, config, address, temporalPort, server: { ...known, url, configFile } };
 }
 
 function chooseAddress(listen: string | undefined, port: string | undefined): Address {

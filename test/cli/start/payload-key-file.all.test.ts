@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 import { checkEncryption } from '../../../src/cli/setup/doctor-encryption.ts';
 import { prepareEncryption } from '../../../src/cli/start/encryption.ts';
 import { PAYLOAD_KEY_FILE, readPayloadKeyFile, savePayloadKeyFile } from '../../../src/config/payload-key-file.ts';
-import { updateServerFile } from '../../../src/config/server-file.ts';
-import { createServerFolder } from './server-folder.ts';
+import { SERVER_FILE_NAME, updateServerFile } from '../../../src/config/server-file.ts';
+import { createServerFolder, PUBLIC_URL } from './server-folder.ts';
 
 async function startOnce() {
   const server = createServerFolder();
@@ -54,4 +54,14 @@ it('lets doctor say whether the server encrypts', async () => {
   expect(diagnose()).toEqual([expect.stringMatching(/^warn: off until your own workers/)]);
   rmSync(join(folder, PAYLOAD_KEY_FILE));
   expect(diagnose()).toEqual([expect.stringMatching(/^fail: .* is missing/)]);
+});
+
+it("doesn't take the adoption of a folder without its server file for an upgrade", async () => {
+  const { folder, plan, start } = await startOnce();
+  savePayloadKeyFile(folder, { ...readPayloadKeyFile(folder), encryptedSince: new Date(1000).toISOString() });
+  rmSync(join(folder, SERVER_FILE_NAME));
+
+  await plan({ url: PUBLIC_URL, adopt: true });
+
+  expect(start().encryptedSinceMs).toBe(1000);
 });
