@@ -44,8 +44,9 @@ it.each(['web', 'terminal', 'email', 'slack'] as const)("shows an action in its 
   expect(view.text).toContain('Pay 1,200.00 EUR to acme');
   expect(view.text).toMatch(/The amount is 1,200.00 EUR.*500.00 EUR/);
   expect(view.text).not.toMatch(/rulesVersion|\/sessions\//);
-  const background = ['A tiny payment', 'It is overdue', 'Money leaves', item.runId];
-  for (const text of background) expect(view.text).toContain(text);
+  for (const text of ['A tiny payment', 'It is overdue', 'Money leaves']) expect(view.text).toContain(text);
+  // The web UI would link to the run, but this one has no page.
+  if (way !== 'web') expect(view.text).toContain(item.runId);
   const showsFacts = way === 'web' || way === 'terminal';
   expect(view.text.includes(IBAN)).toBe(showsFacts);
   expect(await view.decide()).toBe(showsFacts ? 'accepted' : 'not_shown');
