@@ -4,6 +4,7 @@ import { bodyLimit } from 'hono/body-limit';
 import { cors } from 'hono/cors';
 import { z } from 'zod';
 import { MissingKey } from '../../packages/tools/shared/encrypted.ts';
+import { removePlace } from '../../packages/tools/shared/payload-place.ts';
 
 // Twice the base64 of Temporal's largest message.
 const MAX_BYTES = 12 * 2 ** 20;
@@ -30,7 +31,9 @@ export function createCodecApp(codec: PayloadCodec, origins: readonly string[]):
       const body = Body.safeParse(await context.req.json().catch(() => undefined));
       if (!body.success) return context.text('The body must be JSON with a list "payloads", in base64.', 400);
       try {
-        return context.json({ payloads: (await codec[way](body.data.payloads)).map(toBase64) });
+        const payloads = await codec[way](body.data.payloads);
+        // Temporal's command line shows a payload in base64 if it has unknown metadata.
+        return context.json({ payloads: payloads.map(removePlace).map(toBase64) });
       } catch (error) {
         if (error instanceof MissingKey) return context.text(error.message, 400);
         throw error;
