@@ -75,8 +75,7 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
   }
 
   async function open(path: string): Promise<string> {
-    expect(path).toEqual(path);
-    expect((await page.goto(world.url + path))?.status()).toBe(200);
+    expect((await page.goto(world.url + path))?.status(), `the status of ${path}`).toBe(200);
     return read();
   }
 
@@ -289,7 +288,8 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
 
   /** Follows the links to every screen, and opens one ledger entry of each type. Returns the visited paths. */
   async function visitEveryScreen(): Promise<string[]> {
-    const entries = await world.mandate.store.ledger.listEntries({ limit: 1_000 });
+    const { ledger } = world.mandate.store.visibleTo({ person: 'ana', owned: [] });
+    const entries = await ledger.listEntries({ limit: 1_000 });
     const entryPaths = new Map(entries.map(({ type, position }) => [type, `/ledger/${position}`]));
     const unlisted = ['/status', '/stop', '/limits', '/mandates', '/runs', '/sessions', '/ledger', '/ledger?q=refund'];
     const paths = new Set(['/inbox?tab=decided', '/rules/agent?id=support', ...unlisted, ...entryPaths.values()]);
