@@ -46,7 +46,7 @@ it.each(['web', 'terminal', 'email', 'slack'] as const)("shows an action in its 
   expect(view.text).not.toMatch(/rulesVersion|\/sessions\//);
   for (const text of ['A tiny payment', 'It is overdue', 'Money leaves']) expect(view.text).toContain(text);
   // The web UI would link to the run, but this one has no page.
-  if (way !== 'web') expect(view.text).toContain(item.runId);
+  expect(view.text.includes(String(item.runId))).toBe(way !== 'web');
   const showsFacts = way === 'web' || way === 'terminal';
   expect(view.text.includes(IBAN)).toBe(showsFacts);
   expect(await view.decide()).toBe(showsFacts ? 'accepted' : 'not_shown');

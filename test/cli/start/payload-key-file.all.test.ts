@@ -57,11 +57,12 @@ it('lets doctor say whether the server encrypts', async () => {
 });
 
 it("doesn't take the adoption of a folder without its server file for an upgrade", async () => {
-  const { folder, plan, start } = await startOnce();
+  const server = await startOnce();
+  const { folder, start } = server;
   savePayloadKeyFile(folder, { ...readPayloadKeyFile(folder), encryptedSince: new Date(1000).toISOString() });
   rmSync(join(folder, SERVER_FILE_NAME));
 
-  await plan({ url: PUBLIC_URL, adopt: true });
+  await server.plan({ url: PUBLIC_URL, adopt: true });
 
   expect(start().encryptedSinceMs).toBe(1000);
 });
