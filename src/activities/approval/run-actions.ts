@@ -22,7 +22,7 @@ import type { Store } from '../../store/open.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { asText } from '../../values/own-value.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
-import { findContinuedRun } from '../agent/turn/predecessors.ts';
+import { findContinuedRun } from '../../store/run/continued-run.ts';
 import { findActionTitle, summarizeByKind } from '../run/action-titles.ts';
 import { KIND_CHECKS } from '../run/read-actions.ts';
 

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../contract/json.ts';
 import type { Store } from '../../store/open.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
-import { findContinuedRun } from '../agent/turn/predecessors.ts';
+import { findContinuedRun } from '../../store/run/continued-run.ts';
 
 /** The inputs of a run that was started by name. In a title or an objective, they look like the author's words. */
 export interface StarterInputs {

@@ -11,7 +11,7 @@ import {
 import { hasRecheck } from '../../policy/plan/recheck.ts';
 import type { ListedStep, RecordedStep, StepList } from '../../policy/plan/state.ts';
 import type { Store } from '../../store/open.ts';
-import { findContinuedRun } from '../agent/turn/predecessors.ts';
+import { findContinuedRun } from '../../store/run/continued-run.ts';
 import type { NewAction } from '../approval/action-request.ts';
 import { choosePath } from '../approval/choose-path.ts';
 import type { RequestDeps } from '../approval/request-deps.ts';

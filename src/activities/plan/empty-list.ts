@@ -3,7 +3,7 @@ import type { AgentRecord } from '../../policy/agent/record.ts';
 import { isTurnOpen } from '../../policy/agent/workflow-turn.ts';
 import { hasReplan } from '../../policy/plan/replan.ts';
 import type { Store } from '../../store/open.ts';
-import { findContinuedRun } from '../agent/turn/predecessors.ts';
+import { findContinuedRun } from '../../store/run/continued-run.ts';
 
 /** Returns whether a turn's list goes to the approvers. Otherwise it's empty, and the agent's reply is its answer. */
 export async function needsDecision(agent: AgentRecord, store: Pick<Store, 'ledger'>): Promise<boolean> {

@@ -1,7 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import { getRequestedStandingApproval, MANDATE_GRANT, StandingApproval } from '../../contract/standing-approval.ts';
 import type { Store } from '../../store/open.ts';
-import { findContinuedRun } from '../agent/turn/predecessors.ts';
+import { findContinuedRun } from '../../store/run/continued-run.ts';
 
 type RunStore = Pick<Store, 'ledger' | 'runs'>;
 

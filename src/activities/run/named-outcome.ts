@@ -4,7 +4,7 @@ import { buildReport, findFinalAnswer } from '../../policy/run/report.ts';
 import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecrets } from '../../values/secrets.ts';
-import { findContinuedRun } from '../agent/turn/predecessors.ts';
+import { findContinuedRun } from '../../store/run/continued-run.ts';
 
 type OutcomeStore = Pick<Store, 'ledger' | 'runs'>;
 

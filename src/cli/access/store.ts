@@ -49,7 +49,15 @@ export function withVisibleStore<T>(work: (store: Store) => Promise<T>, config =
   return withStore(async (store) => work(await filterByOwnToken(store, config)), config);
 }
 
-export async function filterByOwnToken(store: Store, { token }: Config): Promise<Store> {
+/** Like {@link withVisibleStore}, but returns undefined if the database does not exist. */
+export function withOptionalVisibleStore<T>(
+  config: Config,
+  look: (store: Store) => Promise<T>,
+): Promise<T | undefined> {
+  return withOptionalStore(config, async (store) => look(await filterByOwnToken(store, config)));
+}
+
+async function filterByOwnToken(store: Store, { token }: Config): Promise<Store> {
   const tokenId = token === undefined ? undefined : parsePersonalToken(token)?.id;
   return tokenId === undefined ? store : filterByToken(store, tokenId);
 }

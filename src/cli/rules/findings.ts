@@ -10,7 +10,7 @@ import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { readSeenNames } from '../../rules/view.ts';
 import { findApiCaller } from '../access/api.ts';
 import { findLoginName } from '../access/current-user.ts';
-import { hasAccessToWorkersStore, filterByOwnToken, withOptionalStore } from '../access/store.ts';
+import { hasAccessToWorkersStore, withOptionalVisibleStore } from '../access/store.ts';
 import { findTeamServer } from '../../integrations/hook/team/server.ts';
 import { findActionRules, findKindsToCheck, readKindFields } from './action-kinds.ts';
 import { readRulesIfPossible, type RulesInForce } from './agent-rules.ts';
@@ -75,7 +75,6 @@ export function findMisnamedFile(): string | undefined {
 
 export async function readNames(config: Config): Promise<SeenNames | undefined> {
   const callApi = await findApiCaller(config);
-  if (callApi === undefined)
-    return withOptionalStore(config, async (store) => readSeenNames(await filterByOwnToken(store, config)));
+  if (callApi === undefined) return withOptionalVisibleStore(config, readSeenNames);
   return callApi('seenNames', {});
 }

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ActionRequest } from '../../policy/approval/request-state.ts';
-import { findContinuation } from '../../policy/run/continuation.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import { findReadableJob, getJob, hideActionId, type Job, type MentionedAction } from '../../policy/run/same-job.ts';
 import type { Database } from '../database/database.ts';
 import type { Ledger } from '../ledger.ts';
+import { findContinuedRun } from './continued-run.ts';
 
 /** An agent's run, or whoever has sent an action of their own. Such an action can name any run, so that doesn't count. */
 export type JobReader = { readonly run: string } | { readonly provenRequester: string | undefined };
@@ -20,7 +20,7 @@ export type Jobs = ReturnType<typeof createJobs>;
 
 export function createJobs(database: Database, ledger: Ledger, runs: { readonly get: JobView['getRun'] }) {
   async function listChain(run: string): Promise<string[]> {
-    const earlier = findContinuation(await ledger.listEntries({ run, type: 'run.started', limit: 1 }))?.of;
+    const earlier = await findContinuedRun(run, { ledger });
     return earlier === undefined ? [run] : [run, ...(await listChain(earlier))];
   }
 

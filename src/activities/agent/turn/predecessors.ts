@@ -8,6 +8,7 @@ import type { RunRecord } from '../../../policy/run/record.ts';
 import { endsBeforeStart } from '../../../policy/run/stage-paths.ts';
 import type { Store } from '../../../store/open.ts';
 import { PAGE, readPages } from '../../../store/operations/pages.ts';
+import { findContinuedRun } from '../../../store/run/continued-run.ts';
 
 /** Returns the actions of an agent and of its predecessors, oldest first. */
 export async function listStageActions(
@@ -77,9 +78,4 @@ async function listWithRestarts(first: string, { ledger }: Pick<Store, 'ledger'>
   for await (const page of readPages(readStarts))
     for (const entry of page) if (runs.has(findContinuation([entry])?.of ?? '')) runs.add(entry.run);
   return [...runs];
-}
-
-/** Returns the run that this one restarts with `--of`. */
-export async function findContinuedRun(run: string, { ledger }: Pick<Store, 'ledger'>): Promise<string | undefined> {
-  return findContinuation(await ledger.listEntries({ run, type: 'run.started', limit: 1 }))?.of;
 }
