@@ -5,7 +5,6 @@ import type {
   DisplayedStep,
   PlanBackground,
 } from '../../contract/approval/request-display.ts';
-import type { InboxItem } from '../../contract/approval/request.ts';
 import { toLabelledText, type Audience } from '../call/show-call.ts';
 import { listStepsWithFacts } from './list-text.ts';
 import { formatChangedLines } from '../review/changed-lines.ts';
@@ -17,7 +16,7 @@ import { isLeadingNote, type PreviousRow, type StepDetails, type StepNote, type 
 
 /** Puts an exact plan into plain words, for the terminal and for messages. */
 export async function displayPlan(
-  item: InboxItem,
+  item: Parameters<typeof showPlan>[0],
   store: PlanStore,
   audience: Audience,
 ): Promise<DisplayedPlan | undefined> {
