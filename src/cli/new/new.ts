@@ -39,7 +39,7 @@ export function addCreatePipelineCommand(program: Command): void {
     .addOption(
       new Option(
         '--template <template>',
-        'workflow: a Temporal project with an agent; mcp: the same, with the tools of an MCP server; playground: a repository with scripted agents; tools: a copy of govern(), by default in the current folder',
+        'mcp: a job in YAML, with the tools of an MCP server; workflow: a Temporal project with its own agent; playground: a repository with scripted agents; tools: a copy of govern(), by default in the current folder',
       )
         .choices(['pipeline', 'workflow', 'mcp', 'playground', 'tools'])
         .default('pipeline'),
