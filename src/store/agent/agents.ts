@@ -67,7 +67,7 @@ export function createAgents(database: Database) {
         // Another call may have created the record in the meantime.
         const { numInsertedOrUpdatedRows } = await tx
           .insertInto('agents')
-          .values({ ...row, version: 1, lastChange: '', ...toAgentColumns(created.agent) })
+          .values({ ...row, version: 1, changeId: '', ...toAgentColumns(created.agent) })
           .onConflict((conflict) => conflict.column('id').doNothing())
           .executeTakeFirst();
         if (numInsertedOrUpdatedRows === 0n) return (await requireAgentRow(database, tx, id)).agent;
@@ -81,7 +81,7 @@ export function createAgents(database: Database) {
       const changeId = randomUUID();
       return database.write(async (tx) => {
         const current = await requireAgentRow(database, tx, id);
-        if (current.lastChange === changeId) return current.agent;
+        if (current.changeId === changeId) return current.agent;
         const changing = new AgentLifecycle(current.agent);
         updateAgent(changing);
         return saveAgent(database, tx, id, current, changing, changeId);
@@ -257,18 +257,18 @@ function markAwaitingOutcome(lifecycle: AgentLifecycle, answer: ProposalAnswer):
 interface StoredAgent {
   readonly agent: AgentRecord;
   readonly version: number;
-  readonly lastChange: string;
+  readonly changeId: string;
 }
 
 async function lockAgentRow(database: Database, tx: Transaction<Tables>, id: string): Promise<StoredAgent | undefined> {
   const row = await tx
     .selectFrom('agents')
-    .select(['state', 'version', 'lastChange'])
+    .select(['state', 'version', 'changeId'])
     .where('id', '=', id)
     // SQLite needs no lock, because this transaction is the only writer.
     .$if(database.kind === 'postgresql', (query) => query.forUpdate())
     .executeTakeFirst();
-  return row && { agent: JSON.parse(row.state) as AgentRecord, version: row.version, lastChange: row.lastChange };
+  return row && { agent: JSON.parse(row.state) as AgentRecord, version: row.version, changeId: row.changeId };
 }
 
 async function requireAgentRow(database: Database, tx: Transaction<Tables>, id: string): Promise<StoredAgent> {
@@ -291,7 +291,7 @@ async function saveAgent(
 ): Promise<AgentRecord> {
   if (changed.agent === current.agent && changed.facts.length === 0) return current.agent;
   const version = current.version + 1;
-  const columns = { version, lastChange: changeId, ...toAgentColumns(changed.agent) };
+  const columns = { version, changeId, ...toAgentColumns(changed.agent) };
   await send(tx, tx.updateTable('agents').set(columns).where('id', '=', id));
   if (changed.agent.spec.stage.plan?.exact === true && hasAgentEnded(changed.agent)) await removeListedSteps(tx, id);
   await appendAgentFacts(database, tx, id, version, changed);

@@ -29,7 +29,7 @@ export interface DueRequest extends PruneCursor {
 }
 
 const START: PruneCursor = { id: '', time: '' };
-const NO_ANSWER = { lastCall: '', lastAnswer: 'null' };
+const NO_ANSWER = { lastAnswer: 'null' };
 
 /** Returns ended requests whose decision and outcome are due, unless their run is open. */
 export async function listDueRequests(
@@ -88,7 +88,7 @@ export async function findUnfinishedRuns(db: Kysely<Tables>, runs: readonly stri
     .selectFrom('runs')
     .select(['id', 'state'])
     .where('id', 'in', runs)
-    .where('lastCall', 'like', 'restore/%')
+    .where('callId', 'like', 'restore/%')
     .execute();
   for (const { id, state } of restored)
     if ((JSON.parse(state) as Pick<RunRecord, 'stages'>).stages.some(({ kind }) => kind !== 'gate')) unfinished.add(id);
@@ -123,7 +123,7 @@ export async function emptyRequests(tx: Transaction<Tables>, ids: readonly strin
     const before = JSON.parse(row.state) as RequestState;
     const state = emptyRequest(before);
     const summary = state.question && JSON.stringify(toInboxRow(toInboxItem(state, state.question)));
-    const columns = { ...NO_ANSWER, prunedAt, state: JSON.stringify(state), summary: summary ?? null };
+    const columns = { ...NO_ANSWER, lastCall: '', prunedAt, state: JSON.stringify(state), summary: summary ?? null };
     await tx.updateTable('requests').set(columns).where('id', '=', row.id).execute();
     await saveRequestKeys(tx, state, before);
   }
@@ -143,7 +143,7 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
     const state = JSON.stringify(emptyRunState(JSON.parse(row.state) as Partial<RunRecord>));
     await tx
       .updateTable('runs')
-      .set({ ...NO_ANSWER, prunedAt, request, state })
+      .set({ ...NO_ANSWER, callId: '', prunedAt, request, state })
       .where('id', '=', row.id)
       .execute();
   }

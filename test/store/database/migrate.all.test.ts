@@ -93,9 +93,9 @@ describeOnEachDatabase('schema', (fresh) => {
     await store.migrate();
     for (const [run, prunedAt] of Object.entries({ kept: 'null', pruned: "'2020'" })) {
       await database.execute(`
-        insert into runs (id, workflow_id, execution, version, last_call, last_answer, request, pipeline, status,
+        insert into runs (id, workflow_id, execution, version, call_id, last_answer, request, pipeline, status,
           started_at, state, pruned_at) values ('${run}', '${run}', '', 1, '', '', '', '', '', '', '{}', ${prunedAt});
-        insert into agents (id, run, agent, stage, phase, status, version, last_change, state, started_at, is_halted)
+        insert into agents (id, run, agent, stage, phase, status, version, change_id, state, started_at, is_halted)
           values ('${run}', '${run}', '', '', '', '', 1, '', '{}', '', 0);
         insert into proposals (agent_id, name, digest, answer, draft_id) values
           ('${run}', 'a', '', '{"outcome":"accepted","draftId":"${run}","note":"text"}', '${run}'),

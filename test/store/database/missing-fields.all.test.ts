@@ -202,7 +202,7 @@ describeOnEachDatabase('the migration of rows without codes', (fresh) => {
     const expired = 'No approver decided before the deadline. Start it again.';
     const errors = [expired, 'Rejected by ana: no', 'It broke.'].map((error) => ({ error }));
     const state = JSON.stringify({ stages: [...errors, { error: expired, errorCode: 'other' }] });
-    const ids = { id: 'r', workflowId: 'w', execution: 'e', version: 1, lastCall: 'c', lastAnswer: 'null' };
+    const ids = { id: 'r', workflowId: 'w', execution: 'e', version: 1, callId: 'c', lastAnswer: 'null' };
     const run = { ...ids, request: '{}', pipeline: 'p', status: 'rejected', startedAt: TIME, state } as const;
     await database.write((tx) => tx.insertInto('runs').values(run).execute());
 

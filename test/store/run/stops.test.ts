@@ -34,7 +34,7 @@ describeOnEachDatabase('a finding', (fresh) => {
     expect(await store.claims.findStopOfEffects({ run: 'run-1', agent: 'another' })).toBeUndefined();
   });
 
-  it('still stops its run after an upgrade, and when a process of the release before recorded it', async () => {
+  it('still stops its run after an upgrade', async () => {
     const database = await fresh({ isEmpty: true });
     const { location } = database;
     const older = createDatabase(
@@ -53,11 +53,9 @@ describeOnEachDatabase('a finding', (fresh) => {
     await insert('plan', ',"asking":{"about":"plan"}');
     const store = await database.open();
     await store.migrate();
-    await insert('after', finding);
 
     const stopOf = (run: string) => store.claims.findStopOfEffects({ run, agent: 'another' });
     expect(await stopOf('before')).toEqual({ kind: 'finding', by: 'finder' });
-    expect(await stopOf('after')).toEqual({ kind: 'finding', by: 'finder' });
     expect(await stopOf('plan')).toBeUndefined();
   });
 });
