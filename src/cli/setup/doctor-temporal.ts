@@ -8,6 +8,7 @@ import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../
 import { countPollers } from '../../temporal/pollers.ts';
 import { REQUIRED_SEARCH_ATTRIBUTES, STATUS_SEARCH_ATTRIBUTE } from '../../contract/ids.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { hasModels } from '../../worker/required-settings.ts';
 import {
   failureWithFix,
   passedCheck,
@@ -19,11 +20,12 @@ import {
   type Diagnosis,
 } from './diagnosis.ts';
 
-const WORKING_ROLES = ['worker', 'executor', 'agents'] as const;
+const WORKING_ROLES = ['worker', 'executor', 'agents', 'models'] as const;
 const WAITING = {
   worker: 'runs and requests are stalled',
   executor: "approved actions won't run",
   agents: "agents won't start",
+  models: "agents can't call their model",
 } as const;
 
 export async function checkTemporalCliPath(env: NodeJS.ProcessEnv): Promise<CheckOutcome> {
@@ -76,7 +78,7 @@ export async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv
           : warningWithFix('without MandateStatus, Temporal cannot filter runs by outcome', 'run: mandate migrate');
       }),
       ...(await Promise.all(
-        WORKING_ROLES.map((role) =>
+        WORKING_ROLES.filter((role) => role !== 'models' || hasModels(config)).map((role) =>
           runInNamespace(`role ${role}`, () => checkRoleIsRunning(environment, role, config)),
         ),
       )),

@@ -13,6 +13,7 @@ const ROUTINE = new Set([
   'role worker',
   'role executor',
   'role agents',
+  'role models',
   'temporal program',
   'database',
   'retention',

@@ -6,6 +6,9 @@ import { changeTurn, isTurnOpen } from './workflow-turn.ts';
 // A read that waits says so at least every 30 seconds. One that is silent for longer may have been terminated.
 const CONFIRMED_WITHIN_MS = 90_000;
 
+/** A pause holds a model call as it holds a read of this tool. No real tool has a space in its name. */
+export const MODEL_CALL = 'model call';
+
 const MESSAGES: Readonly<Record<ReadWait['code'], string>> = {
   read_paused: 'waits for a pause to end.',
   no_session:
@@ -30,6 +33,7 @@ export function findReadStall({ readWait }: WorkflowTurn, nowMs: number): Stall 
   return readWait !== undefined && nowMs - readWait.seenAtMs < CONFIRMED_WITHIN_MS ? toStall(readWait) : undefined;
 }
 
-function toStall({ code }: ReadWait): Stall {
-  return { code, message: `One of the agent's reads ${MESSAGES[code]}` };
+function toStall({ code, tool }: ReadWait): Stall {
+  const subject = tool === MODEL_CALL ? "The agent's next call to its model" : "One of the agent's reads";
+  return { code, message: `${subject} ${MESSAGES[code]}` };
 }

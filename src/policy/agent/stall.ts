@@ -1,6 +1,7 @@
+import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
 import type { Stall, WorkflowTurn } from './record.ts';
-import { changeTurn } from './workflow-turn.ts';
+import { changeTurn, nameWorkflow } from './workflow-turn.ts';
 
 // Long enough for a worker's restart, or a model's rate limit.
 export const ALERT_AFTER_MINUTES = 3;
@@ -10,11 +11,15 @@ const ALERT_CAUSES: Partial<Record<Stall['code'], string>> = {
   no_worker: 'no worker has picked up its work',
   task_failing: 'it keeps failing on its worker',
   activity_failing: "one of its activities has failed, and hasn't succeeded since",
+  no_models_worker: 'no worker has picked up its call to the model',
+  model_failing: 'its call to the model keeps failing',
   recheck_waiting: "the agent's reads haven't been repeated yet",
   no_session: 'no executor has room for another MCP session',
 };
 
 const SUSPECTS: Partial<Record<Stall['code'], string>> = {
+  no_models_worker: 'that a worker has the role models',
+  model_failing: "the model's provider and its rate limits",
   recheck_waiting: 'your executor and its MCP servers',
   no_session: 'MANDATE_MAX_MCP_SESSIONS',
 };
@@ -45,7 +50,7 @@ export function trackOutage(changing: AgentLifecycle, nowMs: number): void {
     return;
   }
   changing.agent = changeTurn(changing.agent, { outage: { ...turn.outage, isAlerted: true } });
-  const subject = turn.stall === 'recheck_waiting' ? 'A plan' : `The workflow ${spec.stage.agent.workflow}`;
+  const subject = turn.stall === 'recheck_waiting' ? 'A plan' : capitalizeFirstLetter(nameWorkflow(spec.stage.agent));
   const suspects = SUSPECTS[turn.stall] ?? 'your worker';
   const message = `${subject} has been held up for ${ALERT_AFTER_MINUTES} minutes, because ${ALERT_CAUSES[turn.stall]}. Check ${suspects}, and open the run for details.`;
   changing.addFact('agent.event', { phase, event: 'still_stalled', code: turn.stall, message });

@@ -2,7 +2,12 @@ import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
 import { readApproval, type AgentStage, type Pipeline } from '../../contract/run/pipeline.ts';
 import type { RunRecord } from './record.ts';
+import { listModelUses } from './stage-models.ts';
 import { listAllStages, toPipelineSegments } from './stage-paths.ts';
+
+const PROOF =
+  'a proof of who starts the run; set MANDATE_TOKEN to your personal token, use createMandate(client, { token }), or sign the input with: mandate prove start';
+export const UNPROVEN_MODEL = `Mandate's models need ${PROOF}`;
 
 /**
  * Returns a warning if the run may propose an irreversible action, which would be refused because its requester is not
@@ -29,11 +34,14 @@ function listUnexcusedKinds({ actions, plan }: AgentStage): string[] {
     .map(({ kind }) => kind);
 }
 
-/** Refuses the reads of an unproven start. Nobody approves a read, so anyone who reaches Temporal would get the data. */
-export function findUnprovenReads(pipeline: Pipeline): Fault[] {
-  const message =
-    'reads need a proof of who starts the run; set MANDATE_TOKEN to your personal token, use createMandate(client, { token }), or sign the input with: mandate prove start';
-  return listAllStages(pipeline, 1).flatMap(({ path, stage }) =>
-    stage.kind === 'agent' && stage.reads?.length ? createFault([...toPipelineSegments(path), 'reads'], message) : [],
+/** Refuses the reads and models of an unproven start. Nobody approves those, so anyone who reaches Temporal could use them. */
+export function findUnprovenAccess(pipeline: Pipeline): Fault[] {
+  const ofReads = listAllStages(pipeline, 1).flatMap(({ path, stage }) =>
+    stage.kind === 'agent' && stage.reads?.length
+      ? createFault([...toPipelineSegments(path), 'reads'], `reads need ${PROOF}`)
+      : [],
   );
+  // One proof solves both.
+  if (ofReads.length > 0) return ofReads;
+  return listModelUses(pipeline).map(({ path }) => createFault([...path, 'model'], UNPROVEN_MODEL));
 }

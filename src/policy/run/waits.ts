@@ -13,6 +13,7 @@ const AWAITED: Readonly<Record<RunWait['cause'], string>> = {
   restored: 'an operator to check whether it ran before a backup was restored',
   agent_worker: "the agent's worker to be available",
   agent_retry: 'the agent to recover from an error',
+  model: "the agent's model to be available",
   tool_call: "one of the agent's tool calls to be let through",
   session: 'an executor to have room for another MCP session',
   task: 'another agent to finish the same task',

@@ -14,6 +14,8 @@ const STALLS: Readonly<Record<Stall['code'], RunWait['cause']>> = {
   no_worker: 'agent_worker',
   task_failing: 'agent_retry',
   activity_failing: 'agent_retry',
+  no_models_worker: 'agent_worker',
+  model_failing: 'model',
   plugin_waiting: 'tool_call',
   recheck_waiting: 'recheck',
   recheck_paused: 'frozen',

@@ -67,7 +67,7 @@ export function createAgentDeps(options: RoleOptions, shared: SharedDeps): Omit<
   };
 }
 
-function createDrivers({ config, client }: RoleOptions, shared: SharedDeps): Drivers {
+function createDrivers({ config, client, codingKeys }: RoleOptions, shared: SharedDeps): Drivers {
   const coding = createCodingDriver({
     loadRules: (project) => loadHookRules(project, config.dataFolder),
     gate: createTaskGate({ ...shared, calls: createCalls({ ...shared, client }) }),
@@ -76,7 +76,7 @@ function createDrivers({ config, client }: RoleOptions, shared: SharedDeps): Dri
     open: async (spec, deps) =>
       spec.stage.agent.adapter === 'command'
         ? { ...deps, driver: COMMAND_DRIVER }
-        : { ...(await withShell(deps, spec)), driver: coding },
+        : { ...(await withShell({ ...deps, hostEnv: { ...deps.hostEnv, ...codingKeys } }, spec)), driver: coding },
     close: forgetShell,
   };
 }

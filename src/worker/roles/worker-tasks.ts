@@ -18,6 +18,7 @@ import { createWarningLogger, pruneFiles, stopAllOnLedgerLoss, type SharedDeps }
 import type { RoleOptions } from './role-options.ts';
 import type { WorkerActionRules } from '../../rules/action-rules.ts';
 import type { Channels } from '../../notifications/channels.ts';
+import { hasModels } from '../required-settings.ts';
 
 type WorkerDeps = SharedDeps & { readonly channels: Channels };
 
@@ -88,7 +89,7 @@ export function startWorkerTasks(
     ),
     runInBackground(
       async (stopping) => {
-        if (config.agentWorkflows.length > 0) await recordStalls(client.workflow, store, stopping);
+        if (config.agentWorkflows.length > 0 || hasModels(config)) await recordStalls(client.workflow, store, stopping);
       },
       createWarningLogger("cannot check on agents' workflows; retrying"),
       CHECK_STALLS_EVERY_MS,

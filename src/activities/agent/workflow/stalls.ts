@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { WorkflowClient } from '@temporalio/client';
 import type { ProtoFailure } from '@temporalio/common';
-import { EVENT_WORKFLOW, turnWorkflowId } from '../../../contract/ids.ts';
+import { EVENT_WORKFLOW, TASK_QUEUES, turnWorkflowId } from '../../../contract/ids.ts';
 import { ENCRYPTED } from '../../../../packages/tools/shared/encrypted.ts';
 import { findGuard } from '../../../lib/payload-guard.ts';
 import { countQueuePollers } from '../../../lib/pollers.ts';
@@ -15,6 +15,7 @@ import { findUnclosedTurn } from '../../../policy/agent/workflow-turn.ts';
 import type { Store } from '../../../store/open.ts';
 import { toSafeText } from '../../../values/plain-text.ts';
 import { redactSecrets } from '../../../values/secrets.ts';
+import { MODEL_CALL_HELD } from './model-holds.ts';
 
 // Temporal still lists a worker that has just died. It offers that worker's tasks to others after ten seconds.
 const PICKED_UP_WITHIN_MS = 15_000;
@@ -55,7 +56,7 @@ export async function explainTimeout(workflows: WorkflowClient, turnId: string):
   if (stall !== undefined) return stall.message;
   const advice = 'If it needs more time, raise agent.timeoutSeconds in the pipeline.';
   const [activity] = (await describeWorkflow(workflows, turnId))?.pending.activities ?? [];
-  if (activity === undefined) return advice;
+  if (activity === undefined || isModelCall(activity)) return advice;
   // An activity that was lost with its worker looks like a slow one until its own timeout.
   return `It was waiting for the activity ${activity.activityType?.name}, which Temporal only retries after the activity's own timeout. ${advice}`;
 }
@@ -66,7 +67,10 @@ async function findStall(workflows: WorkflowClient, turnId: string): Promise<Sta
   for (const id of ids) {
     const workflow = await describeWorkflow(workflows, id);
     if (workflow === undefined || !isWorkflowOpen(workflow.status.name)) continue;
-    const stall = (await findFailure(workflows, workflow)) ?? (await findMissingWorker(workflows, workflow));
+    const stall =
+      (await findFailure(workflows, workflow)) ??
+      (await findMissingWorker(workflows, workflow)) ??
+      (await findModelFailure(workflows, workflow));
     if (stall !== undefined) return stall;
     for (const { workflowId, workflowTypeName } of workflow.pending.children)
       if (workflowId && workflowTypeName !== EVENT_WORKFLOW && ids.length < MAX_WORKFLOWS) ids.push(workflowId);
@@ -101,7 +105,8 @@ async function findFailure(workflows: WorkflowClient, workflow: DescribedWorkflo
       return { code: 'task_failing', message: message + advice };
     }
   }
-  const { activityType, lastFailure } = pending.activities.find((activity) => activity.lastFailure) ?? {};
+  const { activityType, lastFailure } =
+    pending.activities.find((activity) => activity.lastFailure && !isModelCall(activity)) ?? {};
   if (!lastFailure) return undefined;
   // MandatePlugin waits by failing an activity, and its message is meant for a model.
   if (lastFailure.applicationFailureInfo?.type === 'Mandate.waiting') {
@@ -110,6 +115,21 @@ async function findFailure(workflows: WorkflowClient, workflow: DescribedWorkflo
   }
   const message = `The activity ${activityType?.name} failed and is being retried: ${await quote(workflows, lastFailure)}`;
   return { code: 'activity_failing', message };
+}
+
+async function findModelFailure(workflows: WorkflowClient, { pending }: DescribedWorkflow): Promise<Stall | undefined> {
+  // After the timeout of a worker that has died, the next attempt is an ordinary call.
+  const failure = pending.activities
+    .filter(isModelCall)
+    .map(({ lastFailure }) => lastFailure)
+    .find((each) => each?.applicationFailureInfo && each.applicationFailureInfo.type !== MODEL_CALL_HELD);
+  if (!failure) return undefined;
+  const message = `The agent is waiting for its model, and Mandate keeps trying. ${await quote(workflows, failure)}`;
+  return { code: 'model_failing', message };
+}
+
+function isModelCall({ activityOptions }: DescribedWorkflow['pending']['activities'][number]): boolean {
+  return activityOptions?.taskQueue?.name === TASK_QUEUES.models;
 }
 
 async function findMissingWorker(
@@ -125,6 +145,10 @@ async function findMissingWorker(
   const { namespace } = workflows.options;
   if (isRecent && (await countQueuePollers(workflows, namespace, queue, task ? 'workflow' : 'activity')) > 0)
     return undefined;
+  if (queue === TASK_QUEUES.models) {
+    const message = `No worker has picked up the agent's call to its model on the task queue ${queue}. Start one with: mandate worker --roles models`;
+    return { code: 'no_models_worker', message };
+  }
   const message = `No worker has picked up the agent's work on the task queue ${queue}. Check that your worker is running, and that it polls this queue.`;
   return { code: 'no_worker', message };
 }
