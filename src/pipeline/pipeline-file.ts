@@ -140,7 +140,7 @@ function findUndeclaredScalars(
   at: Path,
 ): { readonly at: Path; readonly value: number | boolean }[] {
   if (typeof value === 'number' || typeof value === 'boolean')
-    return spec?.type === typeof value ? [] : [{ at, value }];
+    return (spec?.type === 'integer' ? 'number' : spec?.type) === typeof value ? [] : [{ at, value }];
   if (Array.isArray(value))
     return value.flatMap((each, index) => findUndeclaredScalars(each, spec?.entries, [...at, index]));
   return typeof value === 'object' && value !== null

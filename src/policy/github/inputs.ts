@@ -1,5 +1,6 @@
 import type { JsonObject } from '../../contract/json.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
+import { isRequiredInput } from '../run/inputs.ts';
 import { ANYTHING, readValueByName } from '../run/template-context.ts';
 import { listPlaceholders, renderTemplate, validateTemplate } from '../run/template.ts';
 
@@ -10,7 +11,8 @@ export function renderEventInputs(templates: Templates, { inputs }: Pipeline, ev
   return Object.fromEntries(
     Object.entries(templates).map(([name, template]) => {
       const text = renderTemplate(template, createNames(template, event));
-      if (['string', 'path'].includes(inputs[name]?.type ?? 'string')) return [name, text];
+      if (text === '' && inputs[name]?.optional === true) return [name, null];
+      if (['string', 'path', 'date'].includes(inputs[name]?.type ?? 'string')) return [name, text];
       try {
         return [name, JSON.parse(text)];
       } catch {
@@ -38,6 +40,7 @@ export function validateEventInputs(templates: Templates, { inputs }: Pipeline):
       : `the pipeline does not declare this input; declared: ${declared.join(', ') || 'none'}`;
     if (fault !== undefined) return `inputs.${name}: ${fault}`;
   }
-  const missing = declared.find((name) => inputs[name]?.default === undefined && !Object.hasOwn(templates, name));
+  const [missing] =
+    Object.entries(inputs).find(([name, spec]) => isRequiredInput(spec) && !Object.hasOwn(templates, name)) ?? [];
   return missing && `inputs.${missing}: the pipeline needs this input; add it to the rule`;
 }

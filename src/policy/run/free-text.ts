@@ -128,7 +128,7 @@ function isOwnResult(member: string): boolean {
 
 /** `field` narrows an object to one of its fields. A `pattern` doesn't help, because its `*` matches any text. */
 function isFreeInput({ type, choices, entries, fields }: InputSpec, field: string): boolean {
-  if (choices !== undefined || type === 'number' || type === 'boolean') return false;
+  if (choices !== undefined || ['number', 'integer', 'date', 'boolean'].includes(type)) return false;
   if (type === 'list' && entries !== undefined) return isFreeInput(entries, '');
   if (type === 'object' && fields !== undefined) return hasFreeMember(fields, field, isFreeInput);
   return true;

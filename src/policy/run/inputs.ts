@@ -1,4 +1,5 @@
 import { digestOf } from '../../contract/canonical.ts';
+import { isCalendarDay } from '../../contract/date.ts';
 import type { Json } from '../../contract/json.ts';
 import type { InputSpec, Pipeline } from '../../contract/run/pipeline.ts';
 import { truncate } from '../../contract/text.ts';
@@ -6,6 +7,25 @@ import { matchesGlob } from '../standing-approval/target-pattern.ts';
 import { renderTemplate } from './template.ts';
 
 export type RunIdentity = { readonly id: string; readonly requester: string };
+
+const TYPES: Readonly<Record<InputSpec['type'], { readonly name: string; readonly has: (value: Json) => boolean }>> = {
+  string: { name: 'a string', has: (value) => typeof value === 'string' },
+  number: { name: 'a number', has: (value) => typeof value === 'number' },
+  integer: { name: 'an integer', has: Number.isSafeInteger },
+  date: { name: 'a date such as 2026-12-31', has: (value) => typeof value === 'string' && isCalendarDay(value) },
+  boolean: { name: 'a boolean', has: (value) => typeof value === 'boolean' },
+  path: { name: 'a path', has: (value) => typeof value === 'string' && value !== '' },
+  list: { name: 'a list', has: Array.isArray },
+  object: { name: 'an object', has: (value) => typeof value === 'object' && !Array.isArray(value) },
+};
+
+// Texts such as `report.*`, `[urgent] *` and `C:\data\*` are ordinary patterns.
+const REGEX_SIGNS = [
+  /^\/?\^|[\])}+]\$\/?$/, // anchors
+  /\\[dws](?:[+{]|\\[dws]|$)|\\\./, // \d+ and \.
+  /\[\^?\w*\w-\w[^\]]*\][+*{]|\[\^?(?:a-z|A-Z|0-9)/, // [a-f]+
+  /\([^()]*\|[^()]*\)|\.\+|\.\{\d/, // (a|b) and .+
+];
 
 export type InputValidationResult =
   | { readonly ok: true; readonly inputs: { [name: string]: Json } }
@@ -30,7 +50,7 @@ export function resolveInputs(
   }
   for (const [name, spec] of Object.entries(declared)) {
     const isGiven = Object.hasOwn(givenInputs, name);
-    const chosen = isGiven ? givenInputs[name] : spec.default;
+    const chosen = isGiven ? givenInputs[name] : getFallback(spec);
     if (chosen === undefined) {
       return { ok: false, name, message: `the input is missing; set it with --input ${name}=...` };
     }
@@ -45,6 +65,22 @@ export function resolveInputs(
     }
   }
   return { ok: true, inputs };
+}
+
+export function isRequiredInput(spec: InputSpec): boolean {
+  return getFallback(spec) === undefined;
+}
+
+/** Returns the value of an input that a run leaves out, or undefined if it's required. */
+function getFallback({ default: value, optional }: InputSpec): Json | undefined {
+  if (value !== undefined) return value;
+  return optional === true ? null : undefined;
+}
+
+/** Returns why a pattern can't do what its author expects, or undefined. */
+export function explainRegexPattern(pattern: string): string | undefined {
+  if (!REGEX_SIGNS.some((sign) => sign.test(pattern))) return undefined;
+  return `the pattern ${pattern} looks like a regular expression, but only * and ** have a meaning in it; write a pattern such as INV-*, or use choices or the type date or integer`;
 }
 
 /**
@@ -69,18 +105,20 @@ export function validateDefault(spec: InputSpec): string | undefined {
  */
 function requireValidValueWithDefaults(spec: InputSpec, value: Json, place = ''): Json {
   const { type, choices, pattern, entries, fields } = spec;
+  // A repeated run passes the inputs of the first one, including those that were left out.
+  const isEmptyList = type === 'list' && Array.isArray(value) && value.length === 0;
+  if (spec.optional === true && (value === null || isEmptyList)) return type === 'list' ? [] : null;
   const subject = place === '' ? 'the value' : place;
   const refuse = (requirement: string): never => {
     throw new InvalidValue(`${requirement}, given ${truncate(JSON.stringify(value), 100)}`);
   };
-  const wanted = type === 'path' ? 'string' : type;
-  if ((Array.isArray(value) ? 'list' : typeof value) !== wanted)
-    refuse(`${subject} must be ${type === 'object' ? 'an' : 'a'} ${type}`);
-  if (type === 'path' && value === '') refuse(`${subject} must be a path`);
+  if (!TYPES[type].has(value)) refuse(`${subject} must be ${TYPES[type].name}`);
   if (choices !== undefined && !choices.some((choice) => digestOf(choice) === digestOf(value))) {
     refuse(`${subject} must be one of ${choices.map((choice) => JSON.stringify(choice)).join(', ')}`);
   }
   if (pattern !== undefined && typeof value === 'string' && !matchesGlob(pattern, value)) {
+    const mistake = explainRegexPattern(pattern);
+    if (mistake !== undefined) throw new InvalidValue(mistake);
     refuse(`${subject} must match the pattern ${pattern}`);
   }
   if (Array.isArray(value)) {
@@ -96,7 +134,7 @@ function requireValidValueWithDefaults(spec: InputSpec, value: Json, place = '')
     throw new InvalidValue(`field ${joinInputPath(unknown)} is not declared by the pipeline; declared: ${known}`);
   }
   const members = Object.entries(fields).map(([name, its]) => {
-    const member = Object.hasOwn(value, name) ? value[name] : its.default;
+    const member = Object.hasOwn(value, name) ? value[name] : getFallback(its);
     if (member === undefined) throw new InvalidValue(`${joinInputPath(name)} is missing`);
     return [name, requireValidValueWithDefaults(its, member, joinInputPath(name))] as const;
   });

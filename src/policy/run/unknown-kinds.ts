@@ -34,9 +34,11 @@ function adviseOnNewKind(kind: string): string {
 export function findMissingKindInputs(pipeline: Pipeline): Fault[] {
   return listAllStages(pipeline, 1).flatMap(({ path, stage }) =>
     (stage.kind === 'agent' ? stage.actions : []).flatMap(({ kind }, index) => {
-      const missing = getKindInputs(kind).find((name) => !Object.hasOwn(pipeline.inputs, name));
+      const isDeclared = (name: string): boolean => Object.hasOwn(pipeline.inputs, name);
+      const missing = getKindInputs(kind).find((name) => !isDeclared(name) || pipeline.inputs[name]?.optional);
       if (missing === undefined) return [];
-      const message = `${kind} needs the run's input ${missing}; declare it under the pipeline's "inputs"`;
+      const advice = isDeclared(missing) ? 'remove its "optional"' : `declare it under the pipeline's "inputs"`;
+      const message = `${kind} needs the run's input ${missing}; ${advice}`;
       return [createFault([...toPipelineSegments(path), 'actions', index, 'kind'], message)];
     }),
   );

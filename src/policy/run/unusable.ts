@@ -1,16 +1,21 @@
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
 import type { ActionRule, AgentStage, ApprovalSettings, InputSpec, Pipeline } from '../../contract/run/pipeline.ts';
+import { ownValue } from '../../values/own-value.ts';
 import { listDeclaredApprovals } from './approvals.ts';
-import { validateDefault } from './inputs.ts';
+import { explainRegexPattern, validateDefault } from './inputs.ts';
 import { listAllStages, toPipelineSegments } from './stage-paths.ts';
+import { listTexts } from './template.ts';
 
 type Path = readonly (string | number)[];
+
+const EXPRESSIONS: readonly unknown[] = ['if', 'condition', 'in', 'cel'];
 
 /** Finds declarations that are invalid or have no effect. Runs that do not use them work. */
 export function findUnusableDeclarations(pipeline: Pipeline): Fault[] {
   return [
     ...Object.entries(pipeline.inputs).flatMap(([name, spec]) => validateInputDeclaration(spec, ['inputs', name])),
+    ...findPresenceTests(pipeline),
     ...listAllStages(pipeline, 1).flatMap(({ path, stage }) =>
       stage.kind === 'agent' ? findUnusableRules(pipeline, stage, toPipelineSegments(path)) : [],
     ),
@@ -32,7 +37,12 @@ function validateInputDeclaration(spec: InputSpec, path: Path): Fault[] {
     return message === undefined ? [] : [createFault(at, message)];
   };
   const { choices: _, ...unrestricted } = spec;
+  const regexMistake = pattern === undefined ? undefined : explainRegexPattern(pattern);
+  if (regexMistake !== undefined) return [createFault([...path, 'pattern'], regexMistake)];
   return [
+    ...(spec.optional === true && value !== undefined
+      ? [createFault([...path, 'optional'], 'an input with a default can already be left out; remove one of them')]
+      : []),
     ...misfits.map((field) =>
       createFault([...path, field], `${field} has no effect for the type ${type}; remove ${field} or correct the type`),
     ),
@@ -41,6 +51,19 @@ function validateInputDeclaration(spec: InputSpec, path: Path): Fault[] {
     ...(entries === undefined ? [] : validateInputDeclaration(entries, [...path, 'entries'])),
     ...Object.entries(fields ?? {}).flatMap(([name, its]) => validateInputDeclaration(its, [...path, 'fields', name])),
   ];
+}
+
+/** An optional input that's left out still exists, so `has` is always true of it. */
+function findPresenceTests({ inputs, variables, stages }: Pipeline): Fault[] {
+  const expressions = listTexts({ variables, stages }).filter(({ place }) => EXPRESSIONS.includes(place.at(-1)));
+  return expressions.flatMap(({ place, text }) =>
+    [...text.matchAll(/\bhas\(\s*inputs\.(\w+)\s*\)/g)].flatMap(([test, name = '']) => {
+      const spec = ownValue(inputs, name);
+      if (spec?.optional !== true) return [];
+      const better = spec.type === 'list' ? `size(inputs.${name}) > 0` : `inputs.${name} != null`;
+      return [createFault(place, `${test} is always true; write ${better}`)];
+    }),
+  );
 }
 
 function findUnusableRules(pipeline: Pipeline, stage: AgentStage, path: Path): Fault[] {
