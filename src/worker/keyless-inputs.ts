@@ -7,15 +7,16 @@ import type { PayloadGuard } from '../lib/payload-guard.ts';
 const METADATA = Symbol.for('mandate.metadata');
 
 /**
- * Refuses an activity that was scheduled without the key. Only Mandate's workflows schedule its activities, whereas a
- * user's client may start one by itself, for example to read the inbox.
+ * Refuses an activity that was scheduled without the key. Only Mandate's workflows schedule its activities, apart from
+ * `callModel`, which checks its caller. A user's client may start one by itself, for example to read the inbox.
  */
 export function refuseKeylessInputs(guard: PayloadGuard | undefined): ActivityInterceptorsFactory {
   return ({ info }) => {
     if (guard === undefined || info.scheduledTimestampMs < guard.sinceMs) return {};
     const workflowId = info.workflowExecution?.workflowId;
+    const isForUsers = workflowId === undefined || info.activityType === 'callModel';
     const isRefused = (origin: Origin | undefined): boolean =>
-      origin === 'keyless' || (origin === 'user' && workflowId !== undefined);
+      origin === 'keyless' || (origin === 'user' && !isForUsers);
     return {
       inbound: {
         execute(input, next) {

@@ -1,10 +1,6 @@
-/** A message in the AI SDK's format. */
-interface Message {
-  readonly role: string;
-  readonly content: unknown;
-}
+import { dropBoundReasoning, type Message } from './bound-reasoning.ts';
 
-interface Part {
+export interface ToolResult {
   readonly toolName?: string;
   readonly output?: { readonly value?: unknown };
 }
@@ -16,45 +12,84 @@ export interface ConversationLimit {
   readonly reads: readonly string[];
 }
 
+type Measure = (value: unknown) => number;
+
 const REMOVED = 'This result was removed to save space. If you still need it, call the tool again.';
-// A change to an old message invalidates the provider's cache, so it should make room for several steps.
-const FILL_AFTERWARDS = 0.75;
 
 /**
- * Shortens a conversation that is over its limit. The oldest results of reads give way to a note, and if that isn't
- * enough, so do their calls. The latest result always stays, so the conversation may still be too long afterwards.
+ * Shortens a conversation that is over its limit, by up to half of the limit. The oldest results of reads give way to a
+ * note, and if that isn't enough, so do their calls. The latest result always stays, so the conversation may still be too
+ * long afterwards. Reasoning that Claude would refuse after the change is removed too.
  */
 export function fitConversation<Kept extends Message>(
   messages: readonly Kept[],
   { maxCharacters, reads }: ConversationLimit,
 ): Kept[] {
+  return shortenConversation(messages, maxCharacters, reads, (value) => JSON.stringify(value).length);
+}
+
+export function shortenConversation<Kept extends Message>(
+  messages: readonly Kept[],
+  limit: number,
+  reads: readonly string[],
+  measure: Measure,
+): Kept[] {
   const size = measure(messages);
-  if (size <= maxCharacters) return [...messages];
-  let excess = size - maxCharacters * FILL_AFTERWARDS;
-  const isRead = ({ toolName = '' }: Part): boolean => reads.includes(toolName);
+  if (size <= limit) return [...messages];
+  const unread = messages.at(-1) === undefined ? [] : listResults(messages.at(-1) as Kept);
   const latest = messages.flatMap(listResults).at(-1);
+  const isRemovable = (result: ToolResult): boolean => result !== latest && reads.includes(result.toolName ?? '');
+  const countSaving = (result: ToolResult): number =>
+    isRemovable(result) ? Math.max(measure(result) - measure(toNote(result)), 0) : 0;
 
-  const shorten = (part: Part): Part => {
-    const note = { ...part, output: { type: 'text', value: REMOVED } };
-    const saved = measure(part) - measure(note);
-    if (excess <= 0 || saved <= 0 || part === latest || !isRead(part)) return part;
-    excess -= saved;
-    return note;
-  };
-  const shortened = messages.map((each) =>
-    each.role === 'tool' ? { ...each, content: listResults(each).map(shorten) } : each,
-  );
+  let removed = 0;
+  const removeResults = (from: readonly Kept[], goal: number, isSpared: (result: ToolResult) => boolean): Kept[] =>
+    mapResults(from, (result) => {
+      const saving = removed >= goal || isSpared(result) ? 0 : countSaving(result);
+      removed += saving;
+      return saving === 0 ? result : toNote(result);
+    });
 
-  // A provider only accepts a call together with its result, and with the reasoning that led to it.
-  return splitExchanges(shortened)
-    .filter((exchange) => {
-      const results = exchange.flatMap(listResults);
-      const isOnlyReading = results.length > 0 && results.every((part) => isRead(part) && part !== latest);
-      if (excess <= 0 || !isOnlyReading) return true;
-      excess -= measure(exchange);
-      return false;
-    })
-    .flat();
+  const goal = chooseGoal(size - limit, limit);
+  const withNotes = removeResults(messages, goal, (result) => unread.includes(result));
+  // The model shouldn't forget what it has done, only because it has just asked for too much at once.
+  const goalOfCalls = goal - unread.reduce((sum, result) => sum + countSaving(result), 0);
+  // A provider only accepts a call together with its result.
+  const withFewerCalls = splitExchanges(withNotes).filter((exchange) => {
+    const results = exchange.flatMap(listResults);
+    if (removed >= goalOfCalls || results.length === 0 || !results.every(isRemovable)) return true;
+    removed += measure(exchange) - 1;
+    return false;
+  });
+  // Results that the model hasn't seen only go if they don't fit.
+  const shortened = removeResults(withFewerCalls.flat(), size - limit, () => false);
+  return dropBoundReasoning(messages, shortened);
+}
+
+/** Only copies the messages that change. */
+export function mapResults<Kept extends Message>(
+  messages: readonly Kept[],
+  change: (result: ToolResult) => ToolResult,
+): Kept[] {
+  return messages.map((message) => {
+    const results = listResults(message);
+    const content = results.map(change);
+    return content.every((result, index) => result === results[index]) ? message : { ...message, content };
+  });
+}
+
+/**
+ * Returns how much to remove. A change to an old message invalidates the provider's cache, so it should make room for
+ * many steps. The amount is rounded, so that it also changes seldom for a caller who passes the whole history each time.
+ */
+function chooseGoal(excess: number, limit: number): number {
+  const quarter = Math.max(limit / 4, 1);
+  return (Math.ceil(excess / quarter) + 1) * quarter;
+}
+
+function toNote(result: ToolResult): ToolResult {
+  const output = { type: 'text', value: REMOVED };
+  return { ...result, output };
 }
 
 /** An exchange is a reply of the model with the results of its calls, or any other message by itself. */
@@ -69,10 +104,6 @@ function splitExchanges<Kept extends Message>(messages: readonly Kept[]): Kept[]
   return exchanges;
 }
 
-function listResults({ role, content }: Message): Part[] {
-  return role === 'tool' && Array.isArray(content) ? (content as Part[]) : [];
-}
-
-function measure(value: unknown): number {
-  return JSON.stringify(value).length;
+function listResults({ role, content }: Message): ToolResult[] {
+  return role === 'tool' && Array.isArray(content) ? (content as ToolResult[]) : [];
 }

@@ -1,0 +1,57 @@
+// Every call of a reply either runs, or gets a result that says why it didn't.
+import type { ToolCall } from './ask-model.ts';
+import type { LoopTool } from './loop-tools.ts';
+import { countBytes } from './payload-size.ts';
+import type { ToolDecision } from './types.ts';
+
+const ENDINGS = ['finish', 'keep_plan', 'ask_person', 'give_up'];
+const NO_ROOM =
+  'Not done, because the results before this one take all the space. Use them first, and then make this call again.';
+
+/** Returns the result of each call, or the turn's result if the reply has ended it. `room` is the bytes for results. */
+export async function runCalls(
+  calls: readonly ToolCall[],
+  tools: readonly LoopTool[],
+  room: number,
+): Promise<{ readonly results: readonly unknown[] } | { readonly turnResult: string }> {
+  const only = calls.length === 1 ? calls[0] : joinQuestions(calls);
+  if (only !== undefined) {
+    const result = await runCall(only, tools, true);
+    const { turnResult } = ENDINGS.includes(only.name) ? (result as Partial<ToolDecision>) : {};
+    return turnResult === undefined ? { results: calls.map(() => result) } : { turnResult };
+  }
+
+  const results: unknown[] = [];
+  let [used, largest] = [0, 0];
+  for (const call of calls) {
+    // Its result would push out one that the model hasn't seen yet. This also limits the history of one reply.
+    const result = used + largest > room ? refuse(NO_ROOM) : await runCall(call, tools, false);
+    const bytes = countBytes(JSON.stringify(result ?? null));
+    [used, largest] = [used + bytes, Math.max(largest, bytes)];
+    results.push(result);
+  }
+  return { results };
+}
+
+/** A turn ends with its first question, so several become one. Returns undefined for any other calls. */
+function joinQuestions(calls: readonly ToolCall[]): ToolCall | undefined {
+  const texts = calls.map(({ name, input }) => (name === 'ask_person' ? input?.['text'] : undefined));
+  const [first] = calls;
+  if (first === undefined || !texts.every((text) => typeof text === 'string')) return undefined;
+  return { ...first, input: { text: [...new Set(texts)].join('\n\n') } };
+}
+
+async function runCall({ name, input }: ToolCall, tools: readonly LoopTool[], isAlone: boolean): Promise<unknown> {
+  const tool = tools.find((each) => each.name === name);
+  if (tool === undefined) return refuse(`There is no tool named ${name}.`);
+  if (input === undefined) return refuse('The arguments must be a valid JSON object.');
+  if (ENDINGS.includes(name) && !isAlone)
+    return refuse(
+      `Not done. Read the results of your other calls first, and then call ${name} by itself if it's still right.`,
+    );
+  return tool.run(input);
+}
+
+function refuse(reason: string): ToolDecision {
+  return { outcome: 'refused', reason };
+}
