@@ -1,7 +1,19 @@
 import { z } from 'zod';
+import { ModelUsage } from '../agent/model-cost.ts';
 
-/** What an agent has used in a stage. `usd` is an estimate, and is missing if the agent reports no prices. */
-export const StageUsage = z.object({ usd: z.number().exactOptional(), tokens: z.number(), calls: z.number() });
+/** What an agent has used in a stage, in all turns. */
+export const StageUsage = z.object({
+  /** An estimate for the tokens that have a price. Missing if none has. */
+  usd: z.number().exactOptional(),
+  /** Input and output, without what was read from a provider's cache. */
+  tokens: z.number(),
+  /** Set if `usd` leaves some of `tokens` out, because they have no known price. */
+  unpricedTokens: z.number().exactOptional(),
+  /** A coding agent's tool calls. */
+  calls: z.number(),
+  /** Set if Mandate has called a model for the agent. */
+  models: z.array(ModelUsage).readonly().exactOptional(),
+});
 export type StageUsage = Readonly<z.infer<typeof StageUsage>>;
 
 export const RecordedCheck = z.object({ name: z.string(), passed: z.boolean(), detail: z.string() });

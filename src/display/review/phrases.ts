@@ -6,14 +6,16 @@ import type {
   StageActivity,
   StageUsage,
 } from '../../contract/run/evidence.ts';
+import { sumCost } from '../../policy/agent/cost.ts';
+import { costText } from '../run/cost-text.ts';
 import type { DiffFile } from './diff.ts';
 
 export const NOT_SANDBOXED = 'The agent could read your files and approve its own work.';
 
-/** Returns the estimated cost, or the tokens if the agent reports no prices. */
-function costText({ usd, tokens }: StageUsage): string | undefined {
-  if (usd === undefined) return tokens === 0 ? undefined : countText(tokens, 'token');
-  return usd > 0 && usd < 0.005 ? 'less than $0.01' : `about $${usd.toFixed(2)}`;
+/** A coding agent's price may only come after its turn, so until then its tokens stand in for it. */
+function progressCostText(usage: StageUsage): string | undefined {
+  if (usage.usd !== undefined) return totalCostText([{ usage }]);
+  return usage.tokens === 0 ? undefined : countText(usage.tokens, 'token');
 }
 
 /** Mandate doesn't count a workflow's calls, so zero may mean that nobody knows. */
@@ -22,20 +24,15 @@ function callsText({ calls }: StageUsage): string | undefined {
 }
 
 export function usageText(usage: StageUsage): string {
-  const tokens = usage.usd === undefined ? [] : [countText(usage.tokens, 'token')];
-  return [costText(usage), ...tokens, callsText(usage)].filter(Boolean).join(', ');
+  const isPriced = usage.usd !== undefined && usage.unpricedTokens === undefined;
+  const tokens = isPriced ? countText(usage.tokens, 'token') : undefined;
+  return [totalCostText([{ usage }]), tokens, callsText(usage)].filter(Boolean).join(', ');
 }
 
 /** Returns the cost of several stages, or undefined if none reports its usage. */
 export function totalCostText(stages: readonly { readonly usage?: StageUsage | undefined }[]): string | undefined {
-  const usages = stages.flatMap(({ usage }) => usage ?? []);
-  const priced = usages.filter(({ usd }) => usd !== undefined);
-  const unpriced = usages.filter(({ usd }) => usd === undefined);
-  const parts = [
-    priced.length > 0 && { usd: priced.reduce((sum, { usd = 0 }) => sum + usd, 0), tokens: 0, calls: 0 },
-    unpriced.length > 0 && { tokens: unpriced.reduce((sum, { tokens }) => sum + tokens, 0), calls: 0 },
-  ];
-  return parts.flatMap((part) => (part === false ? [] : (costText(part) ?? []))).join(' and ') || undefined;
+  const cost = sumCost(stages);
+  return cost && costText(cost);
 }
 
 export function checkText({ name, passed }: RecordedCheck): string {
@@ -55,7 +52,7 @@ export function denialText({ rule, because }: EvidenceCall): string {
 export function progressText({ lastRound, usage }: StageActivity): string {
   // An overseer can allow more rounds than the pipeline does.
   const round = lastRound && `round ${lastRound.round + 1} of ${Math.max(lastRound.maxRounds, lastRound.round + 1)}`;
-  return [round, usage && costText(usage), usage && callsText(usage)].filter(Boolean).join(', ');
+  return [round, usage && progressCostText(usage), usage && callsText(usage)].filter(Boolean).join(', ');
 }
 
 /** Returns, for example, `2 files, +2 -1`. */

@@ -27,7 +27,7 @@ const BY_TYPE: Partial<Record<LedgerEntryType, readonly string[]>> = {
   'plan.accepted': ['actions'],
   'plan.clarified': ['plan'],
   'plan.acknowledged': ['plan'],
-  'agent.event': words('usd tokens calls reads changed steps readSet'),
+  'agent.event': words('usd tokens unpricedTokens calls models reads changed steps readSet'),
   'agent.waits': ['holder'],
   'agent.promoted': words('agent tier'),
   'proposal.judged': words('intervention handler'),

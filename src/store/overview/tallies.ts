@@ -1,5 +1,5 @@
 import { sql, type Transaction } from 'kysely';
-import type { Usage } from '../../contract/agent/usage.ts';
+import type { StageUsage } from '../../contract/run/evidence.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
@@ -30,8 +30,8 @@ export async function addToTally(tx: Transaction<Tables>, time: string, more: Pa
 
 /** Returns what a change of a run's agent adds. Calls that ask are counted with their requests. */
 export function tallyAgentChange(
-  before: Usage | undefined,
-  after: Usage | undefined,
+  before: StageUsage | undefined,
+  after: StageUsage | undefined,
   facts: readonly { readonly body: JsonObject }[],
 ): Partial<Tally> {
   const count = (verdict: string): number =>

@@ -1,4 +1,4 @@
-import type { Usage } from '../../../contract/agent/usage.ts';
+import type { StageUsage } from '../../../contract/run/evidence.ts';
 import type { Env } from '../../../files/client-places.ts';
 import type { Cloud } from './clouds.ts';
 
@@ -74,7 +74,7 @@ export type ClientEvent =
   /** One of the user's hooks has crashed, and the client runs the call all the same. */
   | { readonly type: 'hook failed'; readonly said: string }
   /** `isTotal` marks amounts since the start of the session. */
-  | { readonly type: 'usage'; readonly used: Partial<Omit<Usage, 'calls'>>; readonly isTotal?: true }
+  | { readonly type: 'usage'; readonly used: Partial<Pick<StageUsage, 'usd' | 'tokens'>>; readonly isTotal?: true }
   | { readonly type: 'finished' }
   /** With `isWaiting`, the client would wait instead of ending. */
   | { readonly type: 'failed'; readonly problem: Problem; readonly isWaiting?: true };
