@@ -49,7 +49,7 @@ export function copyHistory(file: string, copies: number): void {
     const slots = PERIOD_SECONDS / SLOT_SECONDS;
     database.exec(`
       ${countTo(slots)} insert or ignore into tallies
-        select ${formatTime('slot', `n * ${SLOT_SECONDS}`)}, allowed, asked, denied, micro_usd, tokens
+        select ${formatTime('slot', `n * ${SLOT_SECONDS}`)}, allowed, asked, denied, micro_usd, tokens, priced_tokens
         from numbers cross join (select * from tallies order by slot limit 1);
       pragma wal_checkpoint(truncate)`);
   } finally {

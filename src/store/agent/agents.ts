@@ -314,8 +314,8 @@ async function saveAgent(
 }
 
 function toAgentColumns(agent: AgentRecord) {
-  const { phase, status } = agent;
-  return { phase, status, state: JSON.stringify(agent) };
+  const { phase, status, usage } = agent;
+  return { phase, status, state: JSON.stringify(agent), usage: usage === undefined ? null : JSON.stringify(usage) };
 }
 
 async function appendAgentFacts(

@@ -8,7 +8,7 @@ import type { Tally } from './tallies.ts';
 
 /** What happened in a period. */
 export interface Figures extends Readonly<Tally> {
-  /** The runs that started in it, by their current status. */
+  /** The runs that started in it, by their current status. Dry runs only count toward the cost. */
   readonly completed: number;
   readonly failed: number;
   readonly runs: number;
@@ -26,13 +26,16 @@ export type Measure = 'actions' | 'runs' | 'allowed' | 'asked' | 'denied' | 'wai
 
 // The rows that give a measure some data.
 const SOURCES: Readonly<Record<Exclude<Measure, 'actions'>, string>> = {
-  runs: 'runs',
+  runs: 'runs where is_dry is null',
   allowed: 'tallies where allowed > 0',
   asked: 'tallies where asked > 0',
   denied: 'tallies where denied > 0',
   waits: 'decisions where wait_seconds is not null',
   usage: 'tallies where micro_usd > 0 or tokens > 0',
 };
+
+// With the index of dry runs, the count needs no row of the table.
+const IS_REAL_RUN = sql`id not in (select id from runs where is_dry = 1)`;
 
 // PostgreSQL returns sums as text.
 type Row = Record<Exclude<keyof Figures, 'waits'>, number | string | null> & { readonly waits: string | null };
@@ -55,10 +58,11 @@ export function createOverviewQueries(database: Database) {
           sql<Row>`
             select * from
               (select sum(allowed) as allowed, sum(asked) as asked, sum(denied) as denied, sum(micro_usd) as micro_usd,
-                sum(tokens) as tokens from tallies where slot >= ${from} and slot < ${to}) as sums,
+                sum(tokens) as tokens, sum(priced_tokens) as priced_tokens
+                from tallies where slot >= ${from} and slot < ${to}) as sums,
               (select count(*) as runs, count(*) filter (where status = 'completed') as completed,
                 count(*) filter (where status = 'failed') as failed
-                from runs where started_at >= ${from} and started_at < ${to}) as started,
+                from runs where started_at >= ${from} and started_at < ${to} and ${IS_REAL_RUN}) as started,
               (select count(*) filter (where outcome = 'completed') as actions_done,
                 count(*) filter (where outcome = 'completed_with_error') as actions_failed
                 from effect_claims where ${isAction} and settled_at >= ${from} and settled_at < ${to}) as executed,
@@ -119,6 +123,7 @@ function toFigures(row: Row): Figures {
     denied: Number(row.denied),
     microUsd: Number(row.microUsd),
     tokens: Number(row.tokens),
+    pricedTokens: Number(row.pricedTokens),
     runs: Number(row.runs),
     completed: Number(row.completed),
     failed: Number(row.failed),

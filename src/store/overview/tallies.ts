@@ -1,13 +1,14 @@
 import { sql, type Transaction } from 'kysely';
 import type { StageUsage } from '../../contract/run/evidence.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { countUnpricedTokens } from '../../policy/agent/cost.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 
-export const TALLIES = ['allowed', 'asked', 'denied', 'microUsd', 'tokens'] as const;
+export const TALLIES = ['allowed', 'asked', 'denied', 'microUsd', 'tokens', 'pricedTokens'] as const;
 export type Tally = Record<(typeof TALLIES)[number], number>;
 
-const NOTHING: Tally = { allowed: 0, asked: 0, denied: 0, microUsd: 0, tokens: 0 };
+const NOTHING: Tally = { allowed: 0, asked: 0, denied: 0, microUsd: 0, tokens: 0, pricedTokens: 0 };
 
 // Days begin at a quarter of an hour in all time zones.
 export const SLOT_MS = 15 * 60_000;
@@ -41,7 +42,12 @@ export function tallyAgentChange(
     denied: count('deny'),
     microUsd: toAmount(after?.usd, 1e6) - toAmount(before?.usd, 1e6),
     tokens: toAmount(after?.tokens) - toAmount(before?.tokens),
+    pricedTokens: countPricedTokens(after) - countPricedTokens(before),
   };
+}
+
+function countPricedTokens(usage: StageUsage | undefined): number {
+  return usage === undefined ? 0 : toAmount(usage.tokens - countUnpricedTokens(usage));
 }
 
 // Clients report their usage themselves, and a sum that overflows would fail every later call.
