@@ -9,7 +9,7 @@ import { isCidrNetwork, isInAnyNetwork } from '../../policy/addresses.ts';
  */
 export function createClientWithProxySettings(
   origin: string,
-  options: { readonly maxResponseSize?: number } = {},
+  options: Pick<Client.Options, 'maxResponseSize' | 'headersTimeout' | 'bodyTimeout'> = {},
 ): Dispatcher {
   return needsProxy(origin, process.env) ? createProxyAgent(options) : new Client(origin, options);
 }

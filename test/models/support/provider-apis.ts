@@ -1,5 +1,6 @@
 // How each provider's API writes a conversation, and the rules that only it has. A broken rule throws.
 import assert from 'node:assert/strict';
+import type { Block, Usage } from './claude-prompt.ts';
 
 // oxlint-disable-next-line typescript/no-explicit-any -- the bodies of five APIs
 type Wire = any;
@@ -28,6 +29,10 @@ export interface Said {
 export interface Sent {
   readonly tools: readonly { name: string; schema: Wire }[];
   readonly messages: readonly Said[];
+  readonly system: string;
+  readonly maxOutputTokens: number | undefined;
+  /** Only for Claude. */
+  readonly blocks?: readonly Block[];
 }
 
 export type End = 'normal' | 'cutOff' | 'refused';
@@ -37,20 +42,21 @@ export interface Written {
   readonly thought: Thought | undefined;
   readonly calls: readonly Call[];
   readonly end: End;
+  readonly usage: Usage;
 }
 
 export interface ProviderApi {
-  readonly path: string;
+  readonly path: RegExp;
   /** The header that has to contain the key. */
   readonly keyHeader: string;
-  env(url: string, key: string): Record<string, string>;
+  /** The model's settings, for a server at `origin`. */
+  settings(origin: string): { provider?: string; name: string; url: string };
+  /** Whether a reply may come back without its reasoning. */
+  readonly mayOmitThought: boolean;
   read(body: Wire): Sent;
   write(reply: Written): object;
   writeError(message: string, details?: object): object;
 }
-
-export const USAGE = { inputTokens: 120, outputTokens: 30 };
-const { inputTokens: IN, outputTokens: OUT } = USAGE;
 
 const pick = (parts: Wire[], key: string): Wire[] => parts.flatMap((part) => (key in part ? [part[key]] : []));
 const ofType = (parts: Wire[], type: string): Wire[] => parts.filter((part) => part.type === type);
@@ -61,15 +67,18 @@ const checkNotBlank = (parts: Wire[]) =>
   assert(parts.length > 0 && pick(parts, 'text').every((text) => text.trim() !== ''), 'content must not be blank');
 
 const openai: ProviderApi = {
-  path: '/v1/responses',
+  path: /^\/v1\/responses$/,
   keyHeader: 'authorization',
-  env: (url, key) => ({ MODEL: 'openai/gpt-5.6', OPENAI_BASE_URL: `${url}/v1`, OPENAI_API_KEY: key }),
-  read({ tools = [], input, store, include }) {
+  settings: (origin) => ({ provider: 'openai', name: 'gpt-5.6', url: `${origin}/v1` }),
+  mayOmitThought: true,
+  read({ tools = [], input, store, include, max_output_tokens: maxOutputTokens }) {
     assert(store === false && include.includes('reasoning.encrypted_content'), 'this account stores no items');
     for (const { strict } of tools) assert(strict === false, 'strict mode, the default, makes all arguments required');
     const messages: Wire[] = [];
     for (const item of input.filter(({ role }: Wire) => role !== 'developer')) {
       assert(item.type !== 'item_reference', 'items are not persisted');
+      const isOrphan = item.type === 'function_call' && item.id !== undefined && messages.at(-1)?.thought === undefined;
+      assert(!isOrphan, "an item of type 'function_call' was provided without its required 'reasoning' item");
       const role = item.role ?? (item.type === 'function_call_output' ? 'tool' : 'assistant');
       if (messages.at(-1)?.role !== role) messages.push({ role, text: '', calls: [], results: [] });
       const said = messages.at(-1);
@@ -79,9 +88,11 @@ const openai: ProviderApi = {
         said.calls.push({ id: item.call_id, name: item.name, input: JSON.parse(item.arguments) });
       if (role === 'tool') said.results.push({ id: item.call_id, text: item.output });
     }
-    return { tools: tools.map(({ name, parameters }: Wire) => ({ name, schema: parameters })), messages };
+    const system = joinText(input.find(({ role }: Wire) => role === 'developer')?.content);
+    const schemas = tools.map(({ name, parameters }: Wire) => ({ name, schema: parameters }));
+    return { tools: schemas, messages, system, maxOutputTokens };
   },
-  write: ({ text, thought, calls, end }) => ({
+  write: ({ text, thought, calls, end, usage }) => ({
     created_at: 1_700_000_000,
     output: [
       ...listOne(thought).map((each) => ({
@@ -107,17 +118,19 @@ const openai: ProviderApi = {
       })),
     ],
     incomplete_details: end === 'cutOff' ? { reason: 'max_output_tokens' } : null,
-    usage: { input_tokens: IN, output_tokens: OUT },
+    usage: { input_tokens: usage.input, output_tokens: usage.output },
   }),
   writeError: (message, details) => ({ error: { message, ...details } }),
 };
 
 const anthropic: ProviderApi = {
-  path: '/v1/messages',
+  path: /^\/v1\/messages$/,
   keyHeader: 'x-api-key',
-  env: (url, key) => ({ MODEL: 'anthropic/claude-opus-4-6', ANTHROPIC_BASE_URL: `${url}/v1`, ANTHROPIC_API_KEY: key }),
-  read({ tools = [], messages, max_tokens }) {
+  settings: (origin) => ({ provider: 'anthropic', name: 'claude-fable-5-1', url: `${origin}/v1` }),
+  mayOmitThought: true,
+  read({ tools = [], system = [], messages, max_tokens }) {
     assert(max_tokens > 0, 'max_tokens is required');
+    if (system.length > 0) checkNotBlank(system);
     const read = ({ role, content }: Wire): Said => {
       checkNotBlank(content);
       const results = ofType(content, 'tool_result');
@@ -135,9 +148,15 @@ const anthropic: ProviderApi = {
     return {
       tools: tools.map(({ name, input_schema }: Wire) => ({ name, schema: input_schema })),
       messages: messages.map(read),
+      system: joinText(system),
+      maxOutputTokens: max_tokens,
+      blocks: [...tools, ...system, ...pick(messages, 'content').flat()].map(({ cache_control, ...content }) => {
+        assert([undefined, 'ephemeral'].includes(cache_control?.type), 'cache_control.type must be ephemeral');
+        return { content, isMarked: cache_control !== undefined, signature: content.signature };
+      }),
     };
   },
-  write: ({ text, thought, calls, end }) => ({
+  write: ({ text, thought, calls, end, usage }) => ({
     type: 'message',
     content: [
       ...listOne(thought).map((each) => ({ type: 'thinking', thinking: each.text, signature: each.signature })),
@@ -145,7 +164,12 @@ const anthropic: ProviderApi = {
       ...calls.map((call) => ({ type: 'tool_use', ...call })),
     ],
     stop_reason: { normal: calls.length > 0 ? 'tool_use' : 'end_turn', cutOff: 'max_tokens', refused: 'refusal' }[end],
-    usage: { input_tokens: IN, output_tokens: OUT },
+    usage: {
+      input_tokens: usage.input - usage.cacheRead - usage.cacheWrite,
+      cache_read_input_tokens: usage.cacheRead,
+      cache_creation_input_tokens: usage.cacheWrite,
+      output_tokens: usage.output,
+    },
   }),
   writeError: (message, details) => ({ type: 'error', error: { type: 'api_error', message, ...details } }),
 };
@@ -158,10 +182,11 @@ function checkOpenApi({ type, properties = {}, items, anyOf }: Wire): void {
 }
 
 const google: ProviderApi = {
-  path: '/v1beta/models/gemini-3-pro:generateContent',
+  path: /^\/v1beta\/models\/gemini-3-pro:generateContent$/,
   keyHeader: 'x-goog-api-key',
-  env: (url, key) => ({ MODEL: 'google/gemini-3-pro', GOOGLE_GEMINI_BASE_URL: url, GEMINI_API_KEY: key }),
-  read({ tools = [], contents }) {
+  settings: (origin) => ({ provider: 'google', name: 'gemini-3-pro', url: `${origin}/v1beta` }),
+  mayOmitThought: false,
+  read({ tools = [], contents, systemInstruction, generationConfig }) {
     const declared = pick(tools, 'functionDeclarations').flat();
     assert(tools.length === 0 || declared.length > 0, 'a tool must declare a function');
     for (const { name } of declared) assert.match(name, /^[a-z_]/i);
@@ -184,9 +209,10 @@ const google: ProviderApi = {
       name,
       schema: parametersJsonSchema ?? parameters,
     }));
-    return { tools: schemas, messages: contents.map(read) };
+    const system = joinText(systemInstruction?.parts);
+    return { tools: schemas, messages: contents.map(read), system, maxOutputTokens: generationConfig?.maxOutputTokens };
   },
-  write({ text, thought, calls, end }) {
+  write({ text, thought, calls, end, usage }) {
     const signed = { thoughtSignature: thought?.signature };
     const parts = [
       ...listOne(thought).map((each) => ({ text: each.text, thought: true })),
@@ -199,28 +225,38 @@ const google: ProviderApi = {
     const finishReason = { normal: 'STOP', cutOff: 'MAX_TOKENS', refused: 'SAFETY' }[end];
     return {
       candidates: [{ content: { role: 'model', ...(parts.length > 0 && { parts }) }, finishReason }],
-      usageMetadata: { promptTokenCount: IN, candidatesTokenCount: OUT },
+      usageMetadata: { promptTokenCount: usage.input, candidatesTokenCount: usage.output },
     };
   },
   writeError: (message, details) => ({ error: { code: 400, status: 'FAILED', message, ...details } }),
 };
 
+/** A cache point is a block of its own, which marks the one before it. */
+function readBedrockBlocks(contents: Wire[]): Block[] {
+  const blocks: Block[] = [];
+  for (const content of contents) {
+    const last = blocks.at(-1);
+    if ('cachePoint' in content) {
+      assert(content.cachePoint.type === 'default', 'cachePoint.type must be default');
+      assert(last !== undefined && !last.isMarked, 'a cache point must follow content');
+      last.isMarked = true;
+    } else blocks.push({ content, isMarked: false, signature: content.reasoningContent?.reasoningText.signature });
+  }
+  return blocks;
+}
+
 const bedrock: ProviderApi = {
-  path: '/model/us.anthropic.claude-opus-4-6-v1%3A0/converse',
+  path: /^\/model\/[^/]+\/converse$/,
   keyHeader: 'authorization',
-  env: (url, key) => ({
-    MODEL: 'bedrock/us.anthropic.claude-opus-4-6-v1:0',
-    AWS_ENDPOINT_URL_BEDROCK_RUNTIME: url,
-    AWS_REGION: 'us-east-1',
-    AWS_BEARER_TOKEN_BEDROCK: '',
-    AWS_ACCESS_KEY_ID: key,
-    AWS_SECRET_ACCESS_KEY: 'made-up',
-  }),
-  read({ toolConfig, messages }) {
+  settings: (url) => ({ provider: 'bedrock', name: 'us.anthropic.claude-fable-5-1', url }),
+  mayOmitThought: true,
+  read({ toolConfig, system = [], messages, inferenceConfig }) {
+    if (system.length > 0) checkNotBlank(system);
     const specs = pick(toolConfig?.tools ?? [], 'toolSpec');
     assert(toolConfig === undefined || specs.length > 0, 'toolConfig.tools must not be empty');
     assert(!pick(specs, 'description').includes(''), 'a description must not be empty');
-    const read = ({ role, content }: Wire, index: number): Said => {
+    const read = ({ role, content: marked }: Wire, index: number): Said => {
+      const content = marked.filter((block: Wire) => !('cachePoint' in block));
       checkNotBlank(content);
       assert(role !== messages[index - 1]?.role, 'roles must alternate');
       const [calls, results] = [pick(content, 'toolUse'), pick(content, 'toolResult')];
@@ -237,9 +273,12 @@ const bedrock: ProviderApi = {
     return {
       tools: specs.map(({ name, inputSchema }) => ({ name, schema: inputSchema.json })),
       messages: messages.map(read),
+      system: joinText(system),
+      maxOutputTokens: inferenceConfig?.maxTokens ?? 4_096,
+      blocks: [specs, system, ...pick(messages, 'content')].flatMap(readBedrockBlocks),
     };
   },
-  write({ text, thought, calls, end }) {
+  write({ text, thought, calls, end, usage }) {
     const content = [
       ...listOne(thought).map((reasoningText) => ({ reasoningContent: { reasoningText } })),
       ...listOne(text).map(() => ({ text })),
@@ -249,7 +288,13 @@ const bedrock: ProviderApi = {
     return {
       output: { message: { role: 'assistant', content } },
       stopReason: { normal, cutOff: 'max_tokens', refused: 'guardrail_intervened' }[end],
-      usage: { inputTokens: IN, outputTokens: OUT, totalTokens: IN + OUT },
+      usage: {
+        inputTokens: usage.input - usage.cacheRead - usage.cacheWrite,
+        cacheReadInputTokens: usage.cacheRead,
+        cacheWriteInputTokens: usage.cacheWrite,
+        outputTokens: usage.output,
+        totalTokens: usage.input + usage.output,
+      },
     };
   },
   writeError: (message) => ({ message }),
@@ -257,10 +302,11 @@ const bedrock: ProviderApi = {
 
 /** Chat Completions, with Mistral's order of roles and calls without `type`, and OpenRouter's fields for reasoning. */
 const compatible: ProviderApi = {
-  path: '/v1/chat/completions',
+  path: /^\/v1\/chat\/completions$/,
   keyHeader: 'authorization',
-  env: (url, key) => ({ MODEL_URL: `${url}/v1`, MODEL_NAME: 'local', MODEL_API_KEY: key }),
-  read({ model, tools, messages }) {
+  settings: (origin) => ({ name: 'local', url: `${origin}/v1` }),
+  mayOmitThought: false,
+  read({ model, tools, messages, max_tokens: maxOutputTokens }) {
     assert(model === 'local', 'no such model');
     assert(tools?.length !== 0, 'tools must not be empty');
     const read: Wire[] = [];
@@ -278,9 +324,10 @@ const compatible: ProviderApi = {
       if (role === 'tool') read.at(-1).results.push({ id, text: content });
     }
     const schemas = pick(tools ?? [], 'function').map(({ name, parameters }) => ({ name, schema: parameters }));
-    return { tools: schemas, messages: read };
+    const system = joinText(messages.find(({ role }: Wire) => role === 'system')?.content);
+    return { tools: schemas, messages: read, system, maxOutputTokens };
   },
-  write({ text = null, thought, calls, end }) {
+  write({ text = null, thought, calls, end, usage }) {
     const message = {
       role: 'assistant',
       ...(end === 'refused' ? { content: null, refusal: text } : { content: text }),
@@ -293,7 +340,7 @@ const compatible: ProviderApi = {
     const normal = calls.length > 0 ? 'tool_calls' : 'stop';
     return {
       choices: [{ message, finish_reason: end === 'cutOff' ? 'length' : normal }],
-      usage: { prompt_tokens: IN, completion_tokens: OUT },
+      usage: { prompt_tokens: usage.input, completion_tokens: usage.output },
     };
   },
   writeError: (message, details) => ({ error: { message, ...details } }),

@@ -1,14 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { CancelledFailure } from '@temporalio/activity';
-import { MockActivityEnvironment } from '@temporalio/testing';
-import { DefaultLogger } from '@temporalio/worker';
 import { execa } from 'execa';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { callModel, type Message, type ModelRequest, type Reply } from './support/model-from-env.ts';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { toModelName } from '../../src/contract/agent/model-names.ts';
 import { until } from '../support/until.ts';
-import { PROVIDERS, USAGE, type ProviderName } from './support/provider-apis.ts';
+import { Caller, createActivity } from './support/caller.ts';
+import { PROVIDERS, type ProviderName } from './support/provider-apis.ts';
 import { StrictProvider, type Answer } from './support/strict-provider.ts';
 
 const PAY = {
@@ -31,44 +29,26 @@ const FILE_TOOLS = Object.entries<{ description: string; inputSchema: Record<str
   ([name, { description, inputSchema }]) => ({ name: toModelName(name), description, parameters: inputSchema }),
 );
 const TOOLS = [PAY, ...FILE_TOOLS];
-const CONTINUE: Message = { role: 'user', content: 'Continue.' };
 
 const provider = new StrictProvider();
-let messages: Message[];
+let caller: Caller;
 
 beforeAll(() => provider.listen());
-beforeEach(() => void (messages = [{ role: 'user', content: 'Pay the invoice.' }]));
-afterEach(() => void vi.unstubAllEnvs());
 afterAll(() => provider.close());
 
-const createActivity = () => new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') });
-
-/** Calls the model, and extends the conversation as the loop does. */
-async function ask(answer: Answer, tools: ModelRequest['tools'] = TOOLS, activity = createActivity()) {
-  provider.script = [answer];
-  const returned = await activity.run(callModel, { system: 'Work.', messages, tools });
-  const reply: Reply = JSON.parse(JSON.stringify(returned)); // as Temporal stores it
-  const content = reply.calls.map(({ id, name }) => ({
-    type: 'tool-result' as const,
-    toolCallId: id,
-    toolName: name,
-    output: { type: 'text' as const, value: `Ran ${id}.` },
-  }));
-  messages.push(...reply.messages, content.length > 0 ? { role: 'tool', content } : CONTINUE);
-  return reply;
+function use(name: ProviderName): void {
+  caller = new Caller(provider, name);
+  caller.tools = TOOLS;
 }
 
-const failure = (answer: Answer) =>
-  ask(answer).then(
-    () => expect.unreachable(),
-    (error: unknown) => error,
-  );
+const ask = (answer: Answer) => caller.ask(answer);
+const failure = (answer: Answer) => caller.fail(answer);
 const lastMessages = () => provider.received.at(-1)?.messages ?? [];
 const lastCalls = () => lastMessages().flatMap(({ calls = [] }) => calls);
 const saying = (text: string) => expect.stringContaining(text);
 
-describe.each(PROVIDERS)("the template's call to %s", (name) => {
-  beforeEach(() => provider.use(name));
+describe.each(PROVIDERS)('a call to %s', (name) => {
+  beforeEach(() => use(name));
 
   it('returns the text, calls and usage, and sends reasoning and signatures back', async () => {
     const first = await ask({
@@ -82,7 +62,9 @@ describe.each(PROVIDERS)("the template's call to %s", (name) => {
     await ask({ text: 'Done.' });
 
     const calls = [1, 2].map((amount) => ({ name: 'pay', input: { amount } }));
-    expect(first).toMatchObject({ text: 'Paying.', calls, usage: USAGE });
+    expect(first).toMatchObject({ text: 'Paying.', calls });
+    expect(caller.outcomes.map(({ tokens }) => tokens)).toEqual(provider.received.map(({ usage }) => usage));
+    expect(caller.outcomes[0]?.model).toBe(provider.settings().name);
     const signed = { role: 'assistant', thought: { signature: saying('signed') } };
     const results = first.calls.map(({ id }) => ({ id, text: `Ran ${id}.` }));
     expect(lastMessages()).toMatchObject([
@@ -104,7 +86,7 @@ describe.each(PROVIDERS)("the template's call to %s", (name) => {
     await ask(empty);
     await ask({ calls: [['pay', { amount: 1 }]] });
 
-    expect(await ask(empty)).toEqual({ messages: [], text: '', calls: [], usage: USAGE });
+    expect(await ask(empty)).toEqual({ messages: [], text: '', calls: [] });
     expect(await ask({ text: 'Done.' })).toMatchObject({ text: 'Done.' });
   });
 
@@ -126,9 +108,10 @@ describe.each(PROVIDERS)("the template's call to %s", (name) => {
   });
 
   it('continues without tools, even after the model has called one', async () => {
-    await ask({ calls: [['pay', {}]] }, []);
+    caller.tools = [];
+    await ask({ calls: [['pay', {}]] });
 
-    expect(await ask({ text: 'Done.' }, [])).toMatchObject({ text: 'Done.' });
+    expect(await ask({ text: 'Done.' })).toMatchObject({ text: 'Done.' });
   });
 
   it.each<[string, () => Answer, string]>([
@@ -176,7 +159,7 @@ describe.each(PROVIDERS)("the template's call to %s", (name) => {
 
   it('aborts its request when it is cancelled', async () => {
     const activity = createActivity();
-    const ended = ask('hang', TOOLS, activity).catch((error: unknown) => error);
+    const ended = caller.ask('hang', activity).catch((error: unknown) => error);
     await until('the request', () => provider.received.length > 0);
     activity.cancel();
 
@@ -185,7 +168,7 @@ describe.each(PROVIDERS)("the template's call to %s", (name) => {
   });
 });
 
-describe("the template's model call", () => {
+describe('a model call', () => {
   it.each<[ProviderName, number, string, object?]>([
     ['openai', 400, 'Your input exceeds the context window of this model.'],
     ['anthropic', 400, 'prompt is too long: 210000 tokens > 200000 maximum'],
@@ -193,9 +176,17 @@ describe("the template's model call", () => {
     ['google', 400, 'The input token count (1200000) exceeds the maximum number of tokens allowed (1048576).'],
     ['bedrock', 400, 'Input is too long for requested model.'],
     ['compatible', 400, "This model's maximum context length is 128000 tokens."],
+    ['openai', 429, 'Request too large for gpt-5.6 on tokens per min (TPM): Limit 30000, Requested 41230.'],
+    ['anthropic', 400, 'input length and `max_tokens` exceed context limit: 190000 + 32000 > 200000'],
+    ['bedrock', 400, 'The model returned the following errors: too many total text bytes: 9000001 > 9000000'],
+    ['compatible', 400, "This model's maximum prompt length is 131072 but the request contains 200000 tokens."],
+    ['compatible', 500, 'the request exceeds the available context size, try increasing it'],
+    ['compatible', 400, 'Your request exceeded model token limit: 131072'],
+    ['compatible', 422, '`inputs` tokens + `max_new_tokens` must be <= 8192.'],
+    ['compatible', 200, "This endpoint's maximum context length is 8192 tokens.", { code: 400 }],
     ['compatible', 400, 'Reduce the length of the messages.', { code: 'context_length_exceeded' }],
   ])('reports a full context when %s says %i %s', async (name, status, message, details = {}) => {
-    provider.use(name);
+    use(name);
 
     expect(await failure(provider.fail(status, message, details))).toMatchObject({
       nonRetryable: true,
@@ -204,7 +195,7 @@ describe("the template's model call", () => {
   });
 
   it('reports a context that fills up during the reply', async () => {
-    provider.use('anthropic');
+    use('anthropic');
     const body = {
       type: 'message',
       content: [],
@@ -222,7 +213,7 @@ describe("the template's model call", () => {
     ['google', 'No.', { details: [{ violations: [{ quotaId: 'GenerateRequestsPerDayPerProjectPerModel' }] }] }],
     ['bedrock', 'Too many tokens per day, please wait before trying again.', {}],
   ])('gives up when the quota at %s is spent', async (name, message, details) => {
-    provider.use(name);
+    use(name);
 
     expect(await failure(provider.fail(429, message, details))).toMatchObject({
       nonRetryable: true,
@@ -231,7 +222,7 @@ describe("the template's model call", () => {
   });
 
   it("waits for the delay in the body of Google's rate limit", async () => {
-    provider.use('google');
+    use('google');
 
     expect(await failure(provider.fail(429, 'No.', { details: [{ retryDelay: '34s' }] }))).toMatchObject({
       nonRetryable: false,
@@ -243,23 +234,13 @@ describe("the template's model call", () => {
     ['a blocked prompt', { promptFeedback: { blockReason: 'SAFETY' } }, true],
     ['a malformed call', { candidates: [{ finishReason: 'MALFORMED_FUNCTION_CALL' }] }, false],
   ])("doesn't take %s at Google for an empty reply", async (_, body, nonRetryable) => {
-    provider.use('google');
+    use('google');
 
     expect(await failure({ status: 200, body })).toMatchObject({ nonRetryable });
   });
 
-  it.each<[ProviderName, string, string | undefined]>([
-    ['openai', 'OPENAI_API_KEY', undefined],
-    ['bedrock', 'AWS_SECRET_ACCESS_KEY', undefined],
-  ])('gives up at once if %s has no valid %s', async (name, variable, value) => {
-    provider.use(name);
-    vi.stubEnv(variable, value);
-
-    expect(await failure({ text: 'Done.' })).toMatchObject({ nonRetryable: true, message: saying(variable) });
-  });
-
   it('is retried if the connection breaks', async () => {
-    provider.use('anthropic');
+    use('anthropic');
     const ended = failure('hang');
     await until('the request', () => provider.received.length > 0);
     provider.disconnect();
@@ -267,38 +248,34 @@ describe("the template's model call", () => {
     expect(await ended).toMatchObject({ nonRetryable: false });
   });
 
-  it('waits ten minutes for a reply, with a heartbeat every five seconds', async () => {
-    provider.use('anthropic');
+  it('waits ten minutes for a reply', async () => {
+    use('anthropic');
     provider.script = ['hang'];
     const program = fileURLToPath(new URL('children/slow-model-call.ts', import.meta.url));
-    const child = execa(process.execPath, ['--import', 'tsx', program]);
+    const child = execa(process.execPath, ['--import', 'tsx', program, JSON.stringify(provider.settings())]);
     await until('the request', () => provider.received.length > 0);
     child.stdin.write('\n');
 
-    const { endedMs, nonRetryable, heartbeatsMs } = JSON.parse((await child).stdout);
-    expect({ endedMs, nonRetryable }).toEqual({ endedMs: expect.closeTo(600_000, -4), nonRetryable: false });
-    expect(heartbeatsMs).toEqual(Array.from({ length: 120 }, (_, index) => (index + 1) * 5_000));
+    expect(JSON.parse((await child).stdout)).toMatchObject({
+      endedMs: expect.closeTo(600_000, -4),
+      failure: { nonRetryable: false },
+    });
   });
 });
 
-describe("the template's call to MODEL_URL", () => {
-  beforeEach(() => provider.use('compatible'));
+describe('a call to a compatible server', () => {
+  beforeEach(() => use('compatible'));
 
   function reply(reason: string | null, message: object = { content: 'Done.' }): Answer {
     return { status: 200, body: { choices: [{ finish_reason: reason, message }] } };
   }
 
-  it('ignores MODEL', async () => {
-    vi.stubEnv('MODEL', 'anthropic/claude-opus-4-6');
-
-    expect(await ask({ text: 'Done.' })).toMatchObject({ text: 'Done.' });
-  });
-
   it.each(['eos', null])(
     'accepts a reply that ends with %s, and estimates its tokens if it reports none',
     async (reason) => {
-      const usage = { inputTokens: expect.any(Number), outputTokens: expect.any(Number) };
-      expect(await ask(reply(reason))).toEqual({ usage, messages: [expect.anything()], text: 'Done.', calls: [] });
+      expect(await ask(reply(reason))).toEqual({ messages: [expect.anything()], text: 'Done.', calls: [] });
+      expect(caller.outcomes[0]?.tokens?.input).toBeGreaterThan(JSON.stringify(TOOLS).length / 5);
+      expect(caller.outcomes[0]?.tokens?.output).toBeGreaterThan(0);
     },
   );
 

@@ -1,8 +1,10 @@
-// Calls the template's model on a clock that this program advances, and prints when the call ended.
+// Calls the model in its argument on a clock that this program advances, and prints when the call ended.
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { MockActivityEnvironment } from '@temporalio/testing';
-import { callModel } from '../support/model-from-env.ts';
+import { ModelSettings } from '../../../src/contract/agent/model.ts';
+import { callModel } from '../../../src/integrations/models/call-model.ts';
+import { KEY_ENV } from '../support/strict-provider.ts';
 
 let nowMs = 0;
 const timers = new Set<{ dueMs: number; fire(): void }>();
@@ -28,8 +30,6 @@ function startTimer(repeats: boolean, callback: (...args: unknown[]) => void, de
 }
 
 const activity = new MockActivityEnvironment();
-const heartbeatsMs: number[] = [];
-activity.on('heartbeat', () => heartbeatsMs.push(nowMs));
 Object.assign(globalThis, {
   setTimeout: startTimer.bind(undefined, false),
   setInterval: startTimer.bind(undefined, true),
@@ -38,8 +38,17 @@ Object.assign(globalThis, {
 });
 
 let ended = {};
-const request = { system: 'Work.', messages: [{ role: 'user' as const, content: 'Go.' }], tools: [] };
-void activity.run(callModel, request).catch(({ nonRetryable }) => (ended = { endedMs: nowMs, nonRetryable }));
+const request = {
+  version: 1 as const,
+  system: 'Work.',
+  messages: [{ role: 'user' as const, content: 'Go.' }],
+  tools: [],
+};
+const settings = ModelSettings.parse(JSON.parse(process.argv[2] ?? ''));
+void activity.run(async () => {
+  const outcome = await callModel(settings, KEY_ENV, request);
+  ended = { endedMs: nowMs, ...('failure' in outcome && { failure: outcome.failure }) };
+});
 
 // The test writes a line once the request has arrived.
 await once(process.stdin, 'data');
@@ -48,4 +57,4 @@ while (nowMs < 660_000) {
   for (const timer of timers) if (timer.dueMs <= nowMs) timer.fire();
   await setImmediate();
 }
-process.stdout.write(JSON.stringify({ ...ended, heartbeatsMs }), () => process.exit());
+process.stdout.write(JSON.stringify(ended), () => process.exit());
