@@ -216,7 +216,7 @@ export function requireItem(requestId: string, { item, outcome }: RequestView): 
   );
 }
 
-function requireAgentStage({ runId, stages }: RunView, stage: string): void {
+export function requireAgentStage({ runId, stages }: RunView, stage: string): void {
   const names = stages.filter(({ agentId }) => agentId !== undefined).map(({ name }) => name);
   if (names.includes(stage)) return;
   const allowed = names.length === 0 ? 'the run has no agent stages' : `choose from ${names.join(', ')}`;

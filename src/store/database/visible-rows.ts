@@ -63,6 +63,7 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
     objections: ofRun(),
     outputs: ofRun(),
     tracked_items: ofRun(),
+    transcripts: ofRun(),
     turn_reads: ofRun(),
 
     action_digests: ofRequest(),
