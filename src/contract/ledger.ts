@@ -108,6 +108,7 @@ export const LedgerEntryType = z.enum([
   'pause.lasting',
   'worker.unhandled_rejection',
   'worker.refused',
+  'tool.changed',
 ]);
 export type LedgerEntryType = z.infer<typeof LedgerEntryType>;
 

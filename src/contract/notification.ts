@@ -22,6 +22,7 @@ export const NotificationClass = z.enum([
   'executor_returned',
   'worker_missing',
   'worker_refused',
+  'tool_changed',
   'limit_near',
   'pause_lasting',
   'unhandled_rejection',

@@ -25,6 +25,7 @@ const CONCERNS: Readonly<Record<AlertClass, Concern | typeof SERVER>> = {
   executor_missing: SERVER,
   worker_refused: SERVER,
   executor_returned: SERVER,
+  tool_changed: SERVER,
   limit_near: SERVER,
   unhandled_rejection: SERVER,
   worker_missing: { of: 'operators', outline: "An action can't start, because a worker or a server is missing" },
