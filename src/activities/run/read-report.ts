@@ -2,6 +2,7 @@ import { RESULT_OUTPUT } from '../../contract/agent/workflow-turn.ts';
 import type { Json } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { AgentResult, RunReport, StageResult } from '../../contract/run/run.ts';
+import { sumCost } from '../../policy/agent/cost.ts';
 import { findContinuation, listCopiedStages } from '../../policy/run/continuation.ts';
 import { buildReport, shortenReport } from '../../policy/run/report.ts';
 import { DAMAGED_RESULT, ERASED_RESULT, mapResultChecksums, omitLargeResult } from '../../policy/run/stage-results.ts';
@@ -22,7 +23,7 @@ const MAX_TITLES = 1_000;
 /** Returns a report that fits into one of Temporal's payloads. An unknown run has an empty `runId`. */
 export async function readRunReport(runId: string, store: ReportStore): Promise<RunReport> {
   const entries = await store.ledger.listEntries({ run: runId });
-  const report = shortenReport(await addTitles(buildReport(entries), store));
+  const report = shortenReport(await addLatestUsage(await addTitles(buildReport(entries), store), store));
   const checksums = await readResultChecksums(runId, entries, store);
   const stages: StageResult[] = [];
   let freeBytes = MAX_REPORT_BYTES - countJsonBytes(report);
@@ -38,11 +39,19 @@ export async function readRunReport(runId: string, store: ReportStore): Promise<
 
 /** The ledger has no title of a run, and only the first title of an action. */
 async function addTitles(report: RunReport, store: ReportStore): Promise<RunReport> {
-  const { title, objective } = (await store.runs.get(report.runId))?.label ?? {};
+  const run = await store.runs.get(report.runId);
+  const { title, objective } = run?.label ?? {};
   const ids = report.effects.slice(0, MAX_TITLES).map(({ draftId }) => draftId);
   const titles = await readActionTitles(ids, store);
   const effects = report.effects.map((each) => ({ ...each, ...omitUndefined({ title: titles.get(each.draftId) }) }));
-  return { ...report, ...omitUndefined({ title, objective }), effects };
+  return { ...report, ...omitUndefined({ title, objective, dryRun: run?.request.dryRun }), effects };
+}
+
+/** The ledger lacks the model calls of a turn that is still open, or that was cut off with its workflow. */
+async function addLatestUsage(report: RunReport, store: ReportStore): Promise<RunReport> {
+  const latest = await store.runs.mapUsage(report.runId);
+  const stages = report.stages.map((stage) => ({ ...stage, ...omitUndefined({ usage: latest.get(stage.name) }) }));
+  return { ...report, ...omitUndefined({ cost: sumCost(stages) }), stages };
 }
 
 /** Returns one stage's result, whatever its size. */

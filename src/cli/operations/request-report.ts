@@ -1,15 +1,14 @@
 import { readConfig } from '../../config/config.ts';
 import type { RequestRow, RequestRowsQuery } from '../../contract/request-table.ts';
-import { toEscapedJson } from '../../values/plain-text.ts';
 import { missingAmountsText, rowAmountText, rowDecisionText, rowEditsText } from '../../policy/request-row-text.ts';
 import { toCsvParts } from '../../server/record/csv.ts';
 import { toRequestCsv } from '../../server/record/request-csv.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withVisibleStore } from '../access/store.ts';
 import { toIdCell } from '../ids.ts';
-import { formatTable, printParts, printToStderr, type Cell } from '../output.ts';
-import { createTimeFormatter } from '../times.ts';
+import { printParts, printToStderr, type Cell } from '../output.ts';
 import { parsePeriod, type PeriodOptions } from './period-report.ts';
+import { toJsonParts, toTextParts } from './report-rows.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
 
 export type RequestReportOptions = PeriodOptions &
@@ -26,9 +25,6 @@ const WITHOUT_ALLOWED = 'Automatically allowed calls are not listed. To include 
 
 const HEAD = ['time', 'agent', 'tool', 'title', 'amount', 'line', 'answer', 'decisions', 'edits', 'outcome', 'id'];
 
-// The widths of columns depend on all rows of a table, so a long report is printed as several.
-const ROWS_PER_TABLE = 100;
-
 /** Prints one row for each request of a period, without holding them all in memory. */
 export async function printRequestReport(options: RequestReportOptions): Promise<void> {
   const { format, json, since, until, ...filters } = options;
@@ -40,8 +36,9 @@ export async function printRequestReport(options: RequestReportOptions): Promise
     const tally: Tally = { rows: 0, withoutAmount: 0 };
     const rows = countRows(found, tally);
     const isText = !json && format !== 'csv';
-    if (isText) await printParts(toText(period, rows));
-    else await printParts(json ? toJson(period, rows) : toCsvParts(...toRequestCsv(rows, includeArguments)));
+    if (isText) await printParts(toTextParts(period, { head: HEAD, toCells, none: 'No requests.' }, rows));
+    else if (json) await printParts(toJsonParts(period, 'requests', rows));
+    else await printParts(toCsvParts(...toRequestCsv(rows, includeArguments)));
 
     const notes = tally.withoutAmount === 0 ? [] : [missingAmountsText(tally.withoutAmount, tally.rows)];
     if (isText && includeAllowed !== true) notes.push(WITHOUT_ALLOWED);
@@ -62,27 +59,6 @@ async function* countRows(rows: Rows, tally: Tally): AsyncGenerator<RequestRow, 
     if (row.amount === undefined) tally.withoutAmount += 1;
     yield row;
   }
-}
-
-async function* toJson({ since, until }: Record<'since' | 'until', string>, rows: Rows): AsyncGenerator<string, void> {
-  yield `{"since":"${since}","until":"${until}","requests":[`;
-  let separator = '';
-  for await (const row of rows) {
-    yield separator + toEscapedJson(row);
-    separator = ',';
-  }
-  yield ']}\n';
-}
-
-async function* toText({ since, until }: Record<'since' | 'until', string>, rows: Rows): AsyncGenerator<string, void> {
-  const formatTime = createTimeFormatter();
-  yield `From ${formatTime(since)} to ${formatTime(until)}\n`;
-  const table: Cell[][] = [];
-  for await (const row of rows) {
-    if (table.length === ROWS_PER_TABLE) yield `\n${formatTable(HEAD, table.splice(0), '')}\n`;
-    table.push(toCells(row, formatTime));
-  }
-  yield `\n${formatTable(HEAD, table, 'No requests.')}\n`;
 }
 
 function toCells(row: RequestRow, formatTime: (iso: string) => string): Cell[] {

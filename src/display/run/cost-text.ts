@@ -10,6 +10,12 @@ export function costText({ usd, partialUsd, unpricedTokens }: Omit<Cost, 'models
   return partialUsd === undefined ? `unknown (${unpriced})` : `${estimateText(partialUsd)} plus ${unpriced}`;
 }
 
+/** The same for a narrow column. */
+export function shortCostText({ usd, partialUsd }: Cost): string {
+  if (usd !== undefined) return estimateText(usd);
+  return partialUsd === undefined ? 'unknown' : 'partly unknown';
+}
+
 export function estimateText(usd: number): string {
   return usd > 0 && usd < 0.005 ? 'less than $0.01' : `about ${DOLLARS.format(usd)}`;
 }

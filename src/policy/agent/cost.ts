@@ -8,20 +8,17 @@ const OTHER_MODELS = 'others';
 
 /** Returns the cost of several stages, or undefined if none has reported any tokens or a price. */
 export function sumCost(stages: readonly { readonly usage?: StageUsage | undefined }[]): Cost | undefined {
-  let [tokens, unpricedTokens] = [0, 0];
-  let usd: number | undefined;
-  let models: readonly ModelUsage[] = [];
-  for (const { usage } of stages) {
-    if (usage === undefined) continue;
-    tokens += usage.tokens;
-    unpricedTokens += countUnpricedTokens(usage);
-    if (usage.usd !== undefined) usd = addUsd(usd ?? 0, usage.usd);
-    models = (usage.models ?? []).reduce(addModelUsage, models);
-  }
-  if (usd === undefined) return tokens === 0 ? undefined : { tokens, unpricedTokens, models };
-  return unpricedTokens === 0
-    ? { usd, tokens, unpricedTokens, models }
-    : { partialUsd: usd, tokens, unpricedTokens, models };
+  return stages.map(({ usage }) => usage && toCost(usage)).reduce(addCost, undefined);
+}
+
+export function addCost(one: Cost | undefined, other: Cost | undefined): Cost | undefined {
+  if (one === undefined || other === undefined) return one ?? other;
+  const known = [one, other].flatMap(({ usd, partialUsd }) => usd ?? partialUsd ?? []);
+  return createCost(known.length === 0 ? undefined : known.reduce(addUsd), {
+    tokens: one.tokens + other.tokens,
+    unpricedTokens: one.unpricedTokens + other.unpricedTokens,
+    models: other.models.reduce(addModelUsage, one.models),
+  });
 }
 
 export function countUnpricedTokens({ usd, tokens, unpricedTokens = 0 }: StageUsage): number {
@@ -49,4 +46,15 @@ export function addModelUsage(models: readonly ModelUsage[], more: ModelUsage): 
 /** Rounds to a billionth, so that exports don't show the errors of binary fractions. */
 export function addUsd(one: number, other: number): number {
   return Math.round((one + other) * 1e9) / 1e9;
+}
+
+function toCost(usage: StageUsage): Cost | undefined {
+  const { usd, tokens, models = [] } = usage;
+  if (usd === undefined && tokens === 0) return undefined;
+  return createCost(usd, { tokens, unpricedTokens: countUnpricedTokens(usage), models });
+}
+
+function createCost(knownUsd: number | undefined, counts: Omit<Cost, 'usd' | 'partialUsd'>): Cost {
+  if (knownUsd === undefined) return counts;
+  return counts.unpricedTokens === 0 ? { usd: knownUsd, ...counts } : { partialUsd: knownUsd, ...counts };
 }

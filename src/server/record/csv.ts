@@ -1,11 +1,28 @@
 import type { Context } from 'hono';
 import type { JsonObject } from '../../contract/json.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { streamFile } from '../streams.ts';
 
 /** Spreadsheets need the byte order mark for letters beyond ASCII. */
 export const CSV_START = '\uFEFF';
 
 export type CsvCell = string | number;
+
+/** How to read each cell from a row, by the name of its column. */
+export type CsvColumns<Row> = Readonly<Record<string, (row: Row) => CsvCell | undefined>>;
+
+export type CsvTable = [head: string[], rows: AsyncIterable<CsvCell[]>];
+
+export function toCsvTable<Row>(rows: AsyncIterable<Row>, columns: CsvColumns<Row>): CsvTable {
+  return [Object.keys(columns), toCsvRows(rows, columns)];
+}
+
+async function* toCsvRows<Row>(rows: AsyncIterable<Row>, columns: CsvColumns<Row>): AsyncGenerator<CsvCell[], void> {
+  for await (const row of rows) {
+    const cells = Object.values(columns).map((read) => read(row) ?? '');
+    yield cells.map((cell) => (typeof cell === 'string' ? escapeControls(cell) : cell));
+  }
+}
 
 /** Responds with rows as CSV (RFC 4180). */
 export function streamCsvFile(

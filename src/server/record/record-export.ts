@@ -5,7 +5,7 @@ import type { Ledger } from '../../store/ledger.ts';
 interface Export extends JsonObject {
   readonly by: string;
   readonly via: 'api' | 'page';
-  readonly what: 'ledger' | 'actions' | 'report' | 'requests';
+  readonly what: 'ledger' | 'actions' | 'report' | 'requests' | 'runs';
 }
 
 /** Records an export before it begins, so that no data leaves without an entry. */

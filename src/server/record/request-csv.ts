@@ -1,11 +1,8 @@
 import type { RequestRow } from '../../contract/request-table.ts';
-import { escapeControls } from '../../values/plain-text.ts';
 import { listVoters, rowDecisionText, rowEditsText } from '../../policy/request-row-text.ts';
-import { toJsonCell, type CsvCell } from './csv.ts';
+import { toCsvTable, toJsonCell, type CsvCell, type CsvColumns, type CsvTable } from './csv.ts';
 
-type Columns = Readonly<Record<string, (row: RequestRow) => CsvCell | undefined>>;
-
-const COLUMNS: Columns = {
+const COLUMNS: CsvColumns<RequestRow> = {
   time: (row) => row.time,
   askedAt: (row) => row.askedAt,
   agent: (row) => row.agent,
@@ -29,25 +26,14 @@ const COLUMNS: Columns = {
   summary: (row) => row.summary,
 };
 
-const WITH_ARGUMENTS: Columns = {
+const WITH_ARGUMENTS: CsvColumns<RequestRow> = {
   ...COLUMNS,
   arguments: (row) => (typeof row.arguments === 'object' ? toJsonCell(row.arguments) : row.arguments),
   requestedArguments: (row) => row.requestedArguments && toJsonCell(row.requestedArguments),
 };
 
-export function toRequestCsv(
-  rows: AsyncIterable<RequestRow>,
-  includeArguments = false,
-): [head: string[], rows: AsyncIterable<CsvCell[]>] {
-  const columns = includeArguments ? WITH_ARGUMENTS : COLUMNS;
-  return [Object.keys(columns), toCsvRows(rows, columns)];
-}
-
-async function* toCsvRows(rows: AsyncIterable<RequestRow>, columns: Columns): AsyncGenerator<CsvCell[], void> {
-  for await (const row of rows) {
-    const cells = Object.values(columns).map((read) => read(row) ?? '');
-    yield cells.map((cell) => (typeof cell === 'string' ? escapeControls(cell) : cell));
-  }
+export function toRequestCsv(rows: AsyncIterable<RequestRow>, includeArguments = false): CsvTable {
+  return toCsvTable(rows, includeArguments ? WITH_ARGUMENTS : COLUMNS);
 }
 
 /** Spreadsheets can add numbers, but round them to 15 digits. A longer amount stays text. */

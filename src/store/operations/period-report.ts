@@ -93,7 +93,12 @@ function describeRequest(state: RequestState): OpenItem {
 
 async function listOtherOpen(database: Database): Promise<OpenItem[]> {
   const runs = await database.read((db) =>
-    db.selectFrom('runs').select(['id', 'pipeline', 'startedAt']).where('endedAt', 'is', null).execute(),
+    db
+      .selectFrom('runs')
+      .select(['id', 'pipeline', 'startedAt'])
+      .where('endedAt', 'is', null)
+      .where('isDry', 'is', null)
+      .execute(),
   );
   const pauses = await createPauses(database).list();
   const approvals = await createStandingApprovals(database).list({ liveAt: new Date().toISOString() });

@@ -2,7 +2,9 @@ import { sql, type Kysely, type RawBuilder } from 'kysely';
 import { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunFilter, RunsQuery } from '../../contract/read-activities.ts';
+import type { StageUsage } from '../../contract/run/evidence.ts';
 import { StageResult, type RunState } from '../../contract/run/run.ts';
+import { sumCost } from '../../policy/agent/cost.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import type { PlanStop } from '../../policy/plan/state.ts';
 import { listRunWarnings, type RunRecord } from '../../policy/run/record.ts';
@@ -12,6 +14,7 @@ import type { Tables } from '../database/tables.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import { readRunNames, sqlLabelContains, sqlObjectiveOfTask } from './run-names.ts';
 import { readPlanningAgents, readPlanStops, type PlanningAgent } from './run-plans.ts';
+import { readRunUsage } from './run-usage.ts';
 import { IS_STALLED, readRunWaits } from './run-waits.ts';
 import { findBlockingRequests, WITH_FINDING } from './stops.ts';
 import { sqlCountWatchedRuns, sqlIsOnWatchedPage, sqlIsWatched } from './watched-runs.ts';
@@ -20,6 +23,8 @@ export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
 
 // Literal conditions, because databases do not use a partial index for parameters.
 const AT_WORK = sql<boolean>`runs.ended_at is null`;
+// A dry run needs nobody's attention, so only the whole list has it.
+const IS_REAL = sql<boolean>`runs.is_dry is null`;
 const HAS_FAILURE = sql<boolean>`(runs.status = 'failed' or runs.has_failed_action = 1)`;
 const WAITS = sql<boolean>`exists (select 1 from requests where requests.run = runs.id and requests.ended = 0
   and (requests.status in ('pending', 'suspended', 'needs_reconciliation')
@@ -36,9 +41,9 @@ function createFilters({ kind }: Database): Readonly<Record<RunFilter, RawBuilde
   const isStalled = sql`exists (select 1 from agents where agents.run = runs.id and ${IS_STALLED})`;
   const isHeldUp = sql`(${WAITS} or ${IS_PAUSED} or ${isDelayed} or ${isStalled})`;
   return {
-    running: sql`${AT_WORK} and not ${isHeldUp}`,
-    waiting: sql`${AT_WORK} and ${isHeldUp}`,
-    failed: sql`((runs.status = 'failed' and ${readStateField(kind, ['endCause'])} is null) or runs.has_failed_action = 1)`,
+    running: sql`${AT_WORK} and ${IS_REAL} and not ${isHeldUp}`,
+    waiting: sql`${AT_WORK} and ${IS_REAL} and ${isHeldUp}`,
+    failed: sql`((runs.status = 'failed' and ${IS_REAL} and ${readStateField(kind, ['endCause'])} is null) or runs.has_failed_action = 1)`,
   };
 }
 
@@ -115,6 +120,12 @@ export function createRunStateQueries(database: Database) {
       return new Map(ids.map((id) => [id, statusesOf(id)]));
     },
 
+    /** Returns what the stages of a run have used until now, by name. */
+    async mapUsage(id: string): Promise<ReadonlyMap<string, StageUsage>> {
+      const found = await database.read((db) => readRunUsage(db, [id]));
+      return new Map(found.get(id)?.map(({ stage, usage }) => [stage, usage]));
+    },
+
     readNames: (ids: readonly string[]): Promise<ReadonlyMap<string, RunName>> =>
       database.read((db) => readRunNames(database, db, ids)),
 
@@ -141,7 +152,7 @@ function selectRuns(db: Kysely<Tables>) {
     .select(['runs.id', 'runs.pipeline', 'runs.status', 'runs.startedAt', 'runs.endedAt', 'runs.state'])
     .select(['pauses.by', 'pauses.reason', 'pauses.since'])
     .select(sql<number>`case when ${AT_WORK} and ${WAITS} then 1 else 0 end`.as('waits'))
-    .select('runs.hasFailedAction')
+    .select(['runs.hasFailedAction', 'runs.isDry'])
     .select((db) =>
       db
         .selectFrom('agents')
@@ -161,9 +172,11 @@ async function toRunStates(db: Kysely<Tables>, rows: readonly Row[]): Promise<Ru
   const overdue = await findBlockingRequests(db, ids);
   const openIds = rows.filter(({ endedAt }) => endedAt === null).map(({ id }) => id);
   const waits = await readRunWaits(db, openIds);
+  const usage = await readRunUsage(db, ids);
   return rows.map((row) => {
     const phases = new Map(agents.filter(({ run }) => run === row.id).map(({ stage, phase }) => [stage, phase]));
-    return { ...toRunState(row, phases, overdue.get(row.id)), ...omitUndefined({ waits: waits.get(row.id) }) };
+    const cost = sumCost(usage.get(row.id) ?? []);
+    return { ...toRunState(row, phases, overdue.get(row.id)), ...omitUndefined({ waits: waits.get(row.id), cost }) };
   });
 }
 
@@ -185,6 +198,7 @@ function toRunState(row: Row, phases: ReadonlyMap<string, string>, overdue: stri
     pipeline,
     ...omitUndefined({ title: kept.label?.title, objective: kept.label?.objective }),
     status: isPaused ? 'paused' : status,
+    ...(row.isDry === 1 && { dryRun: true }),
     ...(warnings.length > 0 && { warnings }),
     ...(row.hasFailedAction === 1 && { hasFailedAction: true }),
     startedAt,

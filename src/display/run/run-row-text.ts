@@ -1,0 +1,33 @@
+import type { Cost } from '../../contract/agent/model-cost.ts';
+import type { ActionCounts, RunRow } from '../../contract/run/run-table.ts';
+import type { JobTotal } from '../../policy/run/job-totals.ts';
+import { nameStageStatus } from '../../policy/run/status-text.ts';
+import { countText } from '../../values/count-text.ts';
+import { costText } from './cost-text.ts';
+
+const OUTCOMES = [
+  ['done', 'done'],
+  ['failed', 'failed'],
+  ['unknown', 'unknown'],
+  ['notRun', 'not run'],
+  ['open', 'open'],
+] as const;
+
+export function rowStatusText({ status, endCause, dryRun }: RunRow): string {
+  const text = status === 'failed' ? nameStageStatus({ status, ...(endCause && { endCause }) }) : status;
+  return dryRun ? `dry run, ${text}` : text;
+}
+
+/** Returns, for example, `12 done, 1 failed`. */
+export function actionCountsText(counts: ActionCounts): string {
+  return OUTCOMES.flatMap(([name, word]) => (counts[name] === 0 ? [] : `${counts[name]} ${word}`)).join(', ');
+}
+
+export function reportedCostText(cost: Cost | undefined): string {
+  return cost === undefined ? 'not reported' : costText(cost);
+}
+
+/** Returns, for example, `12 runs and 1 dry run`. */
+export function runCountText({ runs, dryRuns }: JobTotal): string {
+  return countText(runs, 'run') + (dryRuns === 0 ? '' : ` and ${countText(dryRuns, 'dry run')}`);
+}
