@@ -14,6 +14,7 @@ import type { LedgerEntry } from '../contract/ledger.ts';
 import { Priority } from '../contract/notification.ts';
 import type { PauseView } from '../contract/pause.ts';
 import type { LimitsQuery, Read, RequestView } from '../contract/read-activities.ts';
+import type { DryRunPlan } from '../contract/run/dry-run.ts';
 import type { PullRequestTasks } from '../contract/run/pull-request-tasks.ts';
 import type { AgentResult, RunReport, RunState, RunView } from '../contract/run/run.ts';
 import { createInvalidInputError, MandateError } from './error.ts';
@@ -49,6 +50,8 @@ export interface Reader {
   report(runId: string): Promise<RunReport>;
   /** Returns the result of a stage's agent, even if it's too large for the report. */
   stageResult(runId: string, stage: string): Promise<AgentResult>;
+  /** Returns what a dry run has planned, with times in `zone` (default: UTC). Throws `InvalidInput` for a real run. */
+  dryRunPlan?(runId: string, options?: { readonly zone?: string | undefined }): Promise<DryRunPlan>;
   /**
    * Returns the last 64 KiB of an agent's log, even while it is working. Throws the same errors as `show`, and
    * `InvalidInput` if no agent has this stage.
@@ -123,6 +126,14 @@ export function createReader(read: Read, find = createFinder(read)): Reader {
     async stageResult(runId, stage) {
       requireAgentStage(await find.run(runId), stage);
       return read('readStageResult', { runId, stage });
+    },
+
+    async dryRunPlan(runId, { zone } = {}) {
+      await find.run(runId);
+      const plan = await read('readDryRunPlan', { runId, zone });
+      if (plan !== null) return plan;
+      const advice = `Show it with: mandate show ${quoteIdForShell(runId)}`;
+      throw new MandateError('InvalidInput', `Run ${runId} isn't a dry run. ${advice}`);
     },
 
     async log(runId, stage) {

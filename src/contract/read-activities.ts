@@ -12,6 +12,7 @@ import type { GlobalStopView } from './global-stop.ts';
 import type { StandingApprovalRecord } from './standing-approval.ts';
 import type { LedgerEntry } from './ledger.ts';
 import type { PauseView } from './pause.ts';
+import type { DryRunPlan } from './run/dry-run.ts';
 import type { RunEvents } from './run/event.ts';
 import type { PullRequestTasks } from './run/pull-request-tasks.ts';
 import type { AgentResult, RunReport, RunState, RunView } from './run/run.ts';
@@ -118,6 +119,8 @@ export interface ReadActivities {
   /** Returns null if the run does not exist. */
   readReport(input: { readonly runId: string }): Promise<RunReport | null>;
   readStageResult(input: { readonly runId: string; readonly stage: string }): Promise<AgentResult>;
+  /** Returns null unless the run is a dry run. */
+  readDryRunPlan(input: { readonly runId: string; readonly zone?: string | undefined }): Promise<DryRunPlan | null>;
 }
 
 /** Calls a read activity by its name. */

@@ -98,7 +98,7 @@ export function createHttpMetrics(meter: MetricMeter): (request: ServedRequest) 
   };
 }
 
-function countEntries(meter: MetricMeter, { ledger, claims }: Store): void {
+function countEntries(meter: MetricMeter, { ledger, claims, runs }: Store): void {
   const entries = meter.createCounter('mandate_ledger_entries_total', undefined, 'Entries added to the ledger');
   const effects = meter.createCounter('mandate_effects_total', undefined, 'Outcomes of effects');
   const time = meter.createHistogram('mandate_effect_seconds', 'float', undefined, 'Time from claim to outcome');
@@ -111,9 +111,14 @@ function countEntries(meter: MetricMeter, { ledger, claims }: Store): void {
     if (claim !== undefined)
       time.record(Math.max(Date.parse(endedAt) - Date.parse(claim.time), 0) / 1_000, { kind, result });
   };
+  // The dashboard shows these as the conduct of agents, which a trial of a prompt mustn't change.
+  const countViolation = async ({ type, run }: LedgerEntry): Promise<void> => {
+    if (!(await runs.isDry(run))) entries.add(1, { type });
+  };
   ledger.setLocalEntryListener((added) => {
     for (const entry of added) {
-      entries.add(1, { type: entry.type });
+      if (entry.type === 'violation') void countViolation(entry).catch(() => undefined);
+      else entries.add(1, { type: entry.type });
       if (/^effect\.(?:settled|reconciled|unknown)$/.test(entry.type)) void countEffect(entry).catch(() => undefined);
     }
   }, 'metrics');

@@ -10,7 +10,7 @@ import { markStepsIfRoom } from './compare-earlier.ts';
 /** Warns of the identical actions and steps of other runs, and lets later plans find this list's steps. */
 export async function markRepeats(id: string, agent: AgentRecord, list: StepList, store: Store): Promise<StepList> {
   const identified = identifySteps(list.steps);
-  await store.identicalActions.saveList(id, identified);
+  if (!agent.spec.dryRun) await store.identicalActions.saveList(id, identified);
   const identical = await store.identicalActions.map(identified, agent);
 
   // Without room for the warnings, the list accepts nothing, and its first repeat asks.

@@ -65,6 +65,8 @@ async function requireEarlierRun(data: RunContinuation, store: ContinuationStore
   const earlier = await store.runs.get(data.of);
   if (earlier === undefined)
     throw createInvalidRunError(`Run ${data.of} not found, so it cannot be continued. List runs with: mandate runs`);
+  if (earlier.request.dryRun)
+    throw createInvalidRunError(`Run ${data.of} is a dry run, so it cannot be continued. Start a new run.`);
   if (earlier.endedAt === undefined) {
     throw createInvalidRunError(
       `Run ${data.of} has not ended. Wait for it, or cancel it with: mandate cancel ${quoteIdForShell(data.of)}`,

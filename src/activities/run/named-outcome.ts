@@ -1,9 +1,9 @@
 import type { NamedOutcome } from '../../contract/run/named-outcome.ts';
-import { hasOwnWorkflow, type RunRecord } from '../../policy/run/record.ts';
+import { explainRunEnd } from '../../policy/run/explain-end.ts';
+import type { RunRecord } from '../../policy/run/record.ts';
 import { buildReport, findFinalAnswer } from '../../policy/run/report.ts';
 import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { redactSecrets } from '../../values/secrets.ts';
 import { findContinuedRun } from '../../store/run/continued-run.ts';
 
 type OutcomeStore = Pick<Store, 'ledger' | 'runs'>;
@@ -14,19 +14,10 @@ export async function readNamedOutcome(run: RunRecord, { ledger }: OutcomeStore)
   const statuses = report.effects.map(({ status }) => status);
   return {
     // If a restore has lost the run, only its record has the answer again.
-    ...omitUndefined({ answer: findFinalAnswer(report) ?? findFinalAnswer(run), reason: explainEnd(run) }),
+    ...omitUndefined({ answer: findFinalAnswer(report) ?? findFinalAnswer(run), reason: explainRunEnd(run) }),
     actionsRun: statuses.filter((status) => status === 'completed').length,
     actionsUnknown: statuses.filter((status) => status === 'needs_reconciliation' || status === 'executing').length,
   };
-}
-
-function explainEnd({ status, stopping, stages }: RunRecord): string | undefined {
-  if (status === 'completed') return undefined;
-  const failed = stages.filter((stage) => stage.status === 'failed' && stage.error !== undefined);
-  // The first failure stops the stages beside it, and fails those around it.
-  const [first] = failed.filter(hasOwnWorkflow).toSorted((a, b) => (a.endedAt ?? '').localeCompare(b.endedAt ?? ''));
-  const reason = stopping?.reason ?? (first ?? failed.at(-1))?.error;
-  return reason && redactSecrets(reason);
 }
 
 /** Returns the runs that continue a finished run that was started by name, or one of those in turn, oldest first. */

@@ -20,6 +20,7 @@ import {
   type Schedule,
   type ScheduleView,
 } from '../../contract/run/schedule.ts';
+import { NO_SCHEDULED_DRY_RUN } from '../../policy/run/dry-run.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { isTemporalInvalidArgument } from '../../lib/grpc-status.ts';
 import { createInvalidInputError, MandateError, parseInput, rejectLargeIntegers } from '../error.ts';
@@ -113,6 +114,7 @@ function toTrialStart(
 }
 
 function requireValidRequest(request: AnyRunRequest | NamedStart, name: string): void {
+  if (request.dryRun) throw createInvalidInputError([createFault(['dryRun'], NO_SCHEDULED_DRY_RUN)]);
   if (isNamedStart(request)) {
     const { pipeline } = parseInput(NamedStart, request);
     if (`${name}-`.startsWith(`${pipeline}-`)) return;

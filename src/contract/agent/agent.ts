@@ -45,6 +45,7 @@ export const AgentRunInput = z.strictObject({
   isRequesterKey: z.literal(true).optional(),
   /** Missing if the run is from 0.9.0 or earlier, and only rechecks a plan on request, before its first step is proposed. */
   rechecksByDefault: z.literal(true).optional(),
+  dryRun: z.literal(true).optional(),
   inputs: z.record(Name, JsonValue),
   artifacts: z.array(StoredArtifact),
   /** Values of the templates in its commands, by full name. Files of this stage are added when they exist. */

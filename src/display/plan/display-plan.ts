@@ -5,6 +5,8 @@ import type {
   DisplayedStep,
   PlanBackground,
 } from '../../contract/approval/request-display.ts';
+import type { InboxItem } from '../../contract/approval/request.ts';
+import type { PlanRequest } from '../../policy/plan/requested-plan.ts';
 import { toLabelledText, type Audience } from '../call/show-call.ts';
 import { listStepsWithFacts } from './list-text.ts';
 import { formatChangedLines } from '../review/changed-lines.ts';
@@ -16,13 +18,15 @@ import { isLeadingNote, type PreviousRow, type StepDetails, type StepNote, type 
 
 /** Puts an exact plan into plain words, for the terminal and for messages. */
 export async function displayPlan(
-  item: Parameters<typeof showPlan>[0],
+  item: InboxItem,
   store: PlanStore,
   audience: Audience,
 ): Promise<DisplayedPlan | undefined> {
   const shown = await showPlan(item, store, audience);
-  if (shown === undefined) return undefined;
+  return shown && displayShownPlan(shown, item, audience);
+}
 
+export function displayShownPlan(shown: ShownPlan, item: PlanRequest, audience: Audience): DisplayedPlan {
   const { objective, explanation, steps, shared } = shown;
   const incomplete = audience.seesFacts ? [] : listStepsWithFacts(item);
   return {

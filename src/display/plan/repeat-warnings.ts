@@ -15,7 +15,7 @@ export async function warnOfRepeats(
   if (typeof run !== 'string' || typeof stage !== 'string') return undefined;
   const agentId = agentWorkflowId(run, stage);
   const agent = await agents.get(agentId);
-  if (agent?.requestId !== requestId) return undefined;
+  if (agent?.requestId !== requestId || agent.spec.dryRun) return undefined;
 
   const identical = await identicalActions.mapForList(agentId, agent);
   return findUnapprovedList(agent)?.steps.map((listed) => {

@@ -67,6 +67,7 @@ const SPEC: Erasure<AgentRunInput> = {
   namedPipeline: 'keep',
   isRequesterKey: 'keep',
   rechecksByDefault: 'keep',
+  dryRun: 'keep',
   inputs: () => ({}),
   artifacts: () => [],
   names: () => ({}),

@@ -11,11 +11,12 @@ export async function showPendingRun(
   context: Context<PageEnv>,
   runId: string,
   options: ServerOptions,
+  path = runPath(runId),
 ): Promise<Response> {
   const start = await findPendingStart(context.get('viewer').person, runId, options);
   if (start.is === 'unknown') return sendNotFound(context, "This run doesn't exist. Check the address.");
   if (start.is === 'refused') return context.html(<MessagePage title="Not started" text={start.reason} />, 409);
-  context.header('Refresh', `${start.is === 'opened' ? 0 : RELOAD_SECONDS}; url=${runPath(runId)}`);
+  context.header('Refresh', `${start.is === 'opened' ? 0 : RELOAD_SECONDS}; url=${path}`);
   const text = "Your run starts as soon as a worker is free, and this page then shows it. Don't start it again.";
   return context.html(<MessagePage title="Queued" text={text} />, 202);
 }

@@ -1,7 +1,8 @@
+import { isCalendarDay } from '../../contract/date.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import type { InputSpec, Pipeline } from '../../contract/run/pipeline.ts';
 import { ownValue } from '../../values/own-value.ts';
-import { parseTypedNumber, type Typed } from '../../values/typed-number.ts';
+import { parseTypedDigits, parseTypedNumber, toExactNumber, type Typed } from '../../values/typed-number.ts';
 import { parseJson } from '../approval/value-editors.ts';
 import type { FieldError } from '../frame/field-error.tsx';
 
@@ -34,7 +35,7 @@ export function listStartFields({ inputs }: Pipeline, form: Readonly<Record<stri
   });
 }
 
-/** Returns the inputs, or the first field's error. Leaves out defaults, which the run fills in. */
+/** Returns the inputs, or the first field's error. Leaves out defaults and empty optional fields, which the run fills in. */
 export function readStartFields(fields: readonly StartField[]): { inputs: JsonObject } | { error: FieldError } {
   const inputs: JsonObject = {};
   for (const field of fields.filter((each) => !keepsDefault(each))) {
@@ -66,7 +67,8 @@ function formatDefault(spec: InputSpec): string {
 }
 
 function keepsDefault({ spec, text }: StartField): boolean {
-  return spec.default !== undefined && text === formatDefault(spec);
+  if (spec.default === undefined) return spec.optional === true && text.trim() === '';
+  return text === formatDefault(spec);
 }
 
 function parseField({ spec, text, choices }: StartField): Typed<Json> {
@@ -76,5 +78,17 @@ function parseField({ spec, text, choices }: StartField): Typed<Json> {
   if (text.trim() === '' && !(isText && spec.default !== undefined)) return { problem: 'Fill in this field.' };
   if (isText) return { value: text };
   if (spec.type === 'number') return parseTypedNumber(text, typeof spec.default === 'number' ? spec.default : 0);
+  if (spec.type === 'integer') return parseInteger(text);
+  if (spec.type === 'date') return parseDate(text.trim());
   return parseJson(text);
+}
+
+function parseInteger(text: string): Typed<number> {
+  const digits = parseTypedDigits(text, 0);
+  if ('problem' in digits || digits.value.fraction !== '') return { problem: 'Type a whole number, such as 12.' };
+  return toExactNumber(digits.value);
+}
+
+function parseDate(text: string): Typed<string> {
+  return isCalendarDay(text) ? { value: text } : { problem: 'Enter a date that exists, such as 2026-12-31.' };
 }

@@ -2,6 +2,7 @@ import type { Context } from 'hono';
 import { listStartable } from '../../activities/run/named-start.ts';
 import { MandateError } from '../../client/error.ts';
 import { explainMissingServer } from '../../client/unavailable.ts';
+import { digestOf } from '../../contract/canonical.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { newRunId } from '../../lib/new-id.ts';
@@ -9,9 +10,11 @@ import { asText } from '../../values/own-value.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { FieldError } from '../frame/field-error.tsx';
 import { MessagePage } from '../frame/message.tsx';
+import { findPendingStart } from '../pending-start.ts';
 import type { Page, PageEnv, ServerOptions } from '../routes.ts';
 import { createUnsentFormPage } from '../sign-in/unsent-form.tsx';
 import { startNamedRun, UsedRunId } from '../start-named.ts';
+import { dryRunPath, showDryRunPage } from './dry-run-page.tsx';
 import { runPath } from './run-text.ts';
 import { listStartFields, readStartFields } from './start-fields.ts';
 import { StartPage } from './start-form.tsx';
@@ -21,8 +24,12 @@ const ALREADY_SENT =
 
 const MAY_HAVE_STARTED = "The run may have started. Press Start again to find out, which won't start a second one.";
 
-/** Adds the form that starts a pipeline by name. */
+const INPUTS_CHANGED = "This pipeline's inputs have changed since you opened the form. Check them, and try again.";
+
+/** Adds the form that starts a pipeline by name, and the page that shows a dry run's plan. */
 export function addStartRoutes(app: Page): void {
+  app.get('/runs/:id/plan', (context) => showDryRunPage(context, context.req.param('id')));
+
   app.on(['GET', 'POST'], '/pipelines/:name', async (context: Context<PageEnv>) => {
     const options = context.get('options');
     const viewer = context.get('viewer');
@@ -51,21 +58,34 @@ async function submitForm(context: Context<PageEnv>, pipeline: Pipeline, options
   const showAgain = (error: FieldError, status: 400 | 409 | 503, runId = sentId): Response | Promise<Response> =>
     context.html(<StartPage {...{ viewer, pipeline, runId, fields, error }} />, status);
 
+  const isPreview = form['preview'] !== undefined;
+  if (form['version'] !== undefined && form['version'] !== digestOf(pipeline.inputs)) {
+    const earlier = isPreview ? undefined : await findPendingStart(viewer.person, sentId, options);
+    if (earlier?.is === 'opened' || earlier?.is === 'queued') return context.redirect(runPath(sentId), 303);
+    return showAgain({ field: '', text: INPUTS_CHANGED }, 409);
+  }
+
   const read = readStartFields(fields);
   if ('error' in read) return showAgain(read.error, 400);
+  const start = { pipeline: pipeline.name, inputs: read.inputs, requester: viewer.person };
   try {
-    await startNamedRun({ pipeline: pipeline.name, inputs: read.inputs, requester: viewer.person }, sentId, options);
+    if (isPreview) {
+      // The form's ID stays free, so that the starter can go back and press Start, or preview again.
+      const { runId } = await startNamedRun({ ...start, dryRun: true }, createRunId(pipeline), options);
+      return context.redirect(dryRunPath(runId), 303);
+    }
+    await startNamedRun(start, sentId, options);
     return context.redirect(runPath(sentId), 303);
   } catch (error) {
     if (error instanceof UsedRunId) return showAgain({ field: '', text: ALREADY_SENT }, 409, createRunId(pipeline));
     // Temporal may have accepted the start before it went silent, so a second try has to keep the ID.
-    const outage = explainMissingServer(error, MAY_HAVE_STARTED);
+    const outage = explainMissingServer(error, isPreview ? 'Try again later.' : MAY_HAVE_STARTED);
     if (outage !== undefined) return showAgain({ field: '', text: outage.message }, 503);
     if (!(error instanceof MandateError)) throw error;
     if (error.type === 'Unavailable') return showAgain({ field: '', text: error.message }, 503);
     const fault = error.faults.find(({ path }) => fields.some(({ name }) => name === path));
     const text = fault === undefined ? error.message : ensureEndPunctuation(capitalizeFirstLetter(fault.message));
-    return showAgain({ field: fault?.path ?? '', text }, 400, createRunId(pipeline));
+    return showAgain({ field: fault?.path ?? '', text }, 400, isPreview ? sentId : createRunId(pipeline));
   }
 }
 

@@ -308,7 +308,7 @@ async function saveAgent(
   }
   if (changed.agent.spec.stage.task !== undefined && hasAgentEnded(changed.agent))
     await releaseNonExpiringLocks(tx, id);
-  const tally = tallyAgentChange(current.agent.usage, changed.agent.usage, changed.facts);
+  const tally = tallyAgentChange(current.agent.usage, changed.agent.usage, spec.dryRun ? [] : changed.facts);
   await addToTally(tx, new Date().toISOString(), tally);
   return changed.agent;
 }

@@ -8,6 +8,7 @@ import { isCodingClient } from '../../policy/approval/agent-call-request.ts';
 import { countWatched } from '../call/watched-calls.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
+import { sqlIsRealRun } from '../run/dry-runs.ts';
 import { sqlCountCalls } from './agent-sessions.ts';
 import { RUN_OF_SESSION, sqlAgentOfSession } from './timeline.ts';
 import { toAgentTrust } from './trust.ts';
@@ -128,7 +129,7 @@ export function createRoster(database: Database) {
       from (
         select count(*) filter (where status = 'COMPLETED') as completed,
           count(*) filter (where status in ('FAILED', 'REVOKED')) as failed
-        from agents where agent = ${agent} and started_at >= ${since}
+        from agents where agent = ${agent} and started_at >= ${since} and ${sqlIsRealRun('agents.run')}
       ) as stages, (${sqlCountCalls(database, agent, { from: since, to: '9999' })}) as calls`.execute(db);
     const trust = await db.selectFrom('trust').selectAll().where('agent', '=', agent).executeTakeFirst();
     const isWatched = (presence.lastWatchedAt ?? '') > (presence.lastCallAt ?? '');

@@ -7,6 +7,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts, isOverruled } from '../ledger.ts';
 import { findRestriction } from '../restrictions.ts';
+import { sqlIsRealRun } from '../run/dry-runs.ts';
 
 export interface AuthenticatedAgentOrder extends OrderFields<'orderAgent'> {
   readonly orderId: string;
@@ -21,12 +22,18 @@ export function createTrust(database: Database) {
 
     readTrackRecord: (agent: string): Promise<TrackRecord> =>
       database.read(async (db) => {
-        const ofAgent = db.selectFrom('agents').select('run').distinct().where('agent', '=', agent);
+        const ofAgent = db
+          .selectFrom('agents')
+          .select('run')
+          .distinct()
+          .where('agent', '=', agent)
+          .where(sqlIsRealRun('agents.run'));
         const runs = await db
           .selectFrom(ofAgent.as('runs'))
           .select(({ fn }) => [
             fn.countAll().as('all'),
-            sql`(select count(distinct run) from agents where agent = ${agent} and status = 'REVOKED')`.as('revoked'),
+            sql`(select count(distinct run) from agents where agent = ${agent} and status = 'REVOKED'
+              and ${sqlIsRealRun('agents.run')})`.as('revoked'),
           ])
           .executeTakeFirstOrThrow();
         const effects = await db
@@ -42,6 +49,7 @@ export function createTrust(database: Database) {
           .where('agent', '=', agent)
           // A literal condition, because databases do not use a partial index for parameters.
           .where(sql<boolean>`type = 'violation'`)
+          .where(sqlIsRealRun('ledger.run'))
           .execute();
         return {
           runs: Number(runs.all),

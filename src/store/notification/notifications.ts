@@ -23,6 +23,7 @@ import {
 import { unreachedApproversWarning } from '../../policy/notification/undelivered.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
+import { isStoredDryRun } from '../run/dry-runs.ts';
 import { appendFacts } from '../ledger.ts';
 import { readChangedRoutes } from './routes.ts';
 import { hasPipelineChannels, readNamedPipelineOfRun } from './run-pipeline.ts';
@@ -149,7 +150,7 @@ export function createNotifications(
     for (const entry of entries) {
       const notice = createNotificationForFact(entry);
       const told = notice && (await addApproverChannels(tx, notice));
-      if (told === undefined) continue;
+      if (told === undefined || (await isStoredDryRun(tx, told.run))) continue;
       const row = toTruncatedNotificationRow(
         told,
         `${sha256Hex(entry.entryId).slice(0, 32)}-${told.class}`,

@@ -93,7 +93,7 @@ async function countOpenWork(db: Kysely<Tables>, kind: DatabaseKind): Promise<Ro
     union all select 'unknown', null, count(*),
       min(coalesce((select claimed_at from effect_claims where draft_id = requests.id), created_at))
       from requests where ended = 0 and ${HAS_UNKNOWN_OUTCOME}
-    union all select 'run', null, count(*), min(started_at) from runs where ended_at is null
+    union all select 'run', null, count(*), min(started_at) from runs where ended_at is null and is_dry is null
     union all select 'notice', null, count(*), min(created_at) from notices where told_at is null and retry_at is not null
     union all select 'pause', what, 1, since from pauses where what in (${sql.join(STOP_SCOPES.map(toPauseKey))})
   `.execute(db);

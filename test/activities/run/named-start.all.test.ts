@@ -271,7 +271,7 @@ describeOnEachDatabase('a start by name', (fresh) => {
 
     const refusals = starts.flatMap((each) => (each.status === 'rejected' ? [each.reason.type] : []));
     expect(refusals).toEqual(Array(17).fill('Unavailable'));
-    expect(await store.runs.countOpen('erasure')).toBe(3);
+    expect(await store.runs.countOpen({ pipeline: 'erasure', isDry: false })).toBe(3);
   });
 
   it('never expands an input as a template', async () => {

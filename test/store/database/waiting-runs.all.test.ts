@@ -90,14 +90,14 @@ describeOnSqlite('the runs of version 0.9.0', (fresh) => {
 
   it("complete after a start by name, and free their place among the pipeline's open runs", async () => {
     const run = await openRun('payment-1');
-    expect(await run.store.runs.countOpen('payment')).toBe(1);
+    expect(await run.store.runs.countOpen({ pipeline: 'payment', isDry: false })).toBe(1);
 
     await run.vote('lea');
 
     expect(await run.finish()).toMatchObject({ status: 'completed' });
     expect(run.listCalls()).toEqual(['pay initech 800']);
     expect(await run.store.runs.get('payment-1')).toMatchObject({ isNamed: true, request: { requester: 'sam' } });
-    expect(await run.store.runs.countOpen('payment')).toBe(0);
+    expect(await run.store.runs.countOpen({ pipeline: 'payment', isDry: false })).toBe(0);
     expect(await auditDatabase(run.store)).toMatchObject({ ok: true });
   });
 });

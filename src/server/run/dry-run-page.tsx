@@ -1,0 +1,107 @@
+import type { Context } from 'hono';
+import { readStarterInputs, type StarterInputs } from '../../activities/approval/starter-inputs.ts';
+import type { ShownReads } from '../../contract/agent/shown-reads.ts';
+import { showUnsentReads } from '../../display/plan/show-reads.ts';
+import { costText } from '../../display/run/cost-text.ts';
+import {
+  describeRealRun,
+  describeRefusedProposal,
+  describeVerdicts,
+  REFUSED_HEADING,
+} from '../../display/run/dry-run-text.ts';
+import { showDryRun, type ShownDryRun } from '../../display/run/show-dry-run.ts';
+import { nameAgent } from '../../policy/display-names.ts';
+import { PlanSections } from '../approval/plan.tsx';
+import { AgentWords } from '../approval/run-context.tsx';
+import { toAudience } from '../frame/clock.ts';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { Notice, sendNotFound } from '../frame/message.tsx';
+import type { PageEnv } from '../routes.ts';
+import { showPendingRun } from './pending-run.tsx';
+import { runPath } from './run-text.ts';
+
+const RELOAD_SECONDS = 2;
+
+export function dryRunPath(runId: string): string {
+  return `${runPath(runId)}/plan`;
+}
+
+/** Shows a dry run's plan as its approvers would see it, with nothing to decide. */
+export async function showDryRunPage(context: Context<PageEnv>, runId: string): Promise<Response> {
+  const options = context.get('options');
+  const viewer = context.get('viewer');
+  const { store } = options;
+  const shown = await showDryRun(runId, store, toAudience(viewer.clock));
+  if (shown === undefined) {
+    if (await store.runs.has(runId)) return sendNotFound(context, "This run isn't a dry run. Find it under Runs.");
+    return showPendingRun(context, runId, options, dryRunPath(runId));
+  }
+  const reads = shown.list && (await showUnsentReads(shown.list.item, viewer.person, options));
+  const inputs = await readStarterInputs(runId, store);
+  if (isPlanning(shown)) context.header('Refresh', String(RELOAD_SECONDS));
+  return context.html(<DryRunPage {...{ viewer, shown, reads, inputs }} />);
+}
+
+function isPlanning({ result: { status } }: ShownDryRun): boolean {
+  return status === 'running' || status === 'paused';
+}
+
+interface DryRunProps {
+  readonly viewer: Viewer;
+  readonly shown: ShownDryRun;
+  readonly reads: ShownReads | undefined;
+  readonly inputs: StarterInputs | undefined;
+}
+
+function DryRunPage({ viewer, shown, reads, inputs }: DryRunProps): Html {
+  const { result, agentId = '', list } = shown;
+  const { runId, title, explanation, refused, warnings = [], cost } = result;
+  const author = nameAgent(agentId);
+  return (
+    <Frame {...{ title, viewer }} place="Runs" top={<BackLink href={runPath(runId)}>Dry run</BackLink>}>
+      <Outcome shown={shown} />
+      <article class="request-body">
+        <header class="request-head">
+          <h1>{escapeMisleadingCharacters(title)}</h1>
+          {cost !== undefined && <p class="byline">Cost: {costText(cost)}</p>}
+        </header>
+        {list !== undefined && (
+          <PlanSections {...list} {...{ reads, inputs, title, author }} lastPlan={undefined} unticked={undefined} />
+        )}
+        {list === undefined && explanation !== '' && (
+          <AgentWords who={`${author} planned no actions`} words={explanation} />
+        )}
+        <Sentences heading="What the rules say" texts={describeVerdicts(result)} />
+        <Sentences heading={REFUSED_HEADING} texts={refused.map(describeRefusedProposal)} />
+        <Sentences heading="Warnings" texts={warnings.map(({ text }) => text)} />
+      </article>
+    </Frame>
+  );
+}
+
+function Outcome({ shown }: { shown: ShownDryRun }): Html {
+  const { result } = shown;
+  if (isPlanning(shown))
+    return (
+      <Notice>
+        The agent is planning, and this page then shows its plan. Nothing runs, and nobody is asked.{' '}
+        <a href={runPath(result.runId)}>Follow or cancel the dry run</a>
+      </Notice>
+    );
+  if (result.error === undefined) return <Notice>{describeRealRun(result)}</Notice>;
+  return <Notice isBad>No plan: {escapeMisleadingCharacters(result.error)}</Notice>;
+}
+
+function Sentences({ heading, texts }: { heading: string; texts: readonly string[] }): Html {
+  if (texts.length === 0) return <></>;
+  return (
+    <section class="plan">
+      <h2>{heading}</h2>
+      {texts.map((text) => (
+        <p class="word">{escapeMisleadingCharacters(text)}</p>
+      ))}
+    </section>
+  );
+}
