@@ -22,6 +22,7 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   result: [['gone'], 'UnknownRun'],
   report: [['gone'], 'UnknownRun'],
   log: [['gone', 'work'], 'UnknownRun'],
+  dryRunPlan: [['gone'], 'UnknownRun'],
   stageResult: [['gone', 'work'], 'UnknownRun'],
   pullRequestTasks: [['https://github.com/acme/shop/pull/12'], { seen: [] }],
   operate: [['gone', { order: 'pause', by: 'ada' }], 'UnknownRun'],

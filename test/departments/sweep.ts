@@ -121,6 +121,7 @@ function listApiQueries(name: string, work: Work, search: string): string[] {
     exportLedger: ['', ...runs],
     periodReport: [`since=${SINCE}`],
     requestRows: [`since=${SINCE}&includeAllowed=true&includeArguments=true`],
+    runRows: [`since=${SINCE}`],
     pastCalls: [`since=${SINCE}`],
     pullRequestTasks: ['url=https://example.org/pull/1'],
   };
