@@ -26,16 +26,10 @@ export async function mandate(): Promise<void> {
     return;
   }
   const { runCommandLine } = await import('./commands.ts');
-  // Some commands remove their settings from the environment.
-  const env = { ...process.env };
-  await runCommandLine(words[0]);
-  if (existsSync('mandate.yaml')) await suggestProject(words, env);
-}
-
-async function suggestProject(words: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
-  const { findSelectionHint } = await import('./project/selection-hint.ts');
-  const hint = findSelectionHint({ words, hasFailed: Boolean(process.exitCode) }, env, process.cwd());
-  if (hint !== undefined) process.stderr.write(`${hint}\n`);
+  const run = (): Promise<void> => runCommandLine(words[0]);
+  if (!existsSync('mandate.yaml')) return run();
+  const { runInProject } = await import('./project/run-in-project.ts');
+  await runInProject(words, run);
 }
 
 /** Returns the usual spelling of a command line whose output may be stored. */

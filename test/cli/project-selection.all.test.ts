@@ -66,7 +66,7 @@ describe('in the mcp template', () => {
     const actions = ['move_file', 'create_directory'];
     const pins = [...read, ...actions].map((tool) => [`files/${tool}`, { inputSchema: { type: 'object' } }]);
     const config = {
-      workflows: [{ name: 'agent', taskQueue: 'agent' }],
+      model: { module: './scripted-model.mjs' },
       mcp: { files: { command: 'x', read, actions } },
     };
     writeFileSync(join(project, 'mandate.yaml'), JSON.stringify(config));

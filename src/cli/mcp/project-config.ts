@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { readConfig, type Config } from '../../config/config.ts';
+import { readServerFile } from '../../config/server-file.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { PROJECT_DATA } from '../project/settings.ts';
 
@@ -14,7 +15,7 @@ export function findProjectConfig(env: NodeJS.ProcessEnv): string | undefined {
 export function readProjectServers(env: NodeJS.ProcessEnv): Pick<Config, 'mcpServers' | 'dataFolder' | 'fileWarnings'> {
   const { mcpServers, dataFolder, fileWarnings } = readConfig({ ...env, MANDATE_CONFIG: findProjectConfig(env) });
   const own = path.resolve(PROJECT_DATA);
-  const isSelected = Boolean(env['MANDATE_DATA'] || env['MANDATE_CONFIG']);
+  const isSelected = Boolean(env['MANDATE_DATA'] || env['MANDATE_CONFIG']) || readServerFile(dataFolder) !== undefined;
   // A new project only creates that folder at its first start, which needs the pins.
   const hasOwn = (): boolean => existsSync(own) || readOptionalText('.gitignore').includes(PROJECT_DATA);
   return { mcpServers, fileWarnings, dataFolder: !isSelected && hasOwn() ? own : dataFolder };

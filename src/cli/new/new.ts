@@ -9,6 +9,7 @@ import { expandHome } from '../../files/home.ts';
 import { Name } from '../../contract/text.ts';
 import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
 import { CommandError, usageError } from '../errors.ts';
+import { tryTrustingProject } from '../project/trusted-projects.ts';
 import { fillPlayground } from './playground.ts';
 import { createEmptyFolder, openFolder } from './project-folder.ts';
 import { fillWorkflowProject, PROJECT_TEMPLATES, type ProjectTemplate } from './workflow-project.ts';
@@ -101,7 +102,9 @@ async function createWorkflowProject(folderPath: string, template: ProjectTempla
   await writeFile(pipelineFile, setPipelineName(await readFile(pipelineFile, 'utf8'), pipeline));
   const configFile = path.join(folder, 'mandate.yaml');
   await writeFile(configFile, setListedName(await readFile(configFile, 'utf8'), pipeline));
-  printCreated(folder, PROJECT_TEMPLATES[template].contents, 'npm install && npm start');
+  tryTrustingProject(folder, process.env);
+  const { contents, firstCommand } = PROJECT_TEMPLATES[template];
+  printCreated(folder, contents, `npm install && ${firstCommand}`);
 }
 
 async function createPlayground(folderPath: string): Promise<void> {

@@ -7,8 +7,11 @@ import { takeCredentials } from '../../config/kinds.ts';
 import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
 import { usageError } from '../errors.ts';
 
+export const PROJECT_CONFIG = 'mandate.yaml';
 export const PROJECT_DATA = '.mandate-data';
 export const PROJECT_CLI = `MANDATE_DATA=${PROJECT_DATA} mandate`;
+export const UNTRUSTED_PROJECT =
+  "This folder's mandate.yaml isn't used, because it could run code and send your keys elsewhere. If you trust it, run: mandate trust";
 
 // These belong to another installation of Mandate, or to another Temporal server.
 const OTHER_SERVER = /^(?:TEMPORAL_(?!CLI_PATH$).*|MANDATE_(?:URL|TOKEN|AGENT_KEY)(?:_FILE)?)$/;
@@ -20,12 +23,7 @@ const NEEDED_BY_APPLICATION = [...DATABASE, 'MANDATE_PAYLOAD_KEYS', 'MANDATE_PAY
  * which is probably the application's own database.
  */
 export function enterProject(env: NodeJS.ProcessEnv, folder: string): NodeJS.ProcessEnv {
-  const configFile = path.join(folder, 'mandate.yaml');
-  if (!existsSync(configFile)) {
-    throw usageError("This folder isn't a project, because it has no mandate.yaml.", {
-      hint: 'Create a project with: mandate new NAME --template workflow',
-    });
-  }
+  const configFile = requireProjectConfig(folder);
   for (const name of Object.keys(env)) if (OTHER_SERVER.test(name)) delete env[name];
   env['MANDATE_CONFIG'] = configFile;
   env['MANDATE_DATA'] = path.join(folder, PROJECT_DATA);
@@ -35,6 +33,14 @@ export function enterProject(env: NodeJS.ProcessEnv, folder: string): NodeJS.Pro
   // A person reads this terminal.
   env['MANDATE_LOG'] ||= 'text';
   return withDatabase;
+}
+
+export function requireProjectConfig(folder: string): string {
+  const configFile = path.join(folder, PROJECT_CONFIG);
+  if (existsSync(configFile)) return configFile;
+  throw usageError("This folder isn't a project, because it has no mandate.yaml.", {
+    hint: 'Create a project with: mandate new NAME --template mcp',
+  });
 }
 
 export function isProjectServer({ dataFolder }: Config): boolean {

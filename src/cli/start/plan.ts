@@ -18,11 +18,14 @@ import {
 import { KnownId } from '../../contract/approval/principal.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import { expandHome } from '../../files/home.ts';
+import { isSameFile } from '../../files/same-file.ts';
 import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { listOwnRoles, requireChannelSettings } from '../../worker/required-settings.ts';
 import { parseOptionValue } from '../approval/people.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { DATABASE, TEMPORAL_DATABASE } from '../operations/manifest.ts';
+import { PROJECT_CONFIG, UNTRUSTED_PROJECT } from '../project/settings.ts';
+import { isTrustedProject } from '../project/trusted-projects.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 import { parseListenOption } from '../setup/serve.ts';
 
@@ -61,7 +64,8 @@ export async function planStart(options: ServerStartOptions, env: NodeJS.Process
   const dataFolder = findDataFolder(env);
   requireServerUser(dataFolder);
   const saved = readServerFile(dataFolder);
-  const configFile = chooseConfigFile(dataFolder, env['MANDATE_CONFIG'] || saved?.configFile);
+  const named = env['MANDATE_CONFIG'] || (saved === undefined ? findProjectFile(dataFolder, env) : saved.configFile);
+  const configFile = chooseConfigFile(dataFolder, named);
   const defaultUrl =
     givenUrl ??
     saved?.url ??
@@ -106,6 +110,14 @@ function parseUrl(given: string): string {
   if (url !== undefined) return url;
   const message = `--url ${quoteInvalidValue(given)} is invalid: use a full URL without a path, such as ${EXAMPLE_URL}.`;
   throw usageError(message, { field: 'url', given });
+}
+
+/** A server keeps the file of its first start, so it must not begin without the one that its operator expects. */
+function findProjectFile(dataFolder: string, env: NodeJS.ProcessEnv): string | undefined {
+  const file = path.resolve(PROJECT_CONFIG);
+  if (!existsSync(file) || isSameFile(getServerConfigPath(dataFolder), file)) return undefined;
+  if (isTrustedProject(path.dirname(file), env)) return file;
+  throw usageError(UNTRUSTED_PROJECT, { hint: 'To start a server without it, run this command in another folder.' });
 }
 
 /** Returns undefined for the file in the data folder. Throws if a file there would silently be ignored. */
