@@ -101,6 +101,8 @@ export const LedgerEntryType = z.enum([
   'data.pruned',
   'data.exported',
   'rules.changed',
+  'pipeline.stored',
+  'pipeline.invalid',
   'proofs.required',
   'proofs.waived',
   'limit.near',

@@ -23,6 +23,7 @@ export const NotificationClass = z.enum([
   'worker_missing',
   'worker_refused',
   'tool_changed',
+  'pipeline_invalid',
   'limit_near',
   'pause_lasting',
   'unhandled_rejection',

@@ -31,7 +31,7 @@ export async function readPipelineIn(env: NodeJS.ProcessEnv, file: string): Prom
   return readValidPipeline(file, readConfig({ ...env, DATABASE_URL: undefined }));
 }
 
-async function validateWithConfig(pipeline: Pipeline, config: Config): Promise<readonly Fault[]> {
+export async function validateWithConfig(pipeline: Pipeline, config: Config): Promise<readonly Fault[]> {
   await loadConfiguredKinds(config);
   // The workers of a server may have other handlers than this machine.
   const handler = validateHandler(pipeline, config.isLocal ? config : undefined);

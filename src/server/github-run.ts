@@ -27,7 +27,7 @@ export async function startEventRun(
     await store.githubRuns.retryRefused(runId);
     return undefined;
   }
-  const pipeline = await readEventPipeline(rule, config);
+  const pipeline = await readEventPipeline(rule, config, await store.accessSettings.listEventPipelines());
   const inputs = renderEventInputs(rule.inputs, pipeline, event as unknown as JsonObject);
   const subject = readSubject(event);
   const outdated = await store.githubRuns.add({

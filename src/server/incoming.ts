@@ -22,7 +22,8 @@ export async function createIncomingOptions(
 ): Promise<Pick<ServerOptions, 'slack' | 'github'>> {
   const { slack } = config.notifications;
   const { githubSecret: secret, github: rules } = config.events;
-  if (secret !== undefined) for (const rule of rules) await readEventPipeline(rule, config);
+  if (secret !== undefined)
+    for (const rule of rules) await readEventPipeline(rule, config, await store.accessSettings.listEventPipelines());
   const github = secret === undefined && rules.length === 0 ? undefined : { secret, rules, mandate, config };
   if (slack?.signingSecret === undefined) return { github };
   const answerKey = createMailCodeDeriver(await store.addresses.ensureSigningSecret());

@@ -3,15 +3,15 @@ import type { Schedule, Schedules, ScheduleView, WhenBusy } from '../../client.t
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { usageError } from '../errors.ts';
-import { printAnswer, formatTable, formatFields } from '../output.ts';
+import { printAnswer, printToStderr, formatTable, formatFields } from '../output.ts';
 import { withMandate, withPermanentServer, type ConnectedClient } from '../access/connect.ts';
 import { formatMoment } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { createAsOption, currentUser, getTokenRejectingAsConflict } from '../access/current-user.ts';
 import { readConfigForOrder } from '../access/stop-config.ts';
 import { hasAccessToWorkersStore, withStore } from '../access/store.ts';
-import { getPipelineName } from '../../contract/run/named-pipeline.ts';
-import { findNamedStart } from './named-request.ts';
+import { getPipelineName, type NamedStart } from '../../contract/run/named-pipeline.ts';
+import { findListedFileStart, findNamedStart } from './named-request.ts';
 import { createRunRequestFromFile } from './run-request.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 
@@ -40,7 +40,7 @@ export function addScheduleCommands(program: Command): void {
     .description('create or change a schedule')
     .argument(
       '<pipeline>',
-      'name of a pipeline on the server, or a file, whose later changes apply only when you set the schedule again',
+      "name of a pipeline on the server, or a file; a file that the server doesn't list is copied into the schedule",
     )
     .requiredOption(
       '--cron <times>',
@@ -161,7 +161,7 @@ async function setSchedule(pipelineFile: string, options: SetOptions, { args }: 
   // An interval is the same in every zone.
   const timeZone = options.timeZone ?? (cron.startsWith('@every ') ? 'UTC' : requireLocalZone());
   const requester = await resolveRequester(options.as);
-  const named = await findNamedStart(pipelineFile, options.input, requester);
+  const named = await findScheduledName(pipelineFile, options, requester);
   const { request, explain } =
     named === undefined
       ? await createRunRequestFromFile({
@@ -180,7 +180,23 @@ async function setSchedule(pipelineFile: string, options: SetOptions, { args }: 
       throw explain(error);
     });
     printAnswer(json, made, () => scheduleText(made));
+    if (named === undefined && !json)
+      printToStderr('The schedule has its own copy of the file. After you change the file, set the schedule again.');
   });
+}
+
+/** A schedule by name follows later changes, so a file that the server lists is scheduled by its name too. */
+async function findScheduledName(
+  given: string,
+  { input, name }: SetOptions,
+  requester: string,
+): Promise<NamedStart | undefined> {
+  const named = await findNamedStart(given, input, requester);
+  if (named !== undefined) return named;
+  const listed = await findListedFileStart(given, input, requester);
+  // The IDs of a named pipeline's runs start with its name.
+  const isNameFitting = name === undefined || `${name}-`.startsWith(`${listed?.pipeline}-`);
+  return isNameFitting ? listed : undefined;
 }
 
 function createUnquotedError(cron: string, args: readonly string[]): Error {

@@ -7,6 +7,7 @@ import { readNamedPipelines } from '../../pipeline/named-pipelines.ts';
 import { isAmong } from '../../policy/roles.ts';
 import { listFreeInputs } from '../../policy/run/free-text.ts';
 import { listAllStages } from '../../policy/run/stage-paths.ts';
+import type { PipelineVersion } from '../../contract/run/pipeline-version.ts';
 import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
 import { passedCheck, warningWithFix, type CheckOutcome, type Diagnosis } from './diagnosis.ts';
 
@@ -14,7 +15,7 @@ import { passedCheck, warningWithFix, type CheckOutcome, type Diagnosis } from '
 interface Known {
   readonly active: readonly Principal[];
   readonly isTrusted: boolean;
-  readonly saved: readonly NamedPipeline[];
+  readonly saved: readonly (NamedPipeline & PipelineVersion)[];
 }
 
 /** Checks the configuration's `pipelines` for `mandate doctor`. Load the kinds first. */
@@ -47,8 +48,9 @@ async function readKnown(config: Config): Promise<Known | undefined> {
 async function listWarnings(config: Config, known: Known | undefined): Promise<CheckOutcome[]> {
   const disabled: CheckOutcome[] = [];
   const onDisabled = (name: string, cause: string): void => {
-    const detail = `a worker on this machine would disable the pipeline ${name}: ${cause}`;
-    disabled.push(warningWithFix(detail, 'correct the file or the setting, then restart Mandate'));
+    const isKept = known?.saved.some((each) => each.name === name && each.pipeline !== undefined) === true;
+    const detail = `the pipeline ${name} is invalid${isKept ? ', so new runs use its last valid version' : ''}: ${cause}`;
+    disabled.push(warningWithFix(detail, 'correct the file, or correct the setting and restart Mandate'));
   };
   const pipelines = await readNamedPipelines(config, onDisabled, (names) =>
     explainUnknownChannels(names, config.notifications),
@@ -80,10 +82,11 @@ function warnOfRoutedChannels({ name, notify = [] }: NamedPipeline, { notificati
 }
 
 function warnOfStaleCopy({ name, pipeline }: NamedPipeline, { saved }: Known): CheckOutcome[] {
-  const isDisabled = saved.some((each) => each.name === name && each.pipeline === undefined);
-  if (pipeline === undefined || !isDisabled) return [];
-  const detail = `the pipeline ${name} is valid here, but the worker disabled it when it last started`;
-  return [warningWithFix(detail, 'restart the worker, and read its log if the pipeline stays disabled')];
+  const copy = saved.find((each) => each.name === name);
+  if (pipeline === undefined || copy === undefined) return [];
+  if (copy.pipeline !== undefined && copy.fault === undefined) return [];
+  const detail = `the pipeline ${name} is valid here, but wasn't when the worker last read it`;
+  return [warningWithFix(detail, "check that the worker is running and has this file, and read the worker's log")];
 }
 
 function warnOfUnknownStarters({ name, starters = [] }: NamedPipeline, { active, isTrusted }: Known): CheckOutcome[] {

@@ -24,6 +24,7 @@ const CONCERNS: Readonly<Record<AlertClass, Concern | typeof SERVER>> = {
   everything_stopped: SERVER,
   executor_missing: SERVER,
   worker_refused: SERVER,
+  pipeline_invalid: SERVER,
   executor_returned: SERVER,
   tool_changed: SERVER,
   limit_near: SERVER,

@@ -4,6 +4,7 @@ import { describeLoadedKinds } from '../../config/warnings.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { attendCalls } from '../../integrations/calls/report.ts';
 import { followGithubRuns } from '../follow-github-runs.ts';
+import type { PipelineFollower } from '../follow-pipelines.ts';
 import { createSilenceWatch, LOOKS } from '../orphaned-activities.ts';
 import { listenForAnswers } from '../channels.ts';
 import { watchExecutors } from '../executor-watch.ts';
@@ -25,6 +26,7 @@ type WorkerDeps = SharedDeps & { readonly channels: Channels };
 const TELL_EVERY_MS = 1_000;
 const ATTEND_CALLS_EVERY_MS = 5_000;
 const CHECK_RULES_EVERY_MS = 2_000;
+const CHECK_PIPELINES_EVERY_MS = 1_000;
 const CHECK_EXECUTORS_EVERY_MS = 15_000;
 const CHECK_STALLS_EVERY_MS = 2_000;
 const CHECK_WARNINGS_EVERY_MS = 15_000;
@@ -34,6 +36,7 @@ export function startWorkerTasks(
   options: RoleOptions,
   deps: WorkerDeps,
   ownRules: WorkerActionRules,
+  pipelines: PipelineFollower,
 ): BackgroundTask[] {
   const { config, store, client } = options;
   const { channels, limits } = deps;
@@ -82,6 +85,11 @@ export function startWorkerTasks(
       CHECK_RULES_EVERY_MS,
     ),
     ...sayRulesWarnings(options),
+    runInBackground(
+      () => pipelines.refresh(),
+      createWarningLogger('cannot store a changed pipeline; retrying'),
+      CHECK_PIPELINES_EVERY_MS,
+    ),
     runInBackground(
       createSilenceWatch(client, store, (unstarted) => recordUnstartedAgents(unstarted, store)),
       createWarningLogger('cannot check agent heartbeats; retrying'),

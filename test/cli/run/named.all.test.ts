@@ -161,11 +161,11 @@ describe('check and doctor', () => {
     const checked = await cli.run(['check', folder.locate('erasure.yaml')], { env });
 
     const expected = [
-      /disable the pipeline twice.*more than once/,
-      /disable the pipeline missing.*file not found/,
-      /disable the pipeline renamed.*renamed\.yaml:1/,
-      /disable the pipeline free.*inputs\.note/,
-      /disable the pipeline coding.*stages\[0\]\.agent.*overseer/,
+      /the pipeline twice.*more than once/,
+      /the pipeline missing.*file not found/,
+      /the pipeline renamed.*renamed\.yaml:1/,
+      /the pipeline free.*inputs\.note/,
+      /the pipeline coding.*stages\[0\]\.agent.*overseer/,
       /erasure include typo/,
       /erasure include the group empty/,
       /fixed is valid here/,
@@ -206,7 +206,7 @@ it("warns of a pipeline's unknown channel, and of a route to one that a pipeline
   const findings = await cli.json<{ check: string; detail: string }[]>(['doctor'], env);
   const checked = await cli.run(['check', folder.locate('erasure.yaml')], { env });
 
-  const expected = [/disable the pipeline typo.*finanse is not configured/, /finance belongs to the pipeline erasure/];
+  const expected = [/the pipeline typo.*finanse is not configured/, /finance belongs to the pipeline erasure/];
   expect(findings.filter(({ check }) => check === 'pipelines').map(({ detail }) => detail)).toEqual(
     expected.map((pattern) => expect.stringMatching(pattern)),
   );

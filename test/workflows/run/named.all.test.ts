@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { readFile, rm } from 'node:fs/promises';
-import { Runtime } from '@temporalio/worker';
-import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
 import { createBackup } from '../../../src/cli/operations/create-backup.ts';
 import { restoreBackup } from '../../../src/cli/operations/restore-backup.ts';
@@ -97,23 +96,12 @@ describeOnPostgresql('a named pipeline with proofs', (fresh) => {
     expect(await decide('bob', waiting)).toMatchObject({ outcome: 'NotAnApprover' });
     expect(await decide('sam', waiting)).toMatchObject({ outcome: 'SelfApproval' });
     expect(await finish('ana', waiting)).toBe('completed');
-    await restartWith({ ...ERASURE, stages: [aGate({ approvers: [{ id: 'bob' }, { id: 'sam' }] })] });
+    await folder.write({
+      'erasure.yaml': { ...ERASURE, stages: [aGate({ approvers: [{ id: 'bob' }, { id: 'sam' }] })] },
+    });
     const repeated = await as('olga').start({ of: waiting, from: 'ask', requester: 'olga' });
     expect(await decide('sam', repeated.runId)).toMatchObject({ outcome: 'SelfApproval' });
     expect(await finish('bob', repeated.runId)).toBe('completed');
-  });
-
-  it('logs why an invalid file is disabled, and lets open runs finish', async () => {
-    const waiting = await start();
-    await waitForRequest(waiting);
-    const logged = vi.spyOn(Runtime.instance().logger, 'error');
-    onTestFinished(() => logged.mockRestore());
-
-    await restartWith('name: erasure\nstages: []\n');
-
-    expect(logged).toHaveBeenCalledWith(expect.stringMatching(/erasure is disabled.*erasure\.yaml:2/));
-    await expect(start()).rejects.toMatchObject({ type: 'Unavailable' });
-    expect(await finish('ana', waiting)).toBe('completed');
   });
 
   it('frees the ID of a start that a worker has refused, but not that of a terminated one', async () => {
@@ -159,7 +147,7 @@ describeOnPostgresql('a named pipeline with proofs', (fresh) => {
       await expect(schedules.set(wrong, { ...terms, name })).rejects.toMatchObject({ type: 'InvalidInput' });
 
     expect(await schedules.set(request, terms)).toMatchObject({ pipeline: 'erasure' });
-    await restartWith({ ...ERASURE, stages: [aGate({ approvers: [{ id: 'bob' }] })] });
+    await folder.write({ 'erasure.yaml': { ...ERASURE, stages: [aGate({ approvers: [{ id: 'bob' }] })] } });
     await mandate.client.schedule.getHandle(`run/${terms.name}`).trigger();
     const runId = await until('the run', async () => (await schedules.show(terms.name)).lastRun);
     await schedules.delete(terms.name);

@@ -1,0 +1,24 @@
+import type { Fault } from '../contract/issues.ts';
+import { Pipeline } from '../contract/run/pipeline.ts';
+import type { PipelineVersion } from '../contract/run/pipeline-version.ts';
+import { readCheckedPipeline } from './load-pipeline.ts';
+import { InvalidPipelineFile } from './pipeline-file.ts';
+
+export type PipelineCheck = (pipeline: Pipeline) => readonly Fault[] | Promise<readonly Fault[]>;
+
+/** Reads a pipeline file. If it's invalid, keeps the version `before`, provided that today's settings allow it. */
+export async function readPipelineVersion(
+  file: string,
+  check: PipelineCheck,
+  before: PipelineVersion | undefined,
+): Promise<PipelineVersion> {
+  try {
+    return { file, pipeline: await readCheckedPipeline(file, check) };
+  } catch (error) {
+    if (!(error instanceof InvalidPipelineFile)) throw error;
+    // Its paths are relative to its file. An earlier release may have saved it without today's defaults.
+    const kept = before?.file === file ? Pipeline.safeParse(before.pipeline).data : undefined;
+    const isUsable = kept !== undefined && (await check(kept)).length === 0;
+    return { file, fault: error.message, ...(isUsable && { pipeline: kept }) };
+  }
+}
