@@ -8,7 +8,7 @@ import { ExpandedPipeline } from '../../src/contract/run/short-pipeline.ts';
 import { runRuleTests } from '../../src/rules/run-tests.ts';
 import { listCodeBlocks } from './code-blocks.ts';
 
-const [SERVERS = '', PIPELINE = '', RULES = '', APPROVERS = '', SETTINGS = ''] = listCodeBlocks(
+const [MODEL = '', SERVERS = '', PIPELINE = '', RULES = '', APPROVERS = '', SETTINGS = ''] = listCodeBlocks(
   'docs/guides/production.md',
   'yaml',
 );
@@ -26,7 +26,7 @@ it("gives a valid configuration when its settings are added to the template's", 
   const folder = mkdtempSync(join(tmpdir(), 'mandate-docs-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'mandate.yaml');
-  writeFileSync(file, stringify({ ...readTemplate('mandate.yaml'), ...parse(SERVERS), ...parse(SETTINGS) }));
+  writeFileSync(file, stringify({ ...readTemplate('mandate.yaml'), ...parse(MODEL + SERVERS + SETTINGS) }));
 
   const { kinds, mcpServers } = readConfigFile(file);
 

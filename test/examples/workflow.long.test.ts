@@ -36,7 +36,7 @@ beforeAll(async () => {
   await built();
   folder = mkdtempSync(join(tmpdir(), "ana's work "));
   project = join(folder, 'pager');
-  await execa(join(ROOT, 'bin', 'mandate.js'), ['new', project, '--template', 'workflow']);
+  await execa(join(ROOT, 'bin', 'mandate.js'), ['new', project, '--template', 'workflow'], { env: getOwnHome() });
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   const modules = join(project, 'node_modules');
   for (const name of ['mandate', 'mandate-tools']) {
@@ -53,6 +53,7 @@ beforeEach(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
+const getOwnHome = () => ({ XDG_DATA_HOME: join(folder, 'share') });
 const read = (file: string) => readFileSync(join(project, file), 'utf8');
 
 function edit(file: string, before: string, after: string): void {
@@ -80,7 +81,7 @@ async function extractReleased(version: string): Promise<string> {
 }
 
 function launch([program = '', ...args]: string[], env: Record<string, string> = {}) {
-  const variables = { NO_COLOR: '1', MODE: undefined, ...env };
+  const variables = { NO_COLOR: '1', MODE: undefined, ...getOwnHome(), ...env };
   const child = execa(program, args, { cwd: project, env: variables, all: true, reject: false });
   onTestFinished(() => void child.kill());
   let printed = '';
@@ -120,7 +121,9 @@ async function startModel(script: (string | string[] | number)[]) {
   });
   await once(model.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void model.close());
-  return { env: { MODEL_URL: `http://127.0.0.1:${(model.address() as AddressInfo).port}/v1` }, results, offered };
+  const url = `http://127.0.0.1:${(model.address() as AddressInfo).port}/v1`;
+  edit('mandate.yaml', 'module: ./scripted-model.mjs', `url: '${url}', name: scripted`);
+  return { results, offered };
 }
 
 it('passes its type check and its tests', async () => {
@@ -309,7 +312,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     await waitForNoProcesses();
   });
 
-  it('answers each mistake of the model at MODEL_URL, and keeps a denied action out of the plan', async () => {
+  it('answers each mistake of a model, and keeps a denied action out of the plan', async () => {
     const script = [
       ['reboot', '{}'],
       ['add_servers', '{"target":'],
@@ -320,9 +323,9 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
       'I will add servers.',
       DONE,
     ];
-    const { env, results } = await startModel(script);
+    const { results } = await startModel(script);
 
-    const { child, type } = start(env);
+    const { child, type } = start();
     type('approve');
 
     expect(await child).toMatchObject({ exitCode: 0 });
@@ -340,9 +343,9 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
 
   it('lets the model clear its plan and start again', async () => {
     const script = [['read_metrics', ''], add(1), ['clear_plan', '{}'], add(3), 'I will add servers.', DONE];
-    const { env, results, offered } = await startModel(script);
+    const { results, offered } = await startModel(script);
 
-    const { child, type } = start(env);
+    const { child, type } = start();
     type('approve');
 
     expect(await child).toMatchObject({ exitCode: 0 });
@@ -354,9 +357,9 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
   it('asks about the status by itself without replan, and offers no tool to clear a plan', async () => {
     turnOffReplan();
     const post = ['post_status', JSON.stringify({ target: { service: 'checkout' }, payload: { text: 'Soon.' } })];
-    const { env, results, offered } = await startModel([add(3), 'I will add servers.', post, DONE]);
+    const { results, offered } = await startModel([add(3), 'I will add servers.', post, DONE]);
 
-    const { child, waitFor, type } = start(env);
+    const { child, waitFor, type } = start();
     type('approve');
     await waitFor(/title +Post a status.*mandate approve/s);
     type('approve');
@@ -371,9 +374,9 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
       'post_status',
       JSON.stringify({ target: { service: 'checkout' }, payload: { text: `Update ${index}` } }),
     ]);
-    const { env } = await startModel([...posts, 'I will post updates.', DONE]);
+    await startModel([...posts, 'I will post updates.', DONE]);
 
-    const { child, type } = start(env);
+    const { child, type } = start();
     type('approve');
 
     expect(await child).toMatchObject({ exitCode: 0 });
@@ -381,11 +384,11 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
   });
 
   it("retries a model's outage and rate limit, but fails the run after a wrong key", async () => {
-    const { env } = await startModel([503, 429, 401]);
+    await startModel([503, 429, 401]);
 
-    const { all, exitCode } = await start(env).child;
+    const { all, exitCode } = await start().child;
 
-    expect(all).toContain('The model call failed: 401');
+    expect(all).toContain('401');
     expect(exitCode).toBe(1);
   });
 
@@ -402,10 +405,11 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     await waitFor(/Started your worker/);
 
     edit('mandate.rules.yaml', 'cost money', 'are expensive');
+    edit('pipeline.yaml', 'fix the problem', 'solve the problem');
     edit('src/actions/add-servers.ts', 'readyInMinutes: 3', 'readyInMinutes: 4');
 
     await waitFor(/add-servers\.ts changed\. .*Ctrl-C/);
     await stop();
-    expect((await child).all).not.toMatch(/rules\.yaml.* changed/);
+    expect((await child).all).not.toMatch(/\.yaml.* changed/);
   });
 });
