@@ -20,7 +20,7 @@ export interface RunTableFilter {
 
 type Position = Pick<RunRow, 'startedAt' | 'runId'>;
 
-interface PageQuery extends RunTableFilter {
+export interface RunPageQuery extends RunTableFilter {
   /** The last row of the previous page. */
   readonly after?: Position | undefined;
   readonly limit: number;
@@ -41,7 +41,11 @@ export function createRunTable(database: Database) {
   // Whoever sees a run sees all of it, so the table only has to choose its runs.
   const { visibility, unfiltered = database } = database.filter ?? {};
 
-  function selectPage(db: Kysely<Tables>, { since, until, pipeline, after, limit }: PageQuery, order: 'asc' | 'desc') {
+  function selectPage(
+    db: Kysely<Tables>,
+    { since, until, pipeline, after, limit }: RunPageQuery,
+    order: 'asc' | 'desc',
+  ) {
     let query = db.selectFrom('runs').select(['id as runId', 'startedAt', 'pipeline', 'isDry']);
     // With two bounds on one side, SQLite may start each page at the wrong one.
     const [from, to] = order === 'asc' ? [after ? undefined : since, until] : [since, after ? undefined : until];
@@ -56,7 +60,7 @@ export function createRunTable(database: Database) {
     return query.orderBy('startedAt', order).orderBy('id', order).limit(limit);
   }
 
-  function readRows(query: PageQuery, order: 'asc' | 'desc'): Promise<RunRow[]> {
+  function readRows(query: RunPageQuery, order: 'asc' | 'desc'): Promise<RunRow[]> {
     return unfiltered.read(async (db) => {
       const runs = await selectPage(db, query, order).select(['status', 'endedAt', 'request', 'state']).execute();
       if (runs.length === 0) return [];
@@ -86,7 +90,7 @@ export function createRunTable(database: Database) {
 
   return {
     /** Returns a page of the table, the latest first. */
-    list: (query: PageQuery): Promise<RunRow[]> => readRows(query, 'desc'),
+    list: (query: RunPageQuery): Promise<RunRow[]> => readRows(query, 'desc'),
 
     /** Yields all matching runs, the oldest first, in the memory of one page. */
     async *stream(filter: RunTableFilter): AsyncGenerator<RunRow, void> {
