@@ -1,6 +1,7 @@
-import { BUILT_IN_AGENT, DEFAULT_MODEL, type Models } from '../../contract/agent/model.ts';
+import { BUILT_IN_AGENT, DEFAULT_MODEL, type Models, type ModelSettings } from '../../contract/agent/model.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
 import type { AgentSpec, Pipeline } from '../../contract/run/pipeline.ts';
+import { ownValue } from '../../values/own-value.ts';
 import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { listAllStages, toPipelineSegments } from './stage-paths.ts';
 
@@ -31,6 +32,26 @@ export function findUnknownModels(pipeline: Pipeline, { models = {} }: { readonl
   return listModelUses(pipeline)
     .filter(({ name }) => !Object.hasOwn(models, name))
     .map(({ name, path }) => createFault([...path, 'model'], explainUnknownModel(name, models)));
+}
+
+export interface ModelPrices {
+  readonly models?: Models;
+  /** Default: every model has a price. */
+  readonly explainMissingPrice?: (settings: ModelSettings) => Promise<string | undefined>;
+}
+
+/** Refuses a limit in dollars for a model whose calls Mandate can't price. */
+export async function findUnpricedBudgets(
+  pipeline: Pipeline,
+  { models = {}, explainMissingPrice }: ModelPrices,
+): Promise<Fault[]> {
+  const faults: Fault[] = [];
+  for (const { name, agent, path } of listModelUses(pipeline)) {
+    const settings = agent.budget.maxUsd === undefined ? undefined : ownValue(models, name);
+    const problem = settings && (await explainMissingPrice?.(settings));
+    if (problem !== undefined) faults.push(createFault([...path, 'budget', 'maxUsd'], problem));
+  }
+  return faults;
 }
 
 export function explainUnknownModel(name: string, models: Models): string {

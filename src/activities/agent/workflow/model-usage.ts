@@ -38,7 +38,7 @@ const MODEL_NAME = /^\w[\w.:/@+-]{0,199}$/;
  * Reserves room for a call, and waits if calls of other sub-agents may need all that's left. If the budget is used up,
  * it fails the stage and throws.
  */
-export async function requireModelBudget(call: ModelCall, deps: UsageDeps, request?: ModelRequest): Promise<void> {
+export async function requireModelBudget(call: ModelCall, deps: UsageDeps, request: ModelRequest): Promise<void> {
   const { id, turnNumber, settings } = call;
   await requirePrice(call, deps);
   const worstCase = await estimateWorstCase(call, request, deps);
@@ -95,10 +95,10 @@ async function requirePrice({ id, agent, settings }: ModelCall, deps: UsageDeps)
 /** A token has at least one byte, and writing to a cache is the most expensive use of input. */
 async function estimateWorstCase(
   { eventKey, attempt, settings }: ModelCall,
-  request: ModelRequest | undefined,
+  request: ModelRequest,
   deps: UsageDeps,
 ): Promise<Omit<Reservation, 'untilMs'>> {
-  const input = countJsonBytes(request ?? null);
+  const input = countJsonBytes(request);
   const tokens = { input, cacheRead: 0, cacheWrite: input, output: settings.maxOutputTokens ?? LONGEST_REPLY_TOKENS };
   const usd = (await deps.priceModelCall(settings, tokens)) ?? 0;
   return { eventKey, attempt, tokens: countBudgetTokens(tokens), usd };
