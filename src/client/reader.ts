@@ -51,7 +51,7 @@ export interface Reader {
   /** Returns the result of a stage's agent, even if it's too large for the report. */
   stageResult(runId: string, stage: string): Promise<AgentResult>;
   /** Returns what a dry run has planned, with times in `zone` (default: UTC). Throws `InvalidInput` for a real run. */
-  dryRunPlan?(runId: string, options?: { readonly zone?: string | undefined }): Promise<DryRunPlan>;
+  dryRunPlan(runId: string, options?: { readonly zone?: string | undefined }): Promise<DryRunPlan>;
   /**
    * Returns the last 64 KiB of an agent's log, even while it is working. Throws the same errors as `show`, and
    * `InvalidInput` if no agent has this stage.

@@ -58,7 +58,7 @@ export async function planAndPrint(config: Config, start: NewDryRun, json: boole
     }
     const { display, ...plan } = await readPlan(mandate, runId, config);
     printAnswer(json, plan, () => formatPlan({ ...plan, ...(display && { display }) }));
-    process.exitCode = plan.status === 'completed' ? EXIT.ok : EXIT.failed;
+    process.exitCode = plan.error === undefined ? EXIT.ok : EXIT.failed;
   } finally {
     listening.abort();
     await session.close();
@@ -90,10 +90,10 @@ async function cancelDryRun(mandate: Mandate, { request, runId }: NewDryRun, end
 async function readPlan(mandate: Mandate, runId: string, config: Config): Promise<DryRunPlan> {
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   const options = isZone(timeZone) ? { zone: timeZone } : {};
-  const plan = await mandate.dryRunPlan!(runId, options);
+  const plan = await mandate.dryRunPlan(runId, options);
   if (plan.omitsFacts !== true || !hasAccessToWorkersStore(config)) return plan;
   // The database may be down, or belong to another installation.
-  return withReader((reader) => reader.dryRunPlan!(runId, options), { prefersStore: true, config }).catch(() => plan);
+  return withReader((reader) => reader.dryRunPlan(runId, options), { prefersStore: true, config }).catch(() => plan);
 }
 
 function formatPlan(plan: DryRunPlan): string {

@@ -14,5 +14,5 @@ export async function planRun(
 ): Promise<DryRunPlan> {
   const { runId } = await mandate.start({ ...request, dryRun: true }, options);
   await mandate.result(runId);
-  return mandate.dryRunPlan!(runId);
+  return mandate.dryRunPlan(runId);
 }

@@ -28,7 +28,6 @@ export interface ShownDryRun {
 }
 
 const REFUSED = 'proposal.refused';
-const ERASED = 'Retention has removed its plan.';
 
 /** Returns undefined unless `store` has a dry run with this ID. Whoever sees a run sees its plan and facts. */
 export async function showDryRun(runId: string, store: Store, audience: Audience): Promise<ShownDryRun | undefined> {
@@ -40,7 +39,7 @@ export async function showDryRun(runId: string, store: Store, audience: Audience
   const { status, warnings, cost } = state;
   const name = (await store.runs.readNames([runId])).get(runId) ?? nameRun(state.pipeline);
   const refusals = run.prunedAt === undefined ? await store.ledger.listEntries({ run: runId, type: REFUSED }) : [];
-  const error = run.prunedAt === undefined ? state.endedAt && explainRunEnd(run) : ERASED;
+  const error = state.endedAt && explainMissingPlan(run, agent);
   const isPlanned = status === 'completed' && error === undefined;
   const withoutList: DryRunPlan = {
     runId,
@@ -72,6 +71,13 @@ export async function showDryRun(runId: string, store: Store, audience: Audience
     ...omitUndefined({ omitsFacts }),
   };
   return { result, agentId, list: { item, plan } };
+}
+
+function explainMissingPlan(run: RunRecord, agent: AgentRecord | undefined): string | undefined {
+  if (run.prunedAt !== undefined) return 'Retention has removed it.';
+  if (run.status !== 'completed') return explainRunEnd(run) ?? `The dry run has ended with the status ${run.status}.`;
+  // Only the run's report comes back from Temporal.
+  return agent?.status === 'COMPLETED' ? undefined : 'It was lost when the database was restored.';
 }
 
 function toUnsentRequest(
