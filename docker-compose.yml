@@ -1,4 +1,4 @@
-# Runs PostgreSQL, Temporal, the Temporal UI and one Mandate process per role. See docs/operations/separate-roles.md.
+# Runs PostgreSQL, Temporal, the Temporal UI and Mandate's roles in separate processes. See docs/operations/separate-roles.md.
 # Run deploy/make-secrets.sh once, then: docker compose up --detach --build
 name: mandate
 
@@ -189,11 +189,17 @@ services:
 
   mandate-worker:
     <<: *mandate
-    command: [worker, --roles, worker]
+    command: [worker, --roles, 'worker,models']
     healthcheck: *healthcheck
     environment:
       <<: [*settings, *channels, *monitoring]
       MANDATE_MAX_CACHED_WORKFLOWS: ${MANDATE_MAX_CACHED_WORKFLOWS:-500}
+      # For the models in deploy/mandate.yaml. See docs/reference/models.md.
+      ANTHROPIC_API_KEY: ${ANTHROPIC_API_KEY:-}
+      OPENAI_API_KEY: ${OPENAI_API_KEY:-}
+      GEMINI_API_KEY: ${GEMINI_API_KEY:-}
+      AWS_BEARER_TOKEN_BEDROCK: ${AWS_BEARER_TOKEN_BEDROCK:-}
+      AWS_REGION: ${AWS_REGION:-}
     secrets: [database_url, mail_secret]
     # The worker reads artifacts to include a request's files in notifications.
     volumes:

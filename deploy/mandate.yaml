@@ -5,6 +5,9 @@
 page:
   url: http://127.0.0.1:8320
 
+# The model of the built-in agent. See docs/reference/models.md.
+# model: anthropic/NAME
+
 # These are the defaults. Setting one explicitly also applies it to data from earlier releases.
 # See docs/operations/erasure.md.
 # retention: { workspaces: 7d, sessions: 30d, content: 400d }
