@@ -1,12 +1,13 @@
 import type { CalledRead } from '../contract/agent/reads.ts';
 import type { McpKind } from '../contract/dispatch/mcp-server.ts';
 import type { Json, JsonObject } from '../contract/json.ts';
+import type { TurnedAway } from '../lib/rate-limit-wait.ts';
 import type { SubjectLocks } from '../rules/fetch/subjects.ts';
 import type { EffectAttempt } from './attempt.ts';
 import type { ExecutionResult } from './define-kind.ts';
 
 /** Why a tool can't be called now. Nothing was sent. */
-export interface ToolObstacle {
+export interface ToolObstacle extends TurnedAway {
   /**
    * - `busy`: the server is slow, unreachable or has asked for a break.
    * - `down`: it doesn't start, or refuses a session. That may need an operator.
@@ -15,10 +16,17 @@ export interface ToolObstacle {
    */
   readonly cause: 'busy' | 'down' | 'refused' | 'lost';
   readonly reason: string;
-  readonly retryAfterSeconds?: number | undefined;
   readonly needsLogin?: true | undefined;
   /** With `busy`: the executor holds as many sessions as it may. */
   readonly isFull?: true;
+}
+
+/** A tool's definition differs from its pin, but calls can continue. */
+export interface ToolChange {
+  /** SERVER/TOOL. */
+  readonly tool: string;
+  /** Covers the tool's name and both definitions. */
+  readonly digest: string;
 }
 
 /** A plan, a turn, or an action that no agent has proposed. Each has its own session on each server. */
@@ -45,11 +53,11 @@ export class LostSession extends Error {
 
 /** One call's use of a session. */
 export interface ToolSession {
-  /** Connects if necessary, and compares the tool with its pin. Never rejects. */
-  findObstacle(tool: string): Promise<ToolObstacle | undefined>;
+  /** Connects if necessary, and checks that the call still means what it did under the tool's pin. Never rejects. */
+  findObstacle(tool: string, input: JsonObject): Promise<ToolObstacle | undefined>;
   /** Sends one call, unless it can't start by `beginByMs`. Throws `LostSession`, or `MissingWorker` to be sent later. */
   callTool(kind: McpKind, input: JsonObject, attempt: EffectAttempt): Promise<ExecutionResult>;
-  /** Only returns an obstacle if the session is lost or the server is down. Never rejects. */
+  /** Only returns an obstacle if the session is lost, or the server is down or has asked for a break. Never rejects. */
   read(tool: string, input: JsonObject): Promise<CalledRead | ToolObstacle>;
   isLost(): boolean;
   /** Lets the session be closed. */
@@ -66,7 +74,7 @@ export interface RunFetch {
   readonly endMs: number;
 }
 
-export interface FailedFetch {
+export interface FailedFetch extends TurnedAway {
   /**
    * - `busy`: the server is slow or unreachable, so waiting may help.
    * - `down`: the tool fails whatever its arguments are.
@@ -94,7 +102,7 @@ export interface ToolServers {
   /** An action holds the subjects of its fetches from its last verdict until its outcome. */
   readonly subjects: SubjectLocks;
   /** Returns why a tool can't be called as it was pinned. A server that is only busy is no obstacle. */
-  checkTool(kind: McpKind): Promise<string | undefined>;
+  checkTool(kind: McpKind, input: JsonObject): Promise<string | undefined>;
   getSessionMode(server: string): SessionMode;
   /** Returns the session that all calls share if the server is stateless, or why that isn't known yet. */
   joinShared(server: string, hasOwnSession: boolean): Promise<ToolSession | ToolObstacle | undefined>;
@@ -102,6 +110,7 @@ export interface ToolServers {
   joinOwn(call: OwnedCall): ToolSession | ToolObstacle;
   /** Returns the tools under a server's `read`. */
   listReads(server: string): readonly string[];
+  getReadSeconds(server: string): number;
   /** Never uses the session of a plan or a turn. */
   fetchFact(fetch: RunFetch): Promise<FetchedFact>;
 }

@@ -6,6 +6,7 @@ import { explainUnreadableFact, findUnreadableFact, type FactPlan } from '../../
 import type { NamedSource } from '../../judge/facts/source.ts';
 import type { FailedFetch, ToolServers } from '../../kinds/tool-servers.ts';
 import { abortAfter } from '../../lib/abort-after.ts';
+import { RateLimitWait } from '../../lib/rate-limit-wait.ts';
 import { fetchPlannedFacts, SubjectHeld } from '../../rules/fetch/planned-facts.ts';
 import type { Store } from '../../store/open.ts';
 import type { Stop } from '../../store/run/stops.ts';
@@ -96,12 +97,15 @@ async function fetchOne(
   store: Store,
 ): Promise<Json> {
   const tool = `${fetch.server}/${source.tool}`;
-  const stop = await store.claims.findStopOfEffects({ run, agent, kind: tool });
-  // An overdue request only holds effects.
-  if (stop !== undefined && stop.kind !== 'overdue') throw new NotFetched({ stop, tool });
-  const fetched = await servers.fetchFact({ ...fetch, tool: source.tool, owner: JSON.stringify([run, agent]) });
-  if ('value' in fetched) return fetched.value;
-  throw new NotFetched({ ...fetched, reason: citeFact(source, fetched.reason) });
+  for (const breaks = new RateLimitWait(fetch.endMs); ;) {
+    const stop = await store.claims.findStopOfEffects({ run, agent, kind: tool });
+    // An overdue request only holds effects.
+    if (stop !== undefined && stop.kind !== 'overdue') throw new NotFetched({ stop, tool });
+    const fetched = await servers.fetchFact({ ...fetch, tool: source.tool, owner: JSON.stringify([run, agent]) });
+    if ('value' in fetched) return fetched.value;
+    if (await breaks.wait(fetched)) continue;
+    throw new NotFetched({ ...fetched, reason: citeFact(source, fetched.reason) });
+  }
 }
 
 function toFailedFetch({ source, problem }: FactFault): FailedFetch {

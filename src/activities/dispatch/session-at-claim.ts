@@ -1,8 +1,10 @@
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { McpKind } from '../../contract/dispatch/mcp-server.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import type { ReadyAction } from '../../kinds/action-parser.ts';
 import type { ToolObstacle, ToolSession } from '../../kinds/tool-servers.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
+import { withRunInputs } from '../../policy/dispatch/adjustments.ts';
 import { joinSession, saveSessionLoss, type Elsewhere } from '../session/join-session.ts';
 import { refused, type DraftRefusal, type RefusedCheck } from './claim-checks.ts';
 import { refuseStopped } from './claim-refusal.ts';
@@ -31,7 +33,8 @@ export async function openActionSession(
   const call = { server: server.name, callId: draft.id, isAction: true };
   const joined = await joinSession(call, proposer, { servers, store });
   if ('taskQueue' in joined) return { kind: 'elsewhere', ...joined };
-  const ready = 'cause' in joined ? joined : await verifyOrLeave(joined, tool);
+  const { target, payload } = withRunInputs(draft, draft.adjustments);
+  const ready = 'cause' in joined ? joined : await verifyOrLeave(joined, tool, { ...payload, ...target });
   if (!('cause' in ready)) return { kind: 'opened', session: ready };
 
   // A stop may well be why the server is off.
@@ -51,8 +54,12 @@ export async function saveActionSessionLoss(
     await saveSessionLoss({ server: action.mcp.server.name, callId: draft.id }, proposer, store);
 }
 
-async function verifyOrLeave(session: ToolSession, tool: string): Promise<ToolSession | ToolObstacle> {
-  const obstacle = await session.findObstacle(tool);
+async function verifyOrLeave(
+  session: ToolSession,
+  tool: string,
+  input: JsonObject,
+): Promise<ToolSession | ToolObstacle> {
+  const obstacle = await session.findObstacle(tool, input);
   if (obstacle !== undefined) session.leave();
   return obstacle ?? session;
 }

@@ -44,6 +44,8 @@ export interface ReadTool {
   readonly description: string;
   /** For a model. */
   readonly schema: JsonObject;
+  /** Returns a call's arguments with the server's names in place of those in `schema`. */
+  restoreNames(input: JsonObject): JsonObject;
   /** Returns what's wrong with a call's arguments. */
   validate(input: JsonObject): string | undefined;
 }

@@ -3,6 +3,8 @@ import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
 import { asText, isRecord } from '../../values/own-value.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
+import { RateLimitWait } from '../../lib/rate-limit-wait.ts';
+import { readMarkedData } from '../../policy/read-diff/marked-data.ts';
 import type { Served } from './catalog.ts';
 import type { FetchFailure, FetchOutcome, FetchRequest } from './gate.ts';
 import { parseExactly, parseMarked } from './json.ts';
@@ -11,7 +13,8 @@ import { TOO_LARGE, type NoAnswer } from './link.ts';
 import { changePacket, copyEnvelope, createOwnRequest, type Packet, type Rpc } from './message.ts';
 import { readError } from './error.ts';
 import { needsInput } from './outcome.ts';
-import { describeUnreadable, explainUnparsable } from './tool-result.ts';
+import { describeUnreadable, explainUnparsable, parseContent } from './tool-result.ts';
+import { decodeTextBlobs } from './text-blobs.ts';
 
 const MAX_RESULT_MB = 4;
 
@@ -28,9 +31,17 @@ export async function fetchFact(
   const isSame = (tool: Tool): boolean => isDeepStrictEqual(pickDefinition(tool), pickDefinition(found));
   if (accepted?.some(isSame) === false) return { failure: 'not accepted' };
 
-  const request = createFetchRequest(name, input, found.inputSchema, copyEnvelope(call.rpc.params?._meta));
-  const answer = await upstream.request(request, { timeoutSeconds, schema: found.inputSchema, isHidden: true });
-  return 'why' in answer ? toFetchFailure(answer, upstream) : readFetchAnswer(answer, readError(answer.rpc));
+  const { inputSchema: schema } = found;
+  const endMs = Date.now() + timeoutSeconds * 1_000;
+  for (const breaks = new RateLimitWait(endMs); ;) {
+    const request = createFetchRequest(name, input, schema, copyEnvelope(call.rpc.params?._meta));
+    const leftSeconds = Math.max(Math.ceil((endMs - Date.now()) / 1_000), 1);
+    const answer = await upstream.request(request, { timeoutSeconds: leftSeconds, schema, isHidden: true });
+    const { retryAfterSeconds, status } = answer;
+    if (await breaks.wait({ retryAfterSeconds, isRateLimit: status === 429 || undefined })) continue;
+    if ('why' in answer) return toFetchFailure(answer, upstream);
+    return readFetchAnswer(decodeTextBlobs(answer, upstream.redact), readError(answer.rpc));
+  }
 }
 
 export function createFetchRequest(name: string, input: JsonObject, schema: unknown, envelope?: object): Packet {
@@ -49,7 +60,7 @@ export function readFetchAnswer(answer: Packet, error: string | undefined): Fetc
   const unreadable = explainUnparsable(answer);
   if (unreadable !== undefined) return { failure: 'error', detail: describeUnreadable(unreadable) };
   const value = readValue((parseExactly(answer.text) as Rpc).result as CallToolResult);
-  return value === undefined ? { failure: 'no text' } : { value };
+  return value === undefined ? { failure: 'no text' } : { value: unwrapMarkedRows(value) };
 }
 
 function toFetchFailure(failure: NoAnswer, upstream: Served['upstream']): FetchFailure {
@@ -96,6 +107,13 @@ function readValue({ structuredContent, content }: CallToolResult): Json | undef
     return text;
   }
   return parseExactly(text) as Json;
+}
+
+/** Supabase's server puts its rows into a text, which later releases wrap as `{"result": "…"}`. */
+function unwrapMarkedRows(value: Json): Json {
+  const text = isRecord(value) && Object.keys(value).length === 1 ? value['result'] : value;
+  const data = typeof text === 'string' ? readMarkedData(text) : undefined;
+  return (data === undefined ? undefined : parseContent(data)) ?? value;
 }
 
 /** Returns the text of a part of a result, or of the file that it embeds. */

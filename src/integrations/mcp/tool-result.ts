@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { isRecord } from '../../values/own-value.ts';
+import { asText, isRecord } from '../../values/own-value.ts';
 import { isNestedTooDeeply, MAX_JSON_DEPTH } from '../../values/recordable-json.ts';
 import { parseExactly } from './json.ts';
 import type { Packet, Rpc } from './message.ts';
@@ -57,11 +57,11 @@ export function readContent(answer: Packet): string {
 }
 
 /** Returns whether a result's text and its structured content say the same. Many servers only wrap the text in a field. */
-export function isSaidTwice(answer: Packet, structured: JsonObject): boolean {
+export function isSaidTwice(answer: Packet, structured: Json): boolean {
   const text = readContent(answer);
   const parsed = parseContent(text);
   if (isDeepStrictEqual(parsed, structured)) return true;
-  const members = Object.values(structured);
+  const members = isRecord(structured) ? Object.values(structured) : [structured];
   if (members.length !== 1) return false;
 
   const [wrapped] = members;
@@ -80,9 +80,25 @@ export function listPartTexts(content: unknown): string[] {
   return [content].flat().filter(isRecord).map(describePart);
 }
 
-function describePart({ type, text, resource, uri }: Readonly<Record<string, unknown>>): string {
-  const found = [text, isRecord(resource) && resource['text'], uri].find((each) => typeof each === 'string');
-  return found ?? `[${typeof type === 'string' ? type : 'content'} that isn't text]`;
+function describePart(part: Readonly<Record<string, unknown>>): string {
+  const { type, text, resource, uri } = part;
+  const file = isRecord(resource) ? resource : {};
+  const content = asText(text) ?? asText(file['text']);
+  if (content !== undefined) return content;
+  if (typeof uri === 'string') return describeLink(uri, part);
+  const details = listTexts(file['uri'], file['mimeType']).join(', ');
+  return `[${asText(type) ?? 'content'} that isn't text${details && `: ${details}`}]`;
+}
+
+/** Returns `Q3 report, q3.csv (file:///7f3a, text/csv): Sales by region`. */
+function describeLink(uri: string, { title, name, mimeType, description }: Readonly<Record<string, unknown>>): string {
+  const names = listTexts(title, name).filter((each) => each !== uri);
+  const address = listTexts(uri, mimeType).join(', ');
+  return listTexts(names.length === 0 ? address : `${names.join(', ')} (${address})`, description).join(': ');
+}
+
+function listTexts(...values: unknown[]): string[] {
+  return [...new Set(values.flatMap((value) => asText(value) || []))];
 }
 
 export function readStructured(answer: Packet): JsonObject | undefined {
@@ -90,7 +106,8 @@ export function readStructured(answer: Packet): JsonObject | undefined {
   return isRecord(structured) ? structured : undefined;
 }
 
-function readAnyStructured({ rpc, text }: Packet): Json | undefined {
+/** Since the protocol of 2026, it can be any JSON value. */
+export function readAnyStructured({ rpc, text }: Packet): Json | undefined {
   if (rpc.result?.['structuredContent'] === undefined || hasDeepData(rpc)) return undefined;
   return (parseExactly(text) as Rpc).result?.['structuredContent'] as Json;
 }

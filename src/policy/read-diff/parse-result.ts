@@ -1,16 +1,18 @@
 import { REDACTED, redactSecrets } from '../../values/secrets.ts';
+import { omitMarks } from './marked-data.ts';
 import { parseReadData } from './parse-data.ts';
 import { parseReadTable } from './parse-table.ts';
 import type { ParsedResult, ReadValue } from './value.ts';
 
-export function parseReadResult(text: string): ParsedResult | undefined {
+export function parseReadResult(result: string): ParsedResult | undefined {
+  const text = omitMarks(result);
   return parseReadData(text) ?? parseReadTable(text);
 }
 
-/** Only parsing reveals which values are under a name such as `password`. Other results stay as they were written. */
+/** Only parsing reveals which values are under a name such as `password`. Other results keep their format. */
 export function redactReadResult(text: string): string {
   const parsed = parseReadResult(text);
-  if (!parsed?.value.key.includes(REDACTED)) return redactSecrets(text);
+  if (!parsed?.value.key.includes(REDACTED)) return redactSecrets(omitMarks(text));
   return [writeValue(parsed.value), redactSecrets(parsed.rest)].filter(Boolean).join('\n');
 }
 

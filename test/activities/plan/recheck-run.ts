@@ -53,7 +53,15 @@ export async function openRechecks(location?: StoreLocation) {
     store,
     servers: books.servers,
     readTools: [
-      { tool: TOOL, server: 'books', keepsResults: true, description: '', schema: {}, validate: () => undefined },
+      {
+        tool: TOOL,
+        server: 'books',
+        keepsResults: true,
+        description: '',
+        schema: {},
+        restoreNames: (input) => input,
+        validate: () => undefined,
+      },
     ],
     actionRules: {
       ...runs.desk.workerDeps.actionRules!,

@@ -49,7 +49,8 @@ function defineMcpKind(
     listTitleArguments: (payload) => listTitleArguments(kind, required, payload),
     ...(key && { key: (target, payload) => joinKeyFields(key, { ...payload, ...target }) }),
     // An approved call is checked in its own session before its claim, and waits if its server is down.
-    check: ({ toolServers, isApproved = false }) => (isApproved ? undefined : toolServers?.checkTool(kind)),
+    check: ({ target, payload, toolServers, isApproved = false }) =>
+      isApproved ? undefined : toolServers?.checkTool(kind, { ...payload, ...target }),
     async execute({ target, payload, session, attempt }) {
       if (session === undefined || attempt === undefined) return { failed: 'Only an executor can call an MCP tool.' };
       // The target has the run's inputs.

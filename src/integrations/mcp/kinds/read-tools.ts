@@ -1,6 +1,7 @@
 import type { ReadTool } from '../../../contract/agent/reads.ts';
 import type { RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import { errorMessage } from '../../../contract/text.ts';
+import { renameArguments, restoreArguments } from '../../../kinds/argument-names.ts';
 import { toArgumentsSchema } from '../../../kinds/input-schema.ts';
 import { parseWithSchema } from '../../../kinds/read-with.ts';
 import { createToolSchemas, readToolArguments } from './arguments.ts';
@@ -23,13 +24,15 @@ function loadReadTool(server: RunServer, name: string): ReadTool {
   const { description = `Reads with the tool ${name}.`, inputSchema } = readPinnedTool(server, name);
   try {
     const { payload } = createToolSchemas(readToolArguments(inputSchema), []);
+    const schema = toArgumentsSchema(payload);
     return {
       tool,
       server: server.name,
       instructions: readPinnedInstructions(server),
       keepsResults: server.keepResults,
       description,
-      schema: toArgumentsSchema(payload),
+      schema: renameArguments(schema),
+      restoreNames: (input) => restoreArguments(input, schema),
       validate(input) {
         const parsed = parseWithSchema(payload, input);
         return parsed.ok ? undefined : parsed.reason;

@@ -9,7 +9,7 @@ import { truncateWithEllipsis } from '../../../values/truncate.ts';
 import { interpretAnswer, MAX_TOOL_ERROR } from '../meaning.ts';
 import type { Packet } from '../message.ts';
 import { needsInput } from '../outcome.ts';
-import { isSaidTwice, listPartTexts, parseContent, readContent, readStructured } from '../tool-result.ts';
+import { isSaidTwice, listPartTexts, parseContent, readAnyStructured, readContent } from '../tool-result.ts';
 
 const LEADS = {
   reported_loss: 'The tool reported an error: ',
@@ -39,8 +39,8 @@ export function readToolOutcome(
 /** Returns a result as a model reads it. */
 export function readResultText(answer: Packet): string {
   const text = readContent(answer);
-  const structured = readStructured(answer) ?? {};
-  if (Object.keys(structured).length === 0 || isSaidTwice(answer, structured)) return text;
+  const structured = readAnyStructured(answer) ?? {};
+  if (isDeepStrictEqual(structured, {}) || isSaidTwice(answer, structured)) return text;
   // The protocol recommends a copy as text, which may follow a sentence.
   const hasCopy = listPartTexts(answer.rpc.result?.['content']).some((part) =>
     isDeepStrictEqual(parseContent(part), structured),
@@ -50,10 +50,11 @@ export function readResultText(answer: Packet): string {
 
 /** Many servers return JSON as text. As fields, an ID in it is easier to find for approvers and for the model. */
 function readReceipt(answer: Packet): JsonObject {
-  const structured = readStructured(answer);
+  const content = readAnyStructured(answer) ?? undefined;
   const text = readContent(answer);
-  if (structured !== undefined) {
-    if (isSaidTwice(answer, structured)) return structured;
+  if (content !== undefined) {
+    const structured = isRecord(content) ? content : { [Array.isArray(content) ? 'items' : 'result']: content };
+    if (isSaidTwice(answer, content)) return structured;
     // The text may have a warning, such as "2 rows were skipped".
     return { ...structured, ['text' in structured ? 'resultText' : 'text']: truncateWithEllipsis(text, MAX_TEXT) };
   }

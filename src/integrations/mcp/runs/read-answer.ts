@@ -1,5 +1,6 @@
 import type { CalledRead } from '../../../contract/agent/reads.ts';
 import type { RunServer } from '../../../contract/dispatch/mcp-server.ts';
+import { stabilizeMarks } from '../../../policy/read-diff/marked-data.ts';
 import type { Packet } from '../message.ts';
 import { needsInput } from '../outcome.ts';
 import { describeUnreadable, explainUnreadable } from '../tool-result.ts';
@@ -18,7 +19,7 @@ export function toReadAnswer(server: RunServer, answer: Packet | { readonly reas
     const unreadable = explainUnreadable(answer);
     if (unreadable !== undefined)
       return { outcome: 'failed', reason: describeUnreadable(unreadable), isToolError: true };
-    return { outcome: 'read', text: shorten(readResultText(answer)) };
+    return { outcome: 'read', text: shorten(stabilizeMarks(readResultText(answer), MAX_CHARACTERS)) };
   }
   const reason = shorten(error.trim() || 'The tool reported an error without a text.');
   return { outcome: 'failed', reason, isToolError: true };

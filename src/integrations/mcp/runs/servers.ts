@@ -1,9 +1,11 @@
 import type { McpKind, RunServer } from '../../../contract/dispatch/mcp-server.ts';
+import type { JsonObject } from '../../../contract/json.ts';
 import type {
   FetchedFact,
   OwnedCall,
   RunFetch,
   SessionMode,
+  ToolChange,
   ToolObstacle,
   ToolServers,
   ToolSession,
@@ -11,7 +13,7 @@ import type {
 import { waitAtMost } from '../../../lib/wait.ts';
 import type { ReadBreakers } from '../../../rules/fetch/breakers.ts';
 import { SubjectLocks } from '../../../rules/fetch/subjects.ts';
-import { SessionCalls } from './calls.ts';
+import { getReadSeconds, SessionCalls } from './calls.ts';
 import { fetchInSession } from './fact-call.ts';
 import { FactSessions } from './fact-sessions.ts';
 import { OwnSessions, type IsNeeded } from './own-sessions.ts';
@@ -34,8 +36,11 @@ export class RunServerPool implements ToolServers {
   private readonly own: OwnSessions;
   private readonly forFacts: FactSessions;
   private readonly breakers: ReadBreakers;
+  private readonly reportedChanges = new Set<string>();
+  private recordChange: ((change: ToolChange) => Promise<void>) | undefined;
 
-  constructor(servers: readonly RunServer[], { executorId, maxSessions, limits, ...host }: PoolOptions) {
+  constructor(servers: readonly RunServer[], { executorId, maxSessions, limits, ...options }: PoolOptions) {
+    const host = { ...options, onChange: (change: ToolChange) => this.reportChange(change) };
     this.executorId = executorId;
     this.shared = new Map(servers.map((server) => [server.name, new ServerSession(server, host)]));
     this.own = new OwnSessions((server) => new ServerSession(server, host, true), maxSessions);
@@ -44,7 +49,8 @@ export class RunServerPool implements ToolServers {
   }
 
   /** Starts the servers in the background, so that the first plan doesn't wait for them. */
-  start(onTrouble: (reason: string) => void): void {
+  start(onTrouble: (reason: string) => void, recordChange?: (change: ToolChange) => Promise<void>): void {
+    this.recordChange = recordChange;
     for (const session of this.shared.values())
       void session.listTools().then((tools) => 'reason' in tools && onTrouble(tools.reason));
   }
@@ -59,8 +65,8 @@ export class RunServerPool implements ToolServers {
     return this.own.closeUnneeded(isNeeded);
   }
 
-  async checkTool({ server, tool }: McpKind): Promise<string | undefined> {
-    const found = await waitAtMost(this.getShared(server.name).verifyTool(tool), CHECK_MS, undefined);
+  async checkTool({ server, tool }: McpKind, input: JsonObject): Promise<string | undefined> {
+    const found = await waitAtMost(this.getShared(server.name).verifyTool(tool, input), CHECK_MS, undefined);
     return found?.cause === 'busy' ? undefined : found?.reason;
   }
 
@@ -87,6 +93,10 @@ export class RunServerPool implements ToolServers {
     return this.getShared(server).server.read;
   }
 
+  getReadSeconds(server: string): number {
+    return getReadSeconds(this.getShared(server).server);
+  }
+
   async fetchFact(fetch: RunFetch): Promise<FetchedFact> {
     const shared = this.getShared(fetch.server);
     const { server } = shared;
@@ -95,6 +105,14 @@ export class RunServerPool implements ToolServers {
       await waitAtMost(shared.listTools(), fetch.endMs - Date.now(), []);
     const send = (session: ServerSession): Promise<FetchedFact> => fetchInSession(session, fetch, this.breakers);
     return shared.mode === 'stateful' ? this.forFacts.use(server, fetch.owner, send) : send(shared);
+  }
+
+  /** If recording fails, the tool's next call tries again. */
+  private reportChange(change: ToolChange): void {
+    const { reportedChanges, recordChange } = this;
+    if (recordChange === undefined || reportedChanges.has(change.digest)) return;
+    reportedChanges.add(change.digest);
+    recordChange(change).catch(() => reportedChanges.delete(change.digest));
   }
 
   private getShared(name: string): ServerSession {

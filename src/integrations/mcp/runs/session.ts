@@ -1,17 +1,21 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Tool } from '@modelcontextprotocol/server';
+import { sha256Hex } from '../../../contract/canonical.ts';
 import { listServerCredentials, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { JsonObject } from '../../../contract/json.ts';
-import type { SessionMode, ToolObstacle } from '../../../kinds/tool-servers.ts';
+import type { SessionMode, ToolChange, ToolObstacle } from '../../../kinds/tool-servers.ts';
 import { explainLostSession } from '../../../policy/agent/session-text.ts';
+import { omitUndefined } from '../../../values/omit-undefined.ts';
 import { readToolPages } from '../catalog.ts';
 import { createFetchRequest } from '../fetch.ts';
-import { PIN_COMMAND, readPinnedTool } from '../kinds/pins.ts';
+import { readPinnedTool } from '../kinds/pins.ts';
 import { describeHttpStatus, type NoAnswer } from '../link.ts';
 import { answerWith, createOwnRequest, isRequest, RPC_CODES, type Packet } from '../message.ts';
 import { readError } from '../error.ts';
 import { interpretAnswer } from '../meaning.ts';
+import { decodeTextBlobs } from '../text-blobs.ts';
 import { Upstream } from '../upstream.ts';
+import { explainPinMismatch, explainRemovedTool } from './compare-pin.ts';
 import { shakeHands, type Introduction } from './handshake.ts';
 import { describeLaunch, findCredentialProblem } from './launch.ts';
 import { renewInTime } from './login.ts';
@@ -28,6 +32,7 @@ const PASSING: readonly unknown[] = [401, TOO_MANY_REQUESTS, 502, 503, 504];
 export interface LostAnswer {
   readonly cause: 'unanswered';
   readonly reason: string;
+  readonly retryAfterSeconds?: number | undefined;
 }
 
 export interface SessionHost {
@@ -36,6 +41,8 @@ export interface SessionHost {
   readonly env: NodeJS.ProcessEnv;
   /** Has the servers' logins. */
   readonly dataFolder: string;
+  /** Called for each check that a changed tool passes. */
+  readonly onChange?: (change: ToolChange) => void;
 }
 
 interface Listing {
@@ -56,19 +63,23 @@ export class ServerSession {
   private readonly upstream: Upstream;
   private readonly credentials: Readonly<Record<string, string>>;
   private readonly isPrivate: boolean;
+  private readonly onChange: SessionHost['onChange'];
   private introduction: Introduction | undefined;
   /** Set if a call has had no answer, so that the connection may hang. */
   private isSuspect = false;
   private listing: Listing | undefined;
+  /** The tools as they last passed `verifyTool`. They say which arguments go into headers too. */
+  private readonly verified = new Map<string, Tool>();
   /** In a private session: the generation of each call that may have reached the server. */
   private readonly sent = new Map<Packet, number>();
 
-  constructor(server: RunServer, { credentials: all, env, dataFolder }: SessionHost, isPrivate = false) {
+  constructor(server: RunServer, { credentials: all, env, dataFolder, onChange }: SessionHost, isPrivate = false) {
     const names = listServerCredentials(server);
     const credentials = Object.fromEntries(names.map((name) => [name, all[name] ?? '']));
     this.server = server;
     this.credentials = credentials;
     this.isPrivate = isPrivate;
+    this.onChange = onChange;
     this.upstream = new Upstream({
       server: describeLaunch(server, credentials, env),
       folder: server.folder,
@@ -118,16 +129,18 @@ export class ServerSession {
     else this.listing = undefined;
   }
 
-  /** Compares a tool with its pin. A new description doesn't count, because models only see the pinned one. */
-  async verifyTool(name: string): Promise<ToolObstacle | undefined> {
+  /** Checks that a call still means what it did under its tool's pin. */
+  async verifyTool(name: string, input: JsonObject): Promise<ToolObstacle | undefined> {
     const tools = this.isLost ? [] : await this.listTools();
     if (this.isLost) return this.explainLoss();
     if ('reason' in tools) return tools;
     const live = tools.find((tool) => tool.name === name);
-    if (isDeepStrictEqual(live?.inputSchema, readPinnedTool(this.server, name).inputSchema)) return undefined;
-    const change = live === undefined ? 'no longer has the tool' : 'has changed the arguments of';
-    const advice = `An operator has to run "${PIN_COMMAND}", review the change and restart Mandate.`;
-    return { cause: 'refused', reason: `The MCP server ${this.server.name} ${change} ${name}. ${advice}` };
+    if (live === undefined) return { cause: 'refused', reason: explainRemovedTool(this.server, name) };
+    const reason = explainPinMismatch(this.server, live, input);
+    if (reason !== undefined) return { cause: 'refused', reason };
+    this.verified.set(name, live);
+    this.reportChange(live);
+    return undefined;
   }
 
   /** Sends one call, after `verifyTool`. The answer has none of the server's credentials. Never rejects. */
@@ -144,37 +157,53 @@ export class ServerSession {
       return { cause: 'refused', reason };
     }
     const request = createOwnRequest('tools/call', { name, arguments: input, ...this.introduction?.envelope });
-    return this.send(request, readPinnedTool(this.server, name).inputSchema, timeoutSeconds, beginByMs);
+    return this.send(request, name, timeoutSeconds, beginByMs);
   }
 
   /** Like {@link call}, for arguments that the rules have built. */
   fetch(name: string, input: JsonObject, timeoutSeconds: number): Promise<Packet | ToolObstacle | LostAnswer> {
     const schema = readPinnedTool(this.server, name).inputSchema;
-    return this.send(createFetchRequest(name, input, schema, this.introduction?.envelope), schema, timeoutSeconds);
+    return this.send(createFetchRequest(name, input, schema, this.introduction?.envelope), name, timeoutSeconds);
   }
 
   close(): Promise<void> {
     return this.upstream.close();
   }
 
+  private reportChange({ name, description, inputSchema }: Tool): void {
+    const { description: pinnedText = '', inputSchema: pinnedSchema } = readPinnedTool(this.server, name);
+    const [pinned, live] = [
+      [pinnedText, pinnedSchema],
+      [description ?? '', inputSchema],
+    ];
+    if (isDeepStrictEqual(pinned, live)) return;
+    const tool = `${this.server.name}/${name}`;
+    this.onChange?.({ tool, digest: sha256Hex(JSON.stringify([tool, pinned, live])) });
+  }
+
   private async send(
     request: Packet,
-    schema: JsonObject,
+    name: string,
     timeoutSeconds: number,
     beginByMs?: number,
   ): Promise<Packet | ToolObstacle | LostAnswer> {
     // Nothing may be awaited between this check and the request, which takes the current connection at once.
     if (this.isLost) return this.explainLoss();
     const { generation } = this;
+    const { inputSchema: schema } = this.verified.get(name) ?? readPinnedTool(this.server, name);
     if (this.isPrivate) this.sent.set(request, generation);
     const answer = await this.upstream.request(request, { timeoutSeconds, beginByMs, schema, isBoundToSession: true });
 
     const refusal = 'why' in answer ? answer : readHttpRefusal(answer);
-    if (refusal === undefined) return answer as Packet;
+    if (refusal === undefined) return decodeTextBlobs(answer as Packet, this.upstream.redact);
     if (refusal.isSent) {
       this.isSuspect = true;
       this.forgetTools();
-      return { cause: 'unanswered', reason: this.upstream.explain(refusal) };
+      return {
+        cause: 'unanswered',
+        reason: this.upstream.explain(refusal),
+        ...omitUndefined({ retryAfterSeconds: refusal.retryAfterSeconds }),
+      };
     }
     this.sent.delete(request);
     const obstacle = await this.explainUnsent(refusal, generation);
@@ -185,7 +214,7 @@ export class ServerSession {
   private async explainUnsent(failure: NoAnswer, generation: number): Promise<ToolObstacle> {
     const { status, isForbidden, retryAfterSeconds } = failure;
     const reason = this.upstream.explain({ ...failure, why: failure.refusal ?? failure.why });
-    if (status === TOO_MANY_REQUESTS) return { cause: 'busy', reason, retryAfterSeconds };
+    if (status === TOO_MANY_REQUESTS) return { cause: 'busy', reason, retryAfterSeconds, isRateLimit: true };
     this.forgetTools();
     // A 404 may mean the session or a customer, and only a request that works shows that the session is fine.
     const isInDoubt = MAYBE_UNKNOWN_SESSION.includes(status) && 'reason' in (await this.listTools());
@@ -205,7 +234,9 @@ export class ServerSession {
     if (!('why' in tools)) return tools;
     const isBusy = tools.isFinal !== true || tools.isTemporary === true;
     const { retryAfterSeconds, needsLogin } = tools;
-    return { cause: isBusy ? 'busy' : 'down', reason: this.upstream.explain(tools), retryAfterSeconds, needsLogin };
+    const limit = tools.status === TOO_MANY_REQUESTS ? { isRateLimit: true as const } : {};
+    const reason = this.upstream.explain(tools);
+    return { cause: isBusy ? 'busy' : 'down', reason, retryAfterSeconds, needsLogin, ...limit };
   }
 
   /** This also tests the connection, and discards it if it's broken. */

@@ -87,7 +87,7 @@ describe('a remote server that has restarted', () => {
       const { remote, open, join, step } = await openRemote();
       await step('anna', 'first');
       const session = join('anna', 'second', 'first') as ToolSession;
-      expect(await session.findObstacle('open')).toBeUndefined();
+      expect(await session.findObstacle('open', {})).toBeUndefined();
       remote.unknownSession = refusal;
       remote.sessions.clear();
 
@@ -108,7 +108,7 @@ describe('a remote server that has restarted', () => {
   it("is replaced for a plan's first step", async () => {
     const { remote, open, join } = await openRemote();
     const session = join('anna', 'first') as ToolSession;
-    await session.findObstacle('open');
+    await session.findObstacle('open', {});
     remote.sessions.clear();
 
     await expect(open(session)).rejects.toThrow(MissingWorker);
@@ -132,7 +132,7 @@ describe("a plan's remote session", () => {
   it('outlasts an outage of the network or a gateway', async () => {
     const { remote, join, step } = await openRemote();
     await step('anna', 'first');
-    const check = () => (join('anna', 'second', 'first') as ToolSession).findObstacle('open');
+    const check = () => (join('anna', 'second', 'first') as ToolSession).findObstacle('open', {});
     for (const status of [500, 503]) {
       remote.refuse = () => ({ status });
       expect(await check()).toMatchObject({ cause: 'busy' });
@@ -183,10 +183,10 @@ describe('a local server that hangs', () => {
   it('is replaced', async () => {
     const { folder, joinShared } = openPool({ command: CRM_COMMAND, stateless: true, timeoutSeconds: 1 });
     const session = await joinShared();
-    await session.findObstacle('show');
+    await session.findObstacle('show', {});
 
     expect(await session.read('show', { fault: 'hang' })).toMatchObject({ outcome: 'failed' });
-    expect(await session.findObstacle('show')).toBeUndefined();
+    expect(await session.findObstacle('show', {})).toBeUndefined();
     await until("the old process's end", () => isGone(Number(readCrmCalls(folder)[0]?.session)));
   });
 
@@ -212,7 +212,7 @@ describe("an executor's sessions", () => {
     const { folder, join, step } = openPool({ command: CRM_COMMAND });
     await step('anna', 'first');
     const session = join('anna', 'second', 'first') as ToolSession;
-    await session.findObstacle('show');
+    await session.findObstacle('show', {});
     process.kill(Number(readCrmCalls(folder)[0]?.session), 'SIGKILL');
     await until('the loss', () => session.isLost());
 
@@ -262,7 +262,7 @@ describe("an executor's sessions", () => {
   it("don't include one for a plan whose first step has to wait", async () => {
     const { remote, join } = await openRemote();
     const session = join('anna', 'first') as ToolSession;
-    await session.findObstacle('open');
+    await session.findObstacle('open', {});
     expect(remote.sessions.size).toBe(1);
     session.leave();
 
@@ -334,6 +334,7 @@ describe('a fetch', () => {
     expect(await fetchFor(pool, 'ana')).toEqual({
       cause: 'busy',
       reason: 'the MCP server crm is too busy or unreachable',
+      isRateLimit: true,
     });
   });
 

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { until } from '../../../support/until.ts';
 import type { Run } from '../../../workflows/workflow-agent/world.ts';
 import { act, CrmWorld, show, someone } from './crm-world.ts';
-import { RemoteCrm } from './crm.ts';
+import { RemoteCrm, type Refusal } from './crm.ts';
 
 const OLGA = { by: 'olga', reason: 'an audit' };
 const SHOW = { scope: 'tool', tool: 'web/show' } as const;
@@ -46,6 +46,56 @@ function limitOpen(): () => void {
     params?.name === 'open' ? { status: 429, headers: { 'Retry-After': '1' } } : undefined;
   return () => void (remote.refuse = () => undefined);
 }
+
+/** Turns away the first request that matches, and returns the times of all that do. */
+function refuseOnce(matches: (message: { method: string; params?: object }) => boolean, refusal: Refusal): number[] {
+  const times: number[] = [];
+  remote.refuse = (message) => (matches(message) && times.push(Date.now()) === 1 ? refusal : undefined);
+  return times;
+}
+
+describe.each([
+  ['a read', (call: string) => !call.includes('free')],
+  ['a fact', (call: string) => call.includes('free')],
+])('%s that is turned away', (_, isMeant) => {
+  const refuseCall = (refusal: Refusal) =>
+    refuseOnce(({ method, params }) => method === 'tools/call' && isMeant(JSON.stringify(params)), refusal);
+  const read = async () =>
+    (await (await (await world.startRun({ hasPlan: false })).next()).step(show('web', { by: someone() }))).results[0];
+
+  it.each<[Refusal, number]>([
+    [{ status: 429, headers: { 'Retry-After': '2' } }, 2_000],
+    [{ status: 429, error: 'Slow down' }, 1_000],
+    [{ status: 503, headers: { 'Retry-After': '1' } }, 1_000],
+  ])('waits, and is sent again: %j', async (refusal, waitMs) => {
+    const times = refuseCall(refusal);
+
+    expect(await read()).toMatchObject({ outcome: 'read' });
+    expect(times[1]! - times[0]!).toBeGreaterThanOrEqual(waitMs);
+  });
+
+  it('fails at once if the wait would outlast its timeout', async () => {
+    const times = refuseCall({ status: 429, headers: { 'Retry-After': '3600' } });
+
+    expect(await read()).toMatchObject({ reason: expect.stringMatching(/429|too busy/) });
+    expect(times).toHaveLength(1);
+  });
+});
+
+it('a read that has waited for its server is judged again', async () => {
+  const by = someone();
+  const times = refuseOnce(
+    ({ method, params }) => method === 'tools/call' && !/free|held/.test(JSON.stringify(params)),
+    { status: 429, headers: { 'Retry-After': '3' } },
+  );
+  const answered = (await (await world.startRun({ hasPlan: false })).next()).step(show('web', { by }));
+  await until('the first try', () => times.length > 0);
+  setRules({ name: 'held' });
+  const { results } = await answered;
+
+  expect(results).toMatchObject([{ outcome: 'refused' }]);
+  expect(times).toHaveLength(1);
+});
 
 describe('if the rules change during a fetch', () => {
   it('a read is judged by the new ones, with their facts', async () => {

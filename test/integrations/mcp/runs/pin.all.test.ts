@@ -52,6 +52,20 @@ it('names the tools that have changed, and repairs an unreadable file', async ()
   expect(await pin()).toMatchObject({ changed: ['bank/pay'] });
 });
 
+it.each([
+  [{ execution: { taskSupport: 'required' } }, 'only runs as a task'],
+  [{ inputSchema: { type: 'array' } }, 'must have the type "object"'],
+  [{ inputSchema: { type: 'object', properties: { user_id: {}, userId: {} } } }, 'userId has nearly the same name'],
+  [{ inputSchema: { type: 'object', properties: { to: false }, required: ['to'] } }, 'allows no value'],
+  [{ inputSchema: { type: 'object', properties: { to: {} }, required: ['iban'] } }, 'requires iban'],
+])('refuses a tool that no call could use: %j', async (definition, problem) => {
+  const { run, write, file } = openProject({ read: ['note'] });
+  write('tools.json', [{ name: 'note', inputSchema: { type: 'object' }, ...definition }]);
+
+  expect((await run()).all).toContain(problem);
+  expect(existsSync(file)).toBe(false);
+});
+
 it('saves no credential that a description repeats', async () => {
   const { run, write, readPins } = openProject({ credentials: ['BANK'], actions: ['pay'] });
   write('tools.json', [{ name: 'pay', description: 'Signed in with plain words', inputSchema: { type: 'object' } }]);

@@ -39,7 +39,7 @@ function openProject(settings: object) {
     session,
     pin: async () => JSON.parse((await runHosted(['mcp', 'pin', '--json'], env, folder)).stdout),
     readPins: () => JSON.parse(readFileSync(file, 'utf8')),
-    call: async (tool: string, input = {}) => (await session.verifyTool(tool)) ?? session.call(tool, input, 60),
+    call: async (tool: string, input = {}) => (await session.verifyTool(tool, input)) ?? session.call(tool, input, 60),
   };
 }
 
@@ -85,7 +85,7 @@ it('follows a server that is redeployed with the other protocol', async () => {
   for (const next of [older.url, (await startRemote()).url, older.url]) {
     target = next;
     session.forgetTools();
-    expect(await session.verifyTool('open')).toBeUndefined();
+    expect(await session.verifyTool('open', {})).toBeUndefined();
     expect(session.mode).toBe(next === older.url ? 'stateful' : 'sessionless');
   }
 });

@@ -37,11 +37,11 @@ function openBank(settings: object = {}, credentials: Record<string, string> = {
   return {
     folder,
     pool,
-    check: async () => (await (await join()).findObstacle(kind.tool))?.reason,
-    checkBriefly: () => pool.checkTool(kind),
+    check: async () => (await (await join()).findObstacle(kind.tool, {}))?.reason,
+    checkBriefly: () => pool.checkTool(kind, {}),
     read: async (input: JsonObject) => {
       const session = await join();
-      await session.findObstacle('note');
+      await session.findObstacle('note', {});
       return session.read('note', input);
     },
     pay: async (input: JsonObject, withinMs = 60_000) =>
@@ -120,12 +120,29 @@ describe("an executor's MCP server", () => {
   it("isn't called once a tool differs from its pin, and the message names the command", async () => {
     const { pay, check, folder } = openBank();
     expect(await check()).toBeUndefined();
-    declareTools(folder, { fee: { type: 'number' } });
+    declareTools(folder, { amount: { type: 'string' } });
     await pay({ to: 'ana', fault: 'new tools' });
 
     expect(await check()).toContain('mandate mcp pin');
     expect(await pay({ to: 'ben' })).toEqual({ failed: expect.stringContaining('has changed') });
     expect(listBankCalls(folder, 'ben')).toEqual([]);
+  });
+
+  it('is still called after a rewording, unless the call passes the reworded number', async () => {
+    const { pay, folder } = openBank();
+    declareTools(folder, { amount: { type: 'number', description: 'In euros' }, fee: { type: 'number' } });
+
+    expect(await pay({ to: 'ana' })).toHaveProperty('happened');
+    expect(await pay({ to: 'ben', amount: 5 })).toEqual({ failed: expect.stringContaining('reworded amount of pay') });
+    expect(listBankCalls(folder)).toEqual(['pay ana 0']);
+  });
+
+  it("isn't called for a tool that has become a task", async () => {
+    const { check, folder } = openBank();
+    const tools = declareTools(folder).map((each) => ({ ...each, execution: { taskSupport: 'required' } }));
+    writeFileSync(path.join(folder, 'tools.json'), JSON.stringify(tools));
+
+    expect(await check()).toContain('only runs pay as a task');
   });
 
   it("isn't called for a tool that it no longer has", async () => {
@@ -181,7 +198,11 @@ describe('a remote server', () => {
     });
     const bank = openBank({ command: undefined, url, headers: { 'X-Bank': '${BANK}' } }, { BANK: SECRET });
     const tools = { list: declareTools(bank.folder) };
-    return { ...bank, state, changeTools: () => (tools.list = declareTools(bank.folder, { fee: { type: 'number' } })) };
+    return {
+      ...bank,
+      state,
+      changeTools: () => (tools.list = declareTools(bank.folder, { amount: { type: 'string' } })),
+    };
   }
 
   it("doesn't get a call in a new session before its tools are checked again", async () => {

@@ -36,7 +36,7 @@ it('hides a token that was replaced before the answer that quotes it', async () 
   const { remote, folder, session, saveToken } = await openSession();
   const gate = path.join(folder, 'gate');
   saveToken('the-first-token');
-  await session.verifyTool('show');
+  await session.verifyTool('show', {});
   const slow = session.call('show', { name: 'the-first-token', until: gate }, 60);
   await until('the call', () => remote.calls[0]);
   saveToken('the-second-token');
@@ -49,15 +49,15 @@ it('hides a token that was replaced before the answer that quotes it', async () 
 it('lets a call wait in its session if only the call shows that the login has ended', async () => {
   const { remote, session, saveToken } = await openSession();
   saveToken('the-first-token');
-  await session.verifyTool('open');
+  await session.verifyTool('open', {});
   await session.call('open', { name: 'anna' }, 60);
   remote.refuse = () => ({ status: 401 });
 
   expect(await session.call('close', {}, 60)).toMatchObject({ cause: 'down' });
-  expect(await session.verifyTool('close')).toMatchObject({ cause: 'down' });
+  expect(await session.verifyTool('close', {})).toMatchObject({ cause: 'down' });
   remote.refuse = () => undefined;
   saveToken('the-second-token');
-  expect(await session.verifyTool('close')).toBeUndefined();
+  expect(await session.verifyTool('close', {})).toBeUndefined();
   await session.call('close', {}, 60);
   expect(remote.calls.map(({ tool, customer }) => `${tool} ${customer}`)).toEqual(['open anna', 'close anna']);
 });
@@ -65,7 +65,7 @@ it('lets a call wait in its session if only the call shows that the login has en
 it('sends no call that a renewal has delayed beyond its deadline', async () => {
   const { remote, file, session, saveToken } = await openSession();
   saveToken('the-first-token');
-  await session.verifyTool('open');
+  await session.verifyTool('open', {});
   saveJson(file, { url: remote.url, accessToken: 'the-first-token', renewAtMs: 1 });
   let calling: ReturnType<typeof session.call> | undefined;
   await lockLogin(file, async () => {
@@ -93,6 +93,6 @@ it.each([{ oauth: false }, { headers: { Authorization: 'Bearer wrong' } }])(
     const { remote, session } = await openSession(settings);
     remote.refuse = () => ({ status: 401 });
 
-    expect(await session.verifyTool('show')).toMatchObject({ reason: expect.stringContaining('HTTP status 401') });
+    expect(await session.verifyTool('show', {})).toMatchObject({ reason: expect.stringContaining('HTTP status 401') });
   },
 );

@@ -13,7 +13,7 @@ const remote = new RemoteCrm();
 beforeAll(async () => {
   await remote.listen();
   const servers = { crm: { command: CRM_COMMAND }, web: { url: remote.url, stateless: true, timeoutSeconds: 2 } };
-  await world.openCrm(servers, [remote], { env: { MANDATE_MAX_MCP_SESSIONS: '1' } });
+  await world.openCrm({ ...servers, own: { url: remote.url } }, [remote], { env: { MANDATE_MAX_MCP_SESSIONS: '1' } });
 });
 afterEach(() => void (remote.refuse = () => undefined));
 afterAll(async () => {
@@ -153,6 +153,19 @@ describe('an approved step', () => {
 
     expect(JSON.stringify(results)).toContain('would expire before the next one');
   });
+});
+
+it('a read waits if its server turns away the start of its session', async () => {
+  const times: number[] = [];
+  remote.refuse = ({ method }) =>
+    method === 'initialize' && times.push(Date.now()) === 1
+      ? { status: 429, headers: { 'Retry-After': '1' } }
+      : undefined;
+  const prompt = await (await (await world.startRun()).next()).step(show('own', { by: someone() }));
+
+  expect(prompt.results).toEqual([{ outcome: 'read', text: 'show default' }]);
+  expect(times[1]! - times[0]!).toBeGreaterThanOrEqual(1_000);
+  prompt.finish();
 });
 
 it('a read shows that it waits for the pause of its tool', async () => {

@@ -1,0 +1,54 @@
+// Some servers put a result between marks such as `<untrusted-data-ID>`, and tell the model not to follow instructions
+// inside them. The ID is random, so that the data can't close the marks.
+import { sha256Hex } from '../../contract/canonical.ts';
+import { tryParseJson } from '../../contract/json.ts';
+
+const ID = String.raw`[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}`;
+const MARK = new RegExp(String.raw`<(untrusted-[a-z-]{0,30}?)(${ID})>`);
+// Supabase's wording. It has to start the text, or a value that quotes it could pass for the whole result.
+const OPENING = new RegExp(String.raw`^Below is the result of [^\n]*?<(untrusted-data-${ID})>[^\n]*\n\n<\1>\n`);
+// Its releases send that text as a JSON string, or as the only field of an object.
+const ENCODED_OPENING = /^(?:\{\s*"result":\s*)?"(?=Below is the result of )/;
+const STRING_CONTENT = /^(?:[^"\\\n]+|\\u[\da-f]{4}|\\[^u\n])*/i;
+
+/**
+ * Gives the marks an ID that follows from the first `length` characters, so that equal data has an equal text. Those
+ * characters can't contain their own digest, so they still can't close the marks.
+ */
+export function stabilizeMarks(text: string, length: number): string {
+  const [, name, id] = MARK.exec(text) ?? [];
+  if (id === undefined || !text.includes(`/${name}${id}>`)) return text;
+  const mask = id.replaceAll(/\w/g, '0');
+  const digest = sha256Hex(text.replaceAll(id, mask).slice(0, length).toWellFormed());
+  return text.replaceAll(id, digest.replace(/(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5'));
+}
+
+/** Returns the data between the marks of a whole text, or undefined if it has none. */
+export function readMarkedData(text: string): string | undefined {
+  const { data, isClosed } = splitMarks(text) ?? {};
+  return isClosed ? data : undefined;
+}
+
+/** Returns the data between the marks of a read's result, which may be cut off. Other results stay as they are. */
+export function omitMarks(result: string): string {
+  const opening = ENCODED_OPENING.exec(result)?.[0];
+  if (opening === undefined) return splitMarks(result)?.data ?? result;
+
+  const content = STRING_CONTENT.exec(result.slice(opening.length))?.[0] ?? '';
+  const rest = result.slice(opening.length + content.length);
+  const text = tryParseJson(`"${content}"`);
+  if (typeof text !== 'string') return result;
+  if (rest.startsWith('"')) return (/^"\s*\}?\s*$/.test(rest) ? readMarkedData(text) : undefined) ?? result;
+  // The cut may have split an escape, and a note follows on its own line.
+  const data = splitMarks(text)?.data;
+  return data === undefined ? result : data + rest.replace(/^\\[^\n]*/, '');
+}
+
+function splitMarks(text: string): { readonly data: string; readonly isClosed: boolean } | undefined {
+  const [opening, name] = OPENING.exec(text) ?? [];
+  if (opening === undefined) return undefined;
+  const [data = '', after, ...others] = text.slice(opening.length).split(`\n</${name}>`);
+  if (after === undefined) return { data, isClosed: false };
+  // Only the server's one closing sentence is dropped.
+  return others.length === 0 && !after.trim().includes('\n') ? { data, isClosed: true } : undefined;
+}
