@@ -3,6 +3,7 @@ import { ApiError, OPERATIONS, type AnswerOf, type InputOf, type OperationName, 
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { explainMismatch, PROTOCOL, PROTOCOL_HEADER } from '../contract/protocol.ts';
 import type { RequestRow, RequestRowsQuery } from '../contract/request-table.ts';
+import type { RunRow, RunRowsQuery } from '../contract/run/run-table.ts';
 import { streamLines } from '../files/line-splitter.ts';
 import { toShownEntry } from '../policy/ledger-content.ts';
 import { MandateError } from './error.ts';
@@ -68,6 +69,12 @@ export async function exportRequestRows(
   query: RequestRowsQuery,
 ): Promise<AsyncIterable<RequestRow>> {
   const { body } = await createRequestSender(access)('requestRows', {}, query);
+  return parseJsonLines(body, access.url);
+}
+
+/** Starts an export of the table of runs, in the same way. */
+export async function exportRunRows(access: ApiAccess, query: RunRowsQuery): Promise<AsyncIterable<RunRow>> {
+  const { body } = await createRequestSender(access)('runRows', {}, query);
   return parseJsonLines(body, access.url);
 }
 

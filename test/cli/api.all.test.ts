@@ -64,6 +64,9 @@ describe('with MANDATE_URL and without Temporal and database', () => {
     expect(await mandate.store.ledger.listEntries({ run: 'exports' })).toMatchObject([
       { body: { by: 'gus', via: 'api', what: 'report' } },
     ]);
+    expect(await gus.json(['report', '--since', '30d', '--runs'])).toMatchObject({
+      runs: [{ runId, status: 'completed', requester: 'gus', approvers: ['ana'] }],
+    });
   });
 
   it('pauses, cancels, grants, withdraws and reads the ledger', async () => {

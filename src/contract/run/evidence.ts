@@ -7,7 +7,7 @@ export const StageUsage = z.object({
   usd: z.number().exactOptional(),
   /** Input and output, without what was read from a provider's cache. */
   tokens: z.number(),
-  /** Set if `usd` leaves some of `tokens` out, because they have no known price. */
+  /** Set if `usd` leaves some of `tokens` out, because their price is unknown or has yet to come. */
   unpricedTokens: z.number().exactOptional(),
   /** A coding agent's tool calls. */
   calls: z.number(),

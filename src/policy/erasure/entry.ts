@@ -57,6 +57,8 @@ const BY_TYPE: Partial<Record<LedgerEntryType, readonly string[]>> = {
   'rules.stored': words('file version previous'),
   'rules.removed': words('file version previous'),
   'rules.changed': words('digest approvalRules standingApprovers auditors ruledKinds'),
+  'pipeline.stored': words('file version'),
+  'pipeline.invalid': words('file version'),
   'data.pruned': words('workspaces artifacts runs requests entries sessions notifications proofs'),
   'data.exported': words('what run'),
   'limit.near': ['key'],

@@ -146,6 +146,11 @@ describeOnEachDatabase('the overview', (fresh) => {
           askingAbout: undefined,
           askedAt: undefined,
           hasFailedAction: undefined,
+          isDry: undefined,
+          usage: undefined,
+          // These had other names then.
+          ...('callId' in row && { callId: undefined, lastCall: row.callId }),
+          ...('changeId' in row && { changeId: undefined, lastChange: row.changeId }),
         }));
         await target.write((tx) => tx.insertInto(table).values(values).execute());
       }

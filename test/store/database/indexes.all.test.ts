@@ -9,6 +9,7 @@ import { createLedger } from '../../../src/store/ledger.ts';
 import { openDatabase } from '../../../src/store/open.ts';
 import { readPeriodReport } from '../../../src/store/operations/period-report.ts';
 import { createPruning } from '../../../src/store/operations/retention.ts';
+import { createRunTable } from '../../../src/store/run/run-table.ts';
 import { describeOnSqlite } from '../../support/databases.ts';
 import { openOn } from '../../support/requests.ts';
 
@@ -63,6 +64,7 @@ describeOnSqlite('the time that a list takes', (fresh) => {
   it.each<[string, (database: Database) => Promise<unknown>]>([
     ['call_log_to_prune', pruneEntries],
     ['watched_calls_by_time', pruneEntries],
+    ['runs_listed', (database) => createRunTable(database).list({ since: '2019', pipeline: 'pay', limit: 1 })],
     ['requests_decided', (database) => readPeriodReport(database, '2019', '2020')],
     ['request_keys_by_time', (database) => createRequestTable(database).list({ isClosed: true, limit: 1 })],
     ['request_keys_by_time', (database) => createRequestTable(database).list({ person: 'ana', tool: 'pay', limit: 1 })],
