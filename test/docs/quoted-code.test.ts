@@ -6,6 +6,12 @@ const ROOT = new URL('../../', import.meta.url);
 /** On each page, or in one section of it, the code blocks in these languages are quoted from the examples. */
 const PAGES = [
   { page: 'docs/start/governed-run.md', languages: ['ts'], examples: ['workflow/src', 'workflow/test'] },
+  {
+    page: 'docs/guides/workflow-agents.md',
+    section: 'Write the workflow',
+    languages: ['ts'],
+    examples: ['workflow/src'],
+  },
   { page: 'docs/guides/temporal-clients.md', languages: ['js', 'json', 'ts'], examples: ['orders'] },
   { page: 'docs/guides/rules-for-runs.md', languages: ['js', 'yaml'], examples: ['payables'] },
   { page: 'docs/guides/tools.md', languages: ['js'], examples: ['chat-ai-sdk'] },
@@ -47,7 +53,7 @@ it('the guide to workflow agents shows the workflow that is tested with the AI S
 });
 
 it('the guide to workflow agents shows the worker that is tested with the AI SDK', () => {
-  const [worker] = listCode(readSection('docs/guides/workflow-agents.md', 'Register and run it'), ['js']);
+  const [worker] = listCode(readSection('docs/guides/workflow-agents.md', 'Write your own loop'), ['js']);
 
   expect(read('test/temporal-plugin/fixtures/oncall-worker.mjs')).toContain(worker);
 });

@@ -75,7 +75,7 @@ export async function openLeaveServer({ hasWorkers = true, env = {} } = {}) {
     connectWithKey: async () => new Client({ connection, dataConverter: createDataConverter(await printKeys()) }),
 
     /** Starts a named pipeline without the key. */
-    async startRun(pipeline: keyof typeof PIPELINES): Promise<WorkflowHandle> {
+    async startRun(pipeline: string): Promise<WorkflowHandle> {
       const workflowId = `${pipeline}-${randomUUID()}`;
       const options = { input: JSON.stringify({ pipeline }), env: { MANDATE_TOKEN: ada } };
       const signed: unknown = JSON.parse((await cli.run(['prove', 'start', workflowId, '-'], options)).stdout);

@@ -1,5 +1,8 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fitConversation } from '../../../packages/tools/turn/conversation.ts';
+import { cutResult } from '../../../packages/tools/turn/cut-result.ts';
+import { countBytes } from '../../../packages/tools/turn/payload-size.ts';
 import { condenseToIds, listSeenWords } from '../../../packages/tools/turn/seen.ts';
 
 function exchange(toolName: string, values: string[], reasoning = '') {
@@ -20,10 +23,37 @@ const long = (letter: string) => letter.repeat(1_000);
 
 describe('a conversation over its limit', () => {
   it("loses its oldest reads' results, but no action's", () => {
-    const messages = [...exchange('pay', [long('p')]), ...exchange('look', ['a', 'b', 'c'].map(long))];
+    const messages = [
+      ...exchange('pay', [long('p')]),
+      ...['a', 'b', 'c'].flatMap((letter) => exchange('look', [long(letter)])),
+    ];
 
     expect(listLetters(fit(messages))).toBe('pc');
+  });
+
+  it("only loses as many results that the model hasn't seen as it must", () => {
+    const messages = [...exchange('look', ['ok']), ...exchange('look', ['a', 'b', 'c', 'd'].map(long))];
+
+    expect(listLetters(fit(messages))).toBe('bcd');
     expect(fit(messages)).toHaveLength(4);
+  });
+
+  it.each([
+    ['what it got back', true, 3],
+    ['the whole history', false, 5],
+  ])('seldom changes its start for a caller who passes %s', (_, keepsResult, expected) => {
+    let [history, sent, changes] = [exchange('pay', ['planned']), '', 0];
+    for (let step = 0; step < 120; step++) {
+      history.push(...exchange('look', ['x'.repeat(1_000)]));
+      const fitted = fitConversation(history, { maxCharacters: 64_000, reads: ['look'] });
+      const json = JSON.stringify(fitted);
+      expect(json.length).toBeLessThanOrEqual(64_000);
+      if (!json.startsWith(sent)) changes++;
+      sent = json.slice(0, -1);
+      if (keepsResult) history = fitted;
+    }
+
+    expect(changes).toBe(expected);
   });
 
   it('loses whole reads if their reasoning fills it, and keeps the rest unchanged', () => {
@@ -40,6 +70,63 @@ describe('a conversation over its limit', () => {
   });
 });
 
+describe('reasoning after a removed result', () => {
+  const think = (providerOptions: object, value: string, ofMessage?: object) => [
+    {
+      role: 'assistant',
+      content: [
+        { type: 'reasoning', text: 'Hm.', providerOptions },
+        { type: 'tool-call', toolName: 'look' },
+      ],
+      ...(ofMessage && { providerOptions: { openaiCompatible: ofMessage } }),
+    },
+    { role: 'tool', content: [{ toolName: 'look', output: { type: 'text', value } }] },
+  ];
+  const shorten = (options: object, ofMessage?: object) => {
+    const messages = ['x'.repeat(5_000), 'ok', 'ok'].flatMap((value) => think(options, value, ofMessage));
+    const fitted = fitConversation(messages, { maxCharacters: 5_000, reads: ['look'] });
+    return fitted.filter(({ role }) => role === 'assistant');
+  };
+  const listThinking = (options: object) => shorten(options).map((reply) => JSON.stringify(reply).includes('Hm.'));
+
+  it.each(['anthropic', 'bedrock'])('is removed if %s has signed it, while earlier reasoning stays', (provider) => {
+    expect(listThinking({ [provider]: { signature: 's' } })).toEqual([true, false, false]);
+  });
+
+  it('stays for OpenAI, which refuses a call without it', () => {
+    expect(listThinking({ openai: { itemId: 'rs_1' } })).toEqual([true, true, true]);
+  });
+
+  it.each([
+    [{ reasoning_details: [{ format: 'anthropic-claude-v1' }] }, {}],
+    [{ thinking_blocks: [{ signature: 's' }], reasoning_content: 'Hm.' }, { reasoning_content: 'Hm.' }],
+    [{ reasoning_details: [{ format: 'google-gemini-v1' }] }, { reasoning_details: [{ format: 'google-gemini-v1' }] }],
+  ])("is only removed from a gateway's %j if it's Claude's", (fields, left) => {
+    expect(shorten({}, fields).at(-1)).toHaveProperty('providerOptions', { openaiCompatible: left });
+  });
+});
+
+describe('the size of a payload', () => {
+  it('is that of its JSON in UTF-8', () => {
+    fc.assert(
+      fc.property(fc.array(fc.oneof(fc.string({ unit: 'binary' }), fc.constant('\ud83d'))), (texts) => {
+        expect(countBytes(texts.join(''))).toBe(Buffer.byteLength(JSON.stringify(texts.join(''))));
+      }),
+    );
+  });
+
+  it.each(['x', '語', '😀', '\u0001', '"'])('limits a result that is full of %j', (character) => {
+    const json = JSON.stringify({ outcome: 'completed', receipt: { text: character.repeat(9_000) } });
+
+    const cut = cutResult(json, 2_000);
+
+    expect(countBytes(cut)).toBeLessThanOrEqual(2_000);
+    expect(countBytes(cut)).toBeGreaterThan(1_500);
+    const { outcome, receipt } = JSON.parse(cut);
+    expect([outcome, ...new Set(receipt.text)]).toEqual(['completed', character]);
+  });
+});
+
 describe('the IDs of what an agent has read', () => {
   it('count as seen like the texts themselves', () => {
     const action = { to: 'ana@acme.example', order: 'A-1042', file: 'q1.pdf', invented: 'B-77' };
@@ -50,9 +137,9 @@ describe('the IDs of what an agent has read', () => {
   });
 
   it('are limited to the latest that fit into a payload', () => {
-    const ids = condenseToIds(Array.from({ length: 1_000 }, (_, index) => `${index}-${'x'.repeat(1_000)}`));
+    const ids = condenseToIds(Array.from({ length: 400 }, (_, index) => `${index}-${'я'.repeat(1_000)}`));
 
-    expect(JSON.stringify(ids).length).toBeLessThanOrEqual(600_001);
-    expect(ids.at(-1)).toMatch(/^999-/);
+    expect(Buffer.byteLength(JSON.stringify(ids))).toBeLessThanOrEqual(600_001);
+    expect(ids.at(-1)).toMatch(/^399-/);
   });
 });
