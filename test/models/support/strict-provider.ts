@@ -24,7 +24,6 @@ interface Reply {
 
 export interface Received extends Sent {
   readonly atMs: number;
-  readonly headers: IncomingHttpHeaders;
   readonly body: string;
   /** Set once the model has replied. Four characters count as a token. */
   usage?: Usage;
@@ -38,6 +37,8 @@ export class StrictProvider {
   received: Received[] = [];
   /** Why requests broke the API's rules. */
   violations: string[] = [];
+  /** Those of the latest request, even if it was refused. */
+  headers: IncomingHttpHeaders = {};
   /** The requests that haven't been answered or aborted. */
   pending = 0;
   private name: ProviderName = 'compatible';
@@ -76,6 +77,7 @@ export class StrictProvider {
     this.respond = undefined;
     this.received = [];
     this.violations = [];
+    this.headers = {};
     this.thoughts.clear();
     this.claude = new ClaudePrompts();
   }
@@ -100,6 +102,7 @@ export class StrictProvider {
     const api = APIS[this.name];
     const body = await readText(request);
     const { url = '', headers } = request;
+    this.headers = headers;
     if (!api.path.test(url)) return this.fail(404, `There is no ${url}.`);
     const key = headers[api.keyHeader];
     if (!key?.includes(KEY_ENV.MODEL_KEY)) return this.fail(401, `The key ${String(key)} is wrong.`);
@@ -107,7 +110,7 @@ export class StrictProvider {
     checkTools(sent);
     this.checkMessages(sent);
     if (sent.blocks) this.claude.check(sent.blocks);
-    const received: Received = { ...sent, atMs: performance.now(), headers, body };
+    const received: Received = { ...sent, atMs: performance.now(), body };
     this.received.push(received);
 
     const answer = this.script.shift() ?? this.respond?.(received);
