@@ -4,6 +4,7 @@ import { execa } from 'execa';
 import { check } from 'prettier';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { isTrustedProject } from '../../src/cli/project/trusted-projects.ts';
 import { openCli, type Cli } from './support/mandate-cli.ts';
 
 let cli: Cli;
@@ -61,14 +62,16 @@ it('creates a playground whose agents do nothing until they are under rules', as
   ]);
 });
 
-it.each(['workflow', 'mcp'])("lists the %s template's pipeline under its new name", async (template) => {
+it.each(['workflow', 'mcp'])("lists the %s template's pipeline under its new name, and trusts it", async (template) => {
   const folder = join(cli.folder, `shop-${template}`);
-  await cli.run(['new', folder, '--template', template]);
+  const env = { XDG_DATA_HOME: cli.folder };
+  await cli.run(['new', folder, '--template', template], { env });
   const read = async (file: string) => parse(await readFile(join(folder, file), 'utf8'));
 
   const name = `shop-${template}`;
   expect(await read('pipeline.yaml')).toMatchObject({ name });
   expect(await read('mandate.yaml')).toMatchObject({ pipelines: [{ name, file: 'pipeline.yaml' }] });
+  expect(isTrustedProject(folder, env)).toBe(true);
 });
 
 it.each(['pipeline', 'playground', 'workflow', 'mcp'])('refuses a folder with files for a %s', async (template) => {

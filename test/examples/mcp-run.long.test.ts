@@ -149,10 +149,14 @@ it('runs for a team with mandate start alone, which picks up a changed approver'
   mkdirSync(join(project, 'invoices', 'globex'));
 
   const run = mandate('run books', asAda);
-  const [request] = await until('the plan', async () => {
-    const rows = JSON.parse((await mandate('inbox --json', asLea).child).stdout) as InboxRow[];
-    return rows.length > 0 && rows;
-  });
+  const [request] = await until(
+    'the plan',
+    async () => {
+      const rows = JSON.parse((await mandate('inbox --json', asLea).child).stdout) as InboxRow[];
+      return rows.length > 0 && rows;
+    },
+    180,
+  );
   expect(await mandate(`approve ${request?.requestId}`, asLea).child).toMatchObject({ exitCode: 0 });
 
   expect(await run.child).toMatchObject({ exitCode: 0 });

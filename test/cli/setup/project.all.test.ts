@@ -62,7 +62,7 @@ beforeAll(async () => {
   writeFileSync(join(data, 'ports.json'), JSON.stringify(portsBefore));
   await occupy(portsBefore.page);
 
-  const env = { CLOUD_TOKEN: 'Zq81hfk2', TEMPORAL_CLI_PATH: await writeWaitingTemporal() };
+  const env = { XDG_DATA_HOME: cli.folder, CLOUD_TOKEN: 'Zq81hfk2', TEMPORAL_CLI_PATH: await writeWaitingTemporal() };
   dev = cli.start(['dev', '--worker', 'sleep 600'], env, cli.folder);
   await until('Temporal to be spawned', () => existsSync(join(cli.folder, 'spawned')));
   await occupy(portsBefore.pages);
