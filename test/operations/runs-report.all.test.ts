@@ -142,21 +142,28 @@ describeOnEachDatabase('the report of runs', (fresh) => {
     const totals = await store.runTable.sumByJob({});
 
     expect(totals.list()).toEqual([
-      ['payroll', { runs: 1, dryRuns: 0, cost: { tokens: 700, unpricedTokens: 700, models: expect.any(Array) } }],
+      ['payroll', { runs: 1, dryRuns: 0, cost: { tokens: 700, unpricedTokens: 700, models: [] } }],
       ['refunds', { runs: 2, dryRuns: 1, cost: expect.objectContaining({ usd: 2 }) }],
     ]);
-    expect(totals.sum().cost).toEqual({
-      partialUsd: 2,
-      tokens: 2_100,
-      unpricedTokens: 700,
-      models: [{ model: 'small-2', calls: 3, input: 4_500, cacheRead: 3_000, cacheWrite: 0, output: 600 }],
-    });
+    expect(totals.sum().cost).toEqual({ partialUsd: 2, tokens: 2_100, unpricedTokens: 700, models: [] });
     expect(await store.overview.readFigures(ALL_TIME)).toMatchObject([
       { runs: 3, failed: 0, microUsd: 2e6, tokens: 2_100, pricedTokens: 1_400 },
     ]);
     expect(await store.runs.countRunsByFilter({})).toEqual({ all: 4, running: 3, waiting: 0, failed: 0 });
     const { open } = await store.readPeriodReport('2000', '2001');
     expect(open.map(({ id }) => id)).toEqual(['priced', 'unpriced', 'silent']);
+  });
+
+  it('has no total for a job whose model has lost its price during a stage', async () => {
+    const store = await openFresh(fresh);
+    await startRun(store, 'one');
+    await callModel(store, 'one', PRICE);
+    await callModel(store, 'one');
+
+    const partial = { partialUsd: 1, tokens: 1_400, unpricedTokens: 700 };
+    const model = { model: 'small-2', calls: 2, input: 3_000, cacheRead: 2_000, cacheWrite: 0, output: 400 };
+    expect((await listRows(store))[0]?.cost).toEqual({ ...partial, models: [model] });
+    expect((await store.runTable.sumByJob({})).sum().cost).toEqual({ ...partial, models: [] });
   });
 
   it('only has the runs that its reader may see', async () => {

@@ -42,7 +42,7 @@ async function* toText(period: Record<'since' | 'until', string>, rows: Rows): A
 
 async function* addToTotals(rows: Rows, totals: JobTotals): AsyncGenerator<RunRow, void> {
   for await (const row of rows) {
-    totals.add(row);
+    totals.add(row.pipeline, row.dryRun ? { dryRuns: 1, cost: row.cost } : { runs: 1, cost: row.cost });
     yield row;
   }
 }

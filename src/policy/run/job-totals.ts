@@ -9,21 +9,14 @@ export interface JobTotal {
   readonly cost: Cost | undefined;
 }
 
-interface CountedRun {
-  readonly pipeline: string;
-  readonly dryRun?: boolean | undefined;
-  readonly cost?: Cost | undefined;
-}
-
 const NOTHING: JobTotal = { runs: 0, dryRuns: 0, cost: undefined };
 
 /** Adds up runs and their cost for each pipeline. */
 export class JobTotals {
   private readonly byPipeline = new Map<string, JobTotal>();
 
-  add({ pipeline, dryRun = false, cost }: CountedRun): void {
-    const one = { runs: dryRun ? 0 : 1, dryRuns: dryRun ? 1 : 0, cost };
-    this.byPipeline.set(pipeline, addTotals(this.byPipeline.get(pipeline) ?? NOTHING, one));
+  add(pipeline: string, more: Partial<JobTotal>): void {
+    this.byPipeline.set(pipeline, addTotals(this.byPipeline.get(pipeline) ?? NOTHING, more));
   }
 
   /** In alphabetical order. */
@@ -36,6 +29,6 @@ export class JobTotals {
   }
 }
 
-function addTotals(one: JobTotal, other: JobTotal): JobTotal {
-  return { runs: one.runs + other.runs, dryRuns: one.dryRuns + other.dryRuns, cost: addCost(one.cost, other.cost) };
+function addTotals(total: JobTotal, { runs = 0, dryRuns = 0, cost }: Partial<JobTotal>): JobTotal {
+  return { runs: total.runs + runs, dryRuns: total.dryRuns + dryRuns, cost: addCost(total.cost, cost) };
 }

@@ -1,4 +1,5 @@
-import { sql, type Kysely } from 'kysely';
+import { sql, type Kysely, type RawBuilder } from 'kysely';
+import type { StageUsage } from '../../contract/run/evidence.ts';
 import type { ActionCounts, RunRow } from '../../contract/run/run-table.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import { sumCost } from '../../policy/agent/cost.ts';
@@ -18,17 +19,14 @@ export interface RunTableFilter {
   readonly pipeline?: string | undefined;
 }
 
-type Position = Pick<RunRow, 'startedAt' | 'runId'>;
-
 export interface RunPageQuery extends RunTableFilter {
   /** The last row of the previous page. */
-  readonly after?: Position | undefined;
+  readonly after?: Pick<RunRow, 'startedAt' | 'runId'> | undefined;
   readonly limit: number;
 }
 
-// A run's state has its outputs, so a page of whole rows is smaller than one of totals.
+// A run's state has its outputs, and can be large.
 const ROWS_AT_ONCE = 250;
-const TOTALS_AT_ONCE = 1_000;
 
 const OUTCOME = sql<keyof ActionCounts>`case
   when status = 'completed' then 'done'
@@ -41,28 +39,32 @@ export function createRunTable(database: Database) {
   // Whoever sees a run sees all of it, so the table only has to choose its runs.
   const { visibility, unfiltered = database } = database.filter ?? {};
 
-  function selectPage(
-    db: Kysely<Tables>,
-    { since, until, pipeline, after, limit }: RunPageQuery,
-    order: 'asc' | 'desc',
-  ) {
-    let query = db.selectFrom('runs').select(['id as runId', 'startedAt', 'pipeline', 'isDry']);
+  function selectRuns(db: Kysely<Tables>, { since, until, pipeline }: RunTableFilter) {
+    let query = db.selectFrom('runs');
+    if (since !== undefined) query = query.where('runs.startedAt', '>=', since);
+    if (until !== undefined) query = query.where('runs.startedAt', '<', until);
+    if (pipeline !== undefined) query = query.where('pipeline', '=', pipeline);
+    return visibility === undefined ? query : query.where(sqlIsWatched(visibility));
+  }
+
+  function selectPage(db: Kysely<Tables>, { after, limit, ...filter }: RunPageQuery, order: 'asc' | 'desc') {
     // With two bounds on one side, SQLite may start each page at the wrong one.
-    const [from, to] = order === 'asc' ? [after ? undefined : since, until] : [since, after ? undefined : until];
-    if (from !== undefined) query = query.where('startedAt', '>=', from);
-    if (to !== undefined) query = query.where('startedAt', '<', to);
+    const passed = after === undefined ? {} : order === 'asc' ? { since: undefined } : { until: undefined };
+    let query = selectRuns(db, { ...filter, ...passed });
     if (after !== undefined) {
       const follows = sql.raw(order === 'asc' ? '>' : '<');
       query = query.where(sql<boolean>`(started_at, id) ${follows} (${after.startedAt}, ${after.runId})`);
     }
-    if (pipeline !== undefined) query = query.where('pipeline', '=', pipeline);
-    if (visibility !== undefined) query = query.where(sqlIsWatched(visibility));
-    return query.orderBy('startedAt', order).orderBy('id', order).limit(limit);
+    return query
+      .select(['id as runId', 'pipeline', 'isDry', 'status', 'startedAt', 'endedAt', 'request', 'state'])
+      .orderBy('startedAt', order)
+      .orderBy('id', order)
+      .limit(limit);
   }
 
   function readRows(query: RunPageQuery, order: 'asc' | 'desc'): Promise<RunRow[]> {
     return unfiltered.read(async (db) => {
-      const runs = await selectPage(db, query, order).select(['status', 'endedAt', 'request', 'state']).execute();
+      const runs = await selectPage(db, query, order).execute();
       if (runs.length === 0) return [];
       const ids = runs.map(({ runId }) => runId);
       const approvers = await readApprovers(db, ids);
@@ -98,19 +100,39 @@ export function createRunTable(database: Database) {
       for await (const page of readPages(read)) yield* page;
     },
 
-    async sumByJob(filter: RunTableFilter): Promise<JobTotals> {
-      const totals = new JobTotals();
-      const read = (after?: Position) =>
-        unfiltered.read((db) => selectPage(db, { ...filter, after, limit: TOTALS_AT_ONCE }, 'asc').execute());
-      for await (const page of readPages<Awaited<ReturnType<typeof read>>[number]>(read)) {
-        const ids = page.map(({ runId }) => runId);
-        const usage = await unfiltered.read((db) => readRunUsage(db, ids));
-        for (const { runId, pipeline, isDry } of page)
-          totals.add({ pipeline, dryRun: isDry === 1, cost: sumCost(usage.get(runId) ?? []) });
-      }
-      return totals;
-    },
+    /** The costs have no `models`. */
+    sumByJob: (filter: RunTableFilter): Promise<JobTotals> =>
+      unfiltered.read(async (db) => {
+        const usd = readUsageField(database, 'usd');
+        const counts = await selectRuns(db, filter)
+          .select(['pipeline', sql<number>`count(*)`.as('all'), sql<number>`count(is_dry)`.as('dry')])
+          .groupBy('pipeline')
+          .execute();
+        // Stages without any price are summed apart from the others, so that their tokens stay unpriced.
+        const sums = await selectRuns(db, filter)
+          .innerJoin('agents', 'agents.run', 'runs.id')
+          .select([
+            'pipeline',
+            sql<number | null>`sum(${usd})`.as('usd'),
+            sql<number | null>`sum(${readUsageField(database, 'tokens')})`.as('tokens'),
+            sql<number | null>`sum(${readUsageField(database, 'unpricedTokens')})`.as('unpriced'),
+          ])
+          .groupBy(['pipeline', sql`${usd} is null`])
+          .execute();
+
+        const totals = new JobTotals();
+        for (const { pipeline, all, dry } of counts) totals.add(pipeline, { runs: all - dry, dryRuns: dry });
+        for (const { pipeline, usd: known, tokens, unpriced } of sums) {
+          const price = known === null ? {} : { usd: known, unpricedTokens: unpriced ?? 0 };
+          totals.add(pipeline, { cost: sumCost([{ usage: { ...price, tokens: tokens ?? 0, calls: 0 } }]) });
+        }
+        return totals;
+      }),
   };
+}
+
+function readUsageField({ kind }: Database, name: keyof StageUsage): RawBuilder<number | null> {
+  return sql.raw(kind === 'sqlite' ? `json_extract(usage, '$.${name}')` : `(usage::json ->> '${name}')::float8`);
 }
 
 /** The answer to an agent's question is stored as a vote too, but approves nothing. */
