@@ -2,6 +2,7 @@ import { createReadActivities } from '../activities/read-activities.ts';
 import { readVisibility } from '../store/read-visibility.ts';
 import { createFilteredReader } from '../client/filtered-reader.ts';
 import type { Mandate } from '../client/mandate.ts';
+import { unknownRun } from '../client/reader.ts';
 import { createOrders, toSender } from '../client/orders.ts';
 import { unknownSchedule } from '../client/run/schedule.ts';
 import type { OrderSender } from '../contract/orders.ts';
@@ -57,6 +58,8 @@ function filterClient(person: string, store: Store, { mandate, limits }: ServerO
       await reader.show(runId);
       return mandate.result(runId);
     },
+    // The server reads transcripts from the store, with `showTranscript`.
+    transcript: (runId) => Promise.reject(unknownRun(runId)),
     async decide(requestId, decision) {
       await requireRequest(requestId);
       return mandate.decide(requestId, decision);

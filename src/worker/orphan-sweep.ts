@@ -28,7 +28,7 @@ import { readRunActions } from '../activities/run/read-actions.ts';
 export interface SweepOptions {
   readonly workflows: WorkflowClient;
   readonly store: RecoveryDeps['store'] &
-    Pick<Store, 'gaps' | 'keptReads' | 'recovery' | 'globalStops' | 'toolCalls' | 'trust'>;
+    Pick<Store, 'gaps' | 'keptReads' | 'recovery' | 'globalStops' | 'toolCalls' | 'transcripts' | 'trust'>;
   /** The limits for which restored effects count. Default: none. */
   readonly limits?: LimitTerms;
   /** Default: 15 seconds. */

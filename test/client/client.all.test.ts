@@ -23,6 +23,7 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   report: [['gone'], 'UnknownRun'],
   log: [['gone', 'work'], 'UnknownRun'],
   dryRunPlan: [['gone'], 'UnknownRun'],
+  transcript: [['gone'], 'NotAllowed'],
   stageResult: [['gone', 'work'], 'UnknownRun'],
   pullRequestTasks: [['https://github.com/acme/shop/pull/12'], { seen: [] }],
   operate: [['gone', { order: 'pause', by: 'ada' }], 'UnknownRun'],

@@ -1,54 +1,78 @@
-import type { KeptRead } from '../../contract/agent/kept-reads.ts';
-import type { ModelTokens } from '../../contract/agent/model-cost.ts';
-import type { Told, TranscriptEntry } from '../../contract/agent/transcript.ts';
-import { agentWorkflowId } from '../../contract/ids.ts';
-import { redactReadResult } from '../../policy/read-diff/parse-result.ts';
+import type { ShownTranscript, TranscriptQuery } from '../../contract/agent/transcript.ts';
+import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
 import { maySeeReads } from '../../policy/review/read-access.ts';
-import { roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
-import type { ReadsSource } from '../plan/show-reads.ts';
-import { sumTokens } from '../../policy/agent/transcript.ts';
+import type { Roles } from '../../policy/roles.ts';
+import type { RunRecord } from '../../policy/run/record.ts';
+import type { TranscriptPart } from '../../store/agent/transcripts.ts';
+import type { Store } from '../../store/open.ts';
+import { isRunOwner } from '../../store/read-visibility.ts';
+import { groupBy } from '../../values/group-by.ts';
 
-export interface ShownTranscript {
-  readonly entries: readonly TranscriptEntry[];
-  /** How many more entries there are, which this person may not see. */
-  readonly withheld: number;
-  readonly tokens: ModelTokens;
+export interface TranscriptSource extends Roles {
+  readonly store: Pick<Store, 'requests' | 'principals' | 'transcripts' | 'accessSettings' | 'runs'>;
+}
+
+interface ShowOptions extends TranscriptQuery {
+  /** Returns the last entries instead of the first. */
+  readonly isLatest?: boolean;
 }
 
 /**
- * Returns what `person` may see of a run's model calls. A turn has the audience of the plan that it led to. If there is
- * none, only operators see it. The caller must have authenticated them.
+ * Returns what `person` may see of a run's transcript, or undefined if they can't find the run. The caller must have
+ * authenticated them. Every page, command and route gets it from here, and never through Temporal.
  */
-export async function showTranscript(run: string, person: string, source: ReadsSource): Promise<ShownTranscript> {
-  const { requests, principals, keptReads } = source.store;
-  const account = await principals.get(person);
-  const isActive = account === undefined || (account.kind === 'person' && account.disabledAt === null);
-  const isOperator = isActive && roleOf(account ?? toTrustedUnregisteredPerson(person), source) === 'operator';
+export async function showTranscript(
+  runId: string,
+  person: string,
+  source: TranscriptSource,
+  { stage, after, limit = 200, isLatest = false }: ShowOptions = {},
+): Promise<ShownTranscript | undefined> {
+  const { store } = source;
+  const run = await store.runs.get(runId);
+  if (run === undefined) return undefined;
+  const account = await store.principals.get(person);
+  const isOwner = await isRunOwner(account ?? { id: person, groups: [] }, runId, store);
+  const maySee = (plan?: ApprovalQuestion): boolean => maySeeReads(person, account, plan, source, isOwner);
 
-  /** Returns undefined if the turn is withheld. */
-  const loadReads = async (requestId: string, { stage, turn }: TranscriptEntry) => {
-    const { question } = (await requests.get(requestId))?.state ?? {};
-    const isApprover = question?.approval.action.kind === 'plan' && maySeeReads(person, account, question, source, false);
-    if (!isOperator && !isApprover) return undefined;
-    const set = await keptReads.findSet({ requestId, name: `turn/${turn}` });
-    return set?.reads ?? keptReads.listUpToTurn({ run, agentId: agentWorkflowId(run, stage), turn });
+  const { requestIds, withheld } = maySee() ? { withheld: [] } : await divideParts(run, stage, maySee, store);
+  const filter = { run: runId, stage, requestIds, after, newestFirst: isLatest };
+  const found = await store.transcripts.listEntries({ ...filter, limit: limit + 1 });
+  const entries = found.slice(0, limit);
+  return {
+    entries: isLatest ? entries.toReversed() : entries,
+    hasMore: found.length > limit,
+    withheld,
+    isErased: run.prunedAt !== undefined,
   };
-
-  const stored = await keptReads.listTranscript(run);
-  const turns = new Map<string, readonly KeptRead[] | undefined>();
-  const entries: TranscriptEntry[] = [];
-  for (const { requestId, entry } of stored) {
-    const key = `${requestId}/${entry.turn}`;
-    if (!turns.has(key)) turns.set(key, await loadReads(requestId, entry));
-    const reads = turns.get(key);
-    if (reads === undefined) continue;
-    entries.push({ ...entry, ...(entry.told && { told: entry.told.map((each) => insertRead(each, reads)) }) });
-  }
-  const tokens = sumTokens(stored.map(({ entry }) => entry));
-  return { entries, withheld: stored.length - entries.length, tokens };
 }
 
-function insertRead({ read: digest, ...told }: Told, reads: readonly KeptRead[]): Told {
-  const text = reads.find((each) => each.digest === digest)?.text;
-  return text === undefined ? told : { ...told, text: redactReadResult(text) };
+/**
+ * A turn has the audience of the plan that it led to, because that plan inherits the reads of the turns before it.
+ * The turns after a stage's last plan have that plan's audience.
+ */
+async function divideParts(
+  run: RunRecord,
+  onlyStage: string | undefined,
+  maySee: (plan?: ApprovalQuestion) => boolean,
+  store: TranscriptSource['store'],
+): Promise<{ requestIds?: string[]; withheld: string[] }> {
+  const all = await store.transcripts.listParts(run.runId);
+  const parts = all.filter(({ stage }) => onlyStage === undefined || stage === onlyStage);
+  const shown = new Set<TranscriptPart>();
+  for (const ofStage of groupBy(parts, ({ stage }) => stage)) {
+    const plans = await Promise.all(ofStage.map(({ requestId }) => findPlan(requestId, store)));
+    const last = plans.findLast(Boolean);
+    // A turn may still lead to another plan, which starts with its first approvers again.
+    const afterLast = last && run.endedAt === undefined ? { ...last, approval: { ...last.approval, level: 0 } } : last;
+    for (const [index, part] of ofStage.entries())
+      if (maySee(plans.slice(index).find(Boolean) ?? afterLast)) shown.add(part);
+  }
+  const withheld = parts.filter((part) => !shown.has(part)).map(({ stage }) => stage);
+  return { requestIds: [...shown].map(({ requestId }) => requestId), withheld: [...new Set(withheld)] };
+}
+
+/** An agent's question has a request too, but whoever answers it may not see reads. */
+async function findPlan(requestId: string, { requests }: TranscriptSource['store']) {
+  const question = (await requests.get(requestId))?.state.question;
+  return question?.approval.action.kind === 'plan' ? question : undefined;
 }

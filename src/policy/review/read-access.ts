@@ -7,12 +7,13 @@ import { roleOf, toTrustedUnregisteredPerson, type Roles } from '../roles.ts';
 
 /**
  * Returns whether someone may see a plan's reads and their differences: operators, the owners of its pipeline, and those
- * who have been asked to decide it. `account` is only missing for a name that a trusted namespace vouches for.
+ * who have been asked to decide it, once it has a request. `account` is only missing for a name that a trusted
+ * namespace vouches for.
  */
 export function maySeeReads(
   id: string,
   account: Principal | undefined,
-  { approval, askedAs }: ApprovalQuestion,
+  plan: ApprovalQuestion | undefined,
   roles: Roles,
   isOwner = false,
 ): boolean {
@@ -21,6 +22,8 @@ export function maySeeReads(
   const role = roleOf(person, roles);
   if (role !== 'person') return role === 'operator';
   if (isOwner) return true;
+  if (plan === undefined) return false;
+  const { approval, askedAs } = plan;
   const { terms, level } = approval;
   if (isBarredFromDeciding(terms, id) || !currentApprovers(approval).some((each) => each.id === id)) return false;
 

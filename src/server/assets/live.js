@@ -14,6 +14,12 @@ setInterval(() => {
 const live = document.querySelector('[data-live]') && new EventSource('/events');
 live?.addEventListener('changed', () => void update());
 
+// A transcript grows without a change in the ledger.
+if (live)
+  setInterval(() => {
+    if (!document.hidden && document.querySelector('[data-growing]')) void update();
+  }, 3_000);
+
 const deadline = document.querySelector('[data-version]')?.dataset.deadline;
 const leftMs = Date.parse(deadline) - Date.now();
 // Browsers end timeouts of more than 24 days immediately. The page is loaded again long before.
@@ -42,7 +48,7 @@ async function update() {
 function replacePart(part, fresh) {
   const folds = part.querySelectorAll('details.more');
   for (const [index, fold] of fresh.querySelectorAll('details.more').entries())
-    fold.open = folds[index]?.open ?? fold.open;
+    fold.open = (fold.id ? document.getElementById(fold.id) : folds[index])?.open ?? fold.open;
   if (!fresh.isEqualNode(part)) part.replaceWith(fresh);
 }
 

@@ -6,12 +6,20 @@ interface FoldProps {
   readonly isOpen?: boolean;
   /** A further class. */
   readonly look?: string;
+  /** Keeps it open through a live update that moves it. */
+  readonly id?: string;
 }
 
 /** Hides what few readers need, such as IDs, raw arguments and error codes. */
-export function Fold({ label = 'Details', isOpen = false, look = '', children }: PropsWithChildren<FoldProps>): Html {
+export function Fold({
+  label = 'Details',
+  isOpen = false,
+  look = '',
+  id,
+  children,
+}: PropsWithChildren<FoldProps>): Html {
   return (
-    <details class={`more ${look}`.trim()} open={isOpen}>
+    <details class={`more ${look}`.trim()} id={id} open={isOpen}>
       <summary>
         <Icon name="right" tone="arrow" /> {label}
       </summary>

@@ -1,0 +1,64 @@
+import type { ModelReply } from '../../contract/agent/model-call.ts';
+import type { ModelTokens } from '../../contract/agent/model-cost.ts';
+import type { Json } from '../../contract/json.ts';
+import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
+import { digestArguments } from './ending.ts';
+import type { TranscriptAddition, TranscriptProgress } from './progress.ts';
+
+export interface ModelAttempt {
+  readonly eventKey: string;
+  readonly attempt: number;
+  readonly time: string;
+}
+
+export interface CallFigures {
+  readonly model: string;
+  readonly ms: number;
+  readonly tokens?: ModelTokens;
+}
+
+// A model can make up a name of any length.
+const MAX_NAME = 200;
+// A turn accepts 2,000 events.
+const MAX_OPEN_CALLS = 2_000;
+
+export function describeReply(
+  reply: Pick<ModelReply, 'text' | 'calls'>,
+  figures: CallFigures,
+  current: ModelAttempt,
+  before: TranscriptProgress,
+): TranscriptAddition {
+  const isRepeated = before.lastReply?.eventKey === current.eventKey;
+  // An attempt that has timed out may still finish, but the agent doesn't get its reply.
+  if (isRepeated && before.lastReply.attempt > current.attempt) return { contents: [], progress: before };
+
+  const calls = reply.calls.map(({ id, name, input }, index) => ({
+    id,
+    number: before.calls + index + 1,
+    name: truncateWithEllipsis(redactSecrets(name), MAX_NAME),
+    input: redactSecretsIn(input ?? null) as Json,
+  }));
+  // Some providers number the calls of each reply from the start.
+  const stillOpen = isRepeated ? [] : before.open.filter(({ id }) => !calls.some((call) => call.id === id));
+  const opened = calls.map(({ input, ...call }) => ({ ...call, digest: digestArguments(input) }));
+  const isEmpty = calls.length === 0 && reply.text.trim() === '';
+  return {
+    contents: [
+      {
+        type: 'reply',
+        ...figures,
+        text: redactSecrets(reply.text),
+        calls: calls.map(({ id: _id, ...call }) => call),
+        ...(isRepeated && { replacesPrevious: true }),
+      },
+    ],
+    progress: {
+      ...before,
+      calls: before.calls + calls.length,
+      open: [...stillOpen, ...opened].slice(-MAX_OPEN_CALLS),
+      told: isEmpty ? before.told : [],
+      lastReply: current,
+    },
+  };
+}
