@@ -29,7 +29,7 @@ export interface TranscriptPart {
   readonly requestId: string;
 }
 
-interface EntryFilter {
+export interface EntryFilter {
   readonly run: string;
   readonly stage?: string | undefined;
   /** Default: all. */
