@@ -16,8 +16,10 @@ export async function readStarterInputs(
   store: Pick<Store, 'ledger' | 'runs'>,
 ): Promise<StarterInputs | undefined> {
   const run = await store.runs.get(runId);
-  if (run === undefined || Object.keys(run.request.inputs).length === 0) return undefined;
-  const values = redactSecretsIn(run.request.inputs);
+  // An optional input that was left out is null.
+  const chosen = Object.entries(run?.request.inputs ?? {}).filter(([, value]) => value !== null);
+  if (chosen.length === 0) return undefined;
+  const values = redactSecretsIn(Object.fromEntries(chosen));
   for (let id: string | undefined = runId; id !== undefined; id = await findContinuedRun(id, store)) {
     const earlier = id === runId ? run : await store.runs.get(id);
     if (earlier?.isNamed === true) return { starter: earlier.request.requester, values };
