@@ -22,7 +22,7 @@ const INNER_VALUES = new Set(['items', 'prefixItems', 'additionalItems', 'additi
 const NUMBER_TEXT = /^[\s\p{Sc}+\-(]*[.,]?\d[\d\s.,'_]*(?:e[+-]?\d+)?[\s\p{Sc}%)]*$/iu;
 
 /** `path` has the names that lead to the argument, and is empty for the arguments as a whole. */
-export interface SchemaChange {
+export interface UnsafeChange {
   readonly is: 'reworded_number' | 'other';
   readonly path: readonly string[];
 }
@@ -34,7 +34,7 @@ interface Place {
 }
 
 /** Returns a change that may give a call another meaning, or undefined if all changes are harmless for it. */
-export function findUnsafeChange(pinned: JsonObject, live: unknown, input: JsonObject): SchemaChange | undefined {
+export function findUnsafeChange(pinned: JsonObject, live: unknown, input: JsonObject): UnsafeChange | undefined {
   if (isDeepStrictEqual(pinned, live)) return undefined;
   const changes = new SchemaComparison(pinned, input).compare(pinned, live, { path: [], values: [input] });
   return changes.find(({ is }) => is === 'other') ?? changes[0];
@@ -51,7 +51,7 @@ class SchemaComparison {
     this.referenced = new Set(listSchemas(root).map(({ schema }) => findSchemaAt(root, schema['$ref'])));
   }
 
-  compare(pinned: unknown, live: unknown, { path, values }: Place): SchemaChange[] {
+  compare(pinned: unknown, live: unknown, { path, values }: Place): UnsafeChange[] {
     if (Array.isArray(pinned) && Array.isArray(live) && pinned.length === live.length)
       return pinned.flatMap((each, index) => this.compare(each, live[index], { path, values }));
     if (!isRecord(pinned) || !isRecord(live)) return requireEqual(pinned, live, path);
@@ -64,7 +64,7 @@ class SchemaComparison {
     );
   }
 
-  private compareKeyword(keyword: string, pinned: unknown, live: unknown, { path, values }: Place): SchemaChange[] {
+  private compareKeyword(keyword: string, pinned: unknown, live: unknown, { path, values }: Place): UnsafeChange[] {
     if (isDeepStrictEqual(pinned, live)) return [];
     if (keyword === 'x-mcp-header') return [];
     const isRootClosing = keyword === 'additionalProperties' && path.length === 0 && this.listsArguments;
@@ -89,7 +89,7 @@ class SchemaComparison {
     live: unknown = {},
     path: readonly string[],
     listValues: (name: string) => readonly Json[],
-  ): SchemaChange[] {
+  ): UnsafeChange[] {
     if (!isRecord(pinned) || !isRecord(live)) return [{ is: 'other', path }];
     return listNames(pinned, live).flatMap((name) => {
       const place = { path: [...path, name], values: listValues(name) };
@@ -99,7 +99,7 @@ class SchemaComparison {
   }
 }
 
-function requireEqual(pinned: unknown, live: unknown, path: readonly string[]): SchemaChange[] {
+function requireEqual(pinned: unknown, live: unknown, path: readonly string[]): UnsafeChange[] {
   return isDeepStrictEqual(pinned, live) ? [] : [{ is: 'other', path }];
 }
 
