@@ -9,7 +9,6 @@ const REFUSED = {
   agent: {
     adapter: 'codex',
     command: ['node'],
-    model: 'small',
     sandbox: true,
     environment: ['KEY'],
     repeatable: true,
@@ -35,7 +34,7 @@ it("refuses each field that Mandate can't enforce for a workflow", () => {
 // A new field fails this test until someone has decided what it means for a workflow.
 it.each([
   ['stage', AgentStage, 'kind name agent plan preflight actions reads scope task verify artifacts'],
-  ['agent', AgentSpec, 'id workflow objective tier timeoutSeconds minConfidence budget'],
+  ['agent', AgentSpec, 'id workflow model objective tier timeoutSeconds minConfidence budget'],
   ['budget', ErrorBudget, 'maxRounds maxErrors maxSameError maxProcedureViolations downgrade overseer findings'],
 ] as const)('accepts only known fields of the %s', (part, { shape }, accepted) => {
   expect(Object.keys(shape).filter((name) => !(name in REFUSED[part]))).toEqual(accepted.split(' '));
