@@ -25,6 +25,9 @@ export const DEPARTMENTS = {
 } as const;
 export type Department = keyof typeof DEPARTMENTS;
 
+/** It's only in transcripts, which not everyone who sees a run may read. */
+export const READ_MARK = 'Yggdrasil';
+
 /** Gus is the operator, Ida the auditor, and Eve only has an account. */
 const PEOPLE = ['sam', 'fay', 'fred', 'tom', 'hana', 'hugo', 'gus', 'ida', 'eve'] as const;
 export type Person = (typeof PEOPLE)[number];
@@ -149,7 +152,16 @@ export class Company extends Offboarding {
       tool('revoke_access', { target: { employee, system }, payload: { reason: randomUUID() } }),
     );
     planned.finish(`${employee} leaves on Friday.`);
-    return { run, planId: await run.request() };
+    const planId = await run.request();
+    await this.saveTranscript(run, planId, `${employee} ${READ_MARK}`);
+    return { run, planId };
+  }
+
+  /** The departments' agent calls its own model, so Mandate has no transcript of it. */
+  private saveTranscript({ id: run }: Run, requestId: string, text: string): Promise<void> {
+    const event = { run, stage: 'work', turn: 1, requestId, eventKey: 'prompt', time: new Date().toISOString() };
+    const contents = [{ type: 'prompt', role: 'user', text } as const];
+    return this.mandate.store.transcripts.append(event, (progress) => ({ contents, progress }));
   }
 
   async startUnknown(name: Department): Promise<{ run: Run; stepId: string }> {

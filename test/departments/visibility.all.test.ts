@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { openCli } from '../cli/support/mandate-cli.ts';
 import { describeOnSharedDatabases } from '../support/databases.ts';
-import { Company, DEPARTMENTS, type Department, type Person, type Work } from './company.ts';
+import { Company, DEPARTMENTS, READ_MARK, type Department, type Person, type Work } from './company.ts';
 import { listCommands, sweepApi, sweepPages, type Exchange } from './sweep.ts';
 
 const OUTSIDERS: readonly [Person, Department][] = [
@@ -85,6 +85,13 @@ describeOnSharedDatabases('two departments on one server', (env) => {
           (path) => `get ${path}? undefined`,
         ),
       ]),
+    );
+    const transcripts = runs
+      .slice(0, 2)
+      .flatMap((run) => [`GET /runs/${run}`, `GET /runs/${run}/transcript`, `get /runs/${run}/transcript? undefined`]);
+    const withTranscript = exchanges.filter(({ text }) => text.includes(`${DEPARTMENTS.finance.mark} ${READ_MARK}`));
+    expect(withTranscript.map(({ sent }) => sent).sort()).toEqual(
+      ['ida', 'sam'].includes(person) ? [] : transcripts.sort(),
     );
   });
 
@@ -186,5 +193,6 @@ describeOnSharedDatabases('two departments on one server', (env) => {
     expect(listMarkedPaths(exchanges, 'finance')).toEqual(
       expect.arrayContaining([`inbox ${waitingPlan}`, `inbox ${call}`]),
     );
+    expect(listMarkedPaths(exchanges, 'finance').includes(`logs ${runs[1]} work`)).toBe(entrance !== 'Temporal');
   });
 });
