@@ -95,7 +95,7 @@ describe.each(PROVIDERS)('a call to %s', (name) => {
 
   it('redacts an echoed key, even where the message is cut', async () => {
     const caller = new Caller(provider, name);
-    const { message, stack, cause } = await caller.fail({ status: 400, body: `${KEY_ENV.MODEL_KEY} `.repeat(200) });
+    const { message, stack, cause } = await caller.fail({ status: 400, body: [`${KEY_ENV.MODEL_KEY} `.repeat(200)] });
 
     expect(message).toContain('[removed]');
     expect(JSON.stringify([message, stack, cause])).not.toContain('made');
