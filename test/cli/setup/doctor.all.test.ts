@@ -87,11 +87,16 @@ it('names the roles that no process has, and the missing draft key, with the com
 
   const found = await findingsOf({ TEMPORAL_ADDRESS: address, TEMPORAL_NAMESPACE: 'default' });
   const withKey = await findingsOf({ TEMPORAL_ADDRESS: address, MANDATE_DRAFT_KEYS: `first:${'ab'.repeat(32)}` });
+  const config = path.join(folder, 'mandate.yaml');
+  await writeFile(config, "model: { url: 'http://127.0.0.1:9/v1', name: small }");
+  const withModel = await findingsOf({ TEMPORAL_ADDRESS: address, MANDATE_CONFIG: config });
   await there.stop();
 
   expect(found['role agents']).toMatchObject({ status: 'ok', detail: '1 running' });
   expect(found['role worker']).toMatchObject({ status: 'warn', todo: 'run: mandate worker --roles worker' });
   expect(found['role executor']).toMatchObject({ status: 'warn', todo: 'run: mandate worker --roles executor' });
+  expect(found).not.toHaveProperty('role models');
+  expect(withModel['role models']).toMatchObject({ status: 'warn', todo: 'run: mandate worker --roles models' });
   expect(found['draft key']).toMatchObject({
     status: 'fail',
     todo: expect.stringContaining('MANDATE_DRAFT_KEYS=first:$(openssl rand -hex 32)') as string,
