@@ -67,6 +67,8 @@ describe('with MANDATE_URL and without Temporal and database', () => {
     expect(await gus.json(['report', '--since', '30d', '--runs'])).toMatchObject({
       runs: [{ runId, status: 'completed', requester: 'gus', approvers: ['ana'] }],
     });
+    const { stdout } = await gus.run(['report', '--since', '30d', '--runs']);
+    expect(stdout).toMatch(/completed +gus +ana +not reported.*Cost of 1 run: not reported/s);
   });
 
   it('pauses, cancels, grants, withdraws and reads the ledger', async () => {

@@ -3,6 +3,7 @@ import { parse } from 'csv-parse/sync';
 import { expect, it, onTestFinished } from 'vitest';
 import { recordModelUsage } from '../../src/activities/agent/workflow/model-usage.ts';
 import { readRunReport } from '../../src/activities/run/read-report.ts';
+import { reportText } from '../../src/cli/run/report-text.ts';
 import { ModelSettings } from '../../src/contract/agent/model.ts';
 import { EXPECTS_ANSWER } from '../../src/contract/approval/question.ts';
 import { RunRow } from '../../src/contract/run/run-table.ts';
@@ -150,6 +151,7 @@ describeOnEachDatabase('the report of runs', (fresh) => {
       { runs: 3, failed: 0, microUsd: 2e6, tokens: 2_100, pricedTokens: 1_400 },
     ]);
     expect(await store.runs.countRunsByFilter({})).toEqual({ all: 4, running: 3, waiting: 0, failed: 0 });
+    expect(reportText(await readRunReport('trial', store))).toMatch(/^Dry run trial .*about \$1\.00/s);
     const { open } = await store.readPeriodReport('2000', '2001');
     expect(open.map(({ id }) => id)).toEqual(['priced', 'unpriced', 'silent']);
   });

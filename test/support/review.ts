@@ -3,9 +3,12 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createArtifactStore } from '../../src/store/artifact-store.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
+import { agentWorkflowId } from '../../src/contract/ids.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
 import type { LedgerEntryType } from '../../src/contract/ledger.ts';
+import { addUsage } from '../../src/policy/agent/budget.ts';
 import type { Store } from '../../src/store/open.ts';
+import { anAgentInput, openedAgent } from './agent-record.ts';
 import { anAgentStage, aRunRequest } from './pipelines.ts';
 import { RunOnStore } from './run-on-store.ts';
 
@@ -89,6 +92,12 @@ export class RecordedStage {
       { event: 'usage', usd: 0.6, tokens: 48_210, calls: 14 },
     );
     await this.record('check.ran', { ...check, passed: true, detail: '# pass 12 | # fail 0' });
+    const { runId: run, store } = this;
+    await store.agents.getOrCreate(agentWorkflowId(run, 'work'), { run, agent: 'worker-1' }, () => {
+      const opened = openedAgent({ ...anAgentInput(), runId: run });
+      addUsage(opened, { usd: 0.6, tokens: 48_210, calls: 14 });
+      return opened;
+    });
   }
 
   /** Stores a change and returns the request for its push. Record `proposal.accepted` with the id of the request. */

@@ -7,7 +7,7 @@ import type {
   StageUsage,
 } from '../../contract/run/evidence.ts';
 import { sumCost } from '../../policy/agent/cost.ts';
-import { costText } from '../run/cost-text.ts';
+import { spendingText } from '../run/cost-text.ts';
 import type { DiffFile } from './diff.ts';
 
 export const NOT_SANDBOXED = 'The agent could read your files and approve its own work.';
@@ -32,7 +32,7 @@ export function usageText(usage: StageUsage): string {
 /** Returns the cost of several stages, or undefined if none reports its usage. */
 export function totalCostText(stages: readonly { readonly usage?: StageUsage | undefined }[]): string | undefined {
   const cost = sumCost(stages);
-  return cost && costText(cost);
+  return cost && spendingText(cost);
 }
 
 export function checkText({ name, passed }: RecordedCheck): string {

@@ -3,11 +3,16 @@ import { countText } from '../../values/count-text.ts';
 
 const DOLLARS = new Intl.NumberFormat('en', { style: 'currency', currency: 'USD' });
 
-/** Returns, for example, `about $0.42` or `unknown (1,200 tokens without a price)`. */
-export function costText({ usd, partialUsd, unpricedTokens }: Omit<Cost, 'models'>): string {
+/** Follows a label such as "Cost". Returns, for example, `about $0.42` or `unknown (1,200 tokens without a price)`. */
+export function costText(cost: Cost): string {
+  return (cost.usd ?? cost.partialUsd) === undefined ? `unknown (${spendingText(cost)})` : spendingText(cost);
+}
+
+/** The same without a label. */
+export function spendingText({ usd, partialUsd, unpricedTokens }: Cost): string {
   if (usd !== undefined) return estimateText(usd);
   const unpriced = `${countText(unpricedTokens, 'token')} without a price`;
-  return partialUsd === undefined ? `unknown (${unpriced})` : `${estimateText(partialUsd)} plus ${unpriced}`;
+  return partialUsd === undefined ? unpriced : `${estimateText(partialUsd)} plus ${unpriced}`;
 }
 
 /** The same for a narrow column. */
