@@ -1,5 +1,6 @@
 import type { Context } from 'hono';
 import { readStarterInputs, type StarterInputs } from '../../activities/approval/starter-inputs.ts';
+import { isStarterOf } from '../../activities/run/verify-run-order.ts';
 import type { ShownReads } from '../../contract/agent/shown-reads.ts';
 import { showUnsentReads } from '../../display/plan/show-reads.ts';
 import { costText } from '../../display/run/cost-text.ts';
@@ -21,6 +22,7 @@ import { Notice, sendNotFound } from '../frame/message.tsx';
 import type { PageEnv } from '../routes.ts';
 import { showPendingRun } from './pending-run.tsx';
 import { runPath } from './run-text.ts';
+import { startPath } from './start-form.tsx';
 
 const RELOAD_SECONDS = 2;
 
@@ -40,8 +42,10 @@ export async function showDryRunPage(context: Context<PageEnv>, runId: string): 
   }
   const reads = shown.list && (await showUnsentReads(shown.list.item, viewer.person, options));
   const inputs = await readStarterInputs(runId, store);
+  const run = await store.runs.get(runId);
+  const form = isStarterOf(viewer.person, run) ? startPath(run?.request.pipeline.name ?? '') : undefined;
   if (isPlanning(shown)) context.header('Refresh', String(RELOAD_SECONDS));
-  return context.html(<DryRunPage {...{ viewer, shown, reads, inputs }} />);
+  return context.html(<DryRunPage {...{ viewer, shown, reads, inputs, form }} />);
 }
 
 function isPlanning({ result: { status } }: ShownDryRun): boolean {
@@ -53,9 +57,11 @@ interface DryRunProps {
   readonly shown: ShownDryRun;
   readonly reads: ShownReads | undefined;
   readonly inputs: StarterInputs | undefined;
+  /** The address of the pipeline's form, if the viewer has started this dry run by name. */
+  readonly form: string | undefined;
 }
 
-function DryRunPage({ viewer, shown, reads, inputs }: DryRunProps): Html {
+function DryRunPage({ viewer, shown, reads, inputs, form }: DryRunProps): Html {
   const { result, agentId = '', list } = shown;
   const { runId, title, explanation, refused, warnings = [], cost } = result;
   const author = nameAgent(agentId);
@@ -76,6 +82,16 @@ function DryRunPage({ viewer, shown, reads, inputs }: DryRunProps): Html {
         <Sentences heading="What the rules say" texts={describeVerdicts(result)} />
         <Sentences heading={REFUSED_HEADING} texts={refused.map(describeRefusedProposal)} />
         <Sentences heading="Warnings" texts={warnings.map(({ text }) => text)} />
+        {form !== undefined && !isPlanning(shown) && (
+          <section class="plan">
+            <p>
+              <a class="button" href={`${form}?previewed=${encodeURIComponent(runId)}`}>
+                Back to the form
+              </a>
+            </p>
+            <p class="small">It keeps your inputs. A real run plans again, so its plan may differ from this one.</p>
+          </section>
+        )}
       </article>
     </Frame>
   );

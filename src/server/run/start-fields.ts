@@ -35,6 +35,16 @@ export function listStartFields({ inputs }: Pipeline, form: Readonly<Record<stri
   });
 }
 
+/** Returns a form that is filled in with an earlier run's inputs, apart from those that each run computes. */
+export function fillForm({ inputs }: Pipeline, earlier: JsonObject): Record<string, string> {
+  const entries = Object.entries(inputs).flatMap(([input, spec]) => {
+    const value = ownValue(earlier, input) ?? undefined;
+    if (value === undefined || hasComputedDefault(spec)) return [];
+    return [[`inputs.${input}`, formatValue(value, spec)] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
 /** Returns the inputs, or the first field's error. Leaves out defaults and empty optional fields, which the run fills in. */
 export function readStartFields(fields: readonly StartField[]): { inputs: JsonObject } | { error: FieldError } {
   const inputs: JsonObject = {};
@@ -62,7 +72,10 @@ function labelChoice(value: Json): string {
 
 function formatDefault(spec: InputSpec): string {
   const { default: value } = spec;
-  if (value === undefined || hasComputedDefault(spec)) return '';
+  return value === undefined || hasComputedDefault(spec) ? '' : formatValue(value, spec);
+}
+
+function formatValue(value: Json, spec: InputSpec): string {
   return typeof value === 'string' && listChoices(spec) === undefined ? value : JSON.stringify(value);
 }
 

@@ -4,7 +4,7 @@ import { MandateError } from '../../client/error.ts';
 import { explainMissingServer } from '../../client/unavailable.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
-import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { capitalizeFirstLetter, Line } from '../../contract/text.ts';
 import { newRunId } from '../../lib/new-id.ts';
 import { asText } from '../../values/own-value.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
@@ -16,7 +16,7 @@ import { createUnsentFormPage } from '../sign-in/unsent-form.tsx';
 import { startNamedRun, UsedRunId } from '../start-named.ts';
 import { dryRunPath, showDryRunPage } from './dry-run-page.tsx';
 import { runPath } from './run-text.ts';
-import { listStartFields, readStartFields } from './start-fields.ts';
+import { fillForm, listStartFields, readStartFields } from './start-fields.ts';
 import { StartPage } from './start-form.tsx';
 
 const ALREADY_SENT =
@@ -45,7 +45,10 @@ export function addStartRoutes(app: Page): void {
         503,
       );
     if (context.req.method === 'POST') return submitForm(context, pipeline, options);
-    const fields = listStartFields(pipeline);
+    const previewedId = Line.safeParse(context.req.query('previewed')).data;
+    const previewed = previewedId === undefined ? undefined : await options.store.runs.get(previewedId);
+    const inputs = previewed?.request.requester === viewer.person ? previewed.request.inputs : {};
+    const fields = listStartFields(pipeline, fillForm(pipeline, inputs));
     return context.html(<StartPage {...{ viewer, pipeline, fields }} runId={createRunId(pipeline)} />);
   });
 }
