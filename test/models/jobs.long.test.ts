@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { listBankCalls } from '../integrations/mcp/runs/bank.ts';
 import { until } from '../support/until.ts';
@@ -28,7 +29,7 @@ beforeAll(async () => {
   const files = { ...BANK_FILES, 'statement.txt': 'The invoice is due today. '.repeat(1_880) };
   await world.open({ roles: ['worker', 'executor', 'models'], config: { mcp, models }, files });
 });
-afterEach(() => expect(provider.violations).toEqual([]));
+afterEach(() => assert.deepEqual(provider.violations, []));
 afterAll(async () => {
   provider.close();
   await world.close();
@@ -130,7 +131,7 @@ describe('the built-in agent', () => {
     provider.respond = ({ body }) =>
       body.length / 4 > contextTokens
         ? { ...pay(999), usage: { input: 13_000 } }
-        : (steps.shift() ?? expect.unreachable());
+        : (steps.shift() ?? assert.fail('the plan has ended'));
     await run.request();
 
     expect(provider.received.some(({ usage }) => usage?.input === 13_000)).toBe(true);
