@@ -161,7 +161,7 @@ async function countActions(db: Kysely<Tables>, ids: readonly string[]): Promise
   const found = new Map<string | null, ActionCounts>();
   for (const { run, outcome, count } of rows) {
     const counts = found.get(run) ?? createCounts();
-    counts[outcome] = Number(count);
+    counts[outcome] = count;
     found.set(run, counts);
   }
   return found;

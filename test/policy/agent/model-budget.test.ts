@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AgentLifecycle } from '../../../src/policy/agent/agent-lifecycle.ts';
 import { addUsage, applyReportedUsage, findSpentBudget, usageOf } from '../../../src/policy/agent/budget.ts';

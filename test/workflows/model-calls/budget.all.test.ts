@@ -1,0 +1,115 @@
+import { randomUUID } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
+import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { createReadActivities } from '../../../src/activities/read-activities.ts';
+import { reportText } from '../../../src/cli/run/report-text.ts';
+import { until } from '../../support/until.ts';
+import { World, type Run, type Setup } from '../workflow-agent/world.ts';
+import { ChatServer } from './chat-server.ts';
+
+const chat = new ChatServer();
+const world = new World();
+beforeAll(async () => {
+  await chat.listen();
+  const model = { url: chat.url, name: 'small' };
+  // A reply has ten tokens, and so costs a dollar.
+  const models = { priced: { ...model, price: { input: 0, output: 100_000 } } };
+  const workflows = [{ name: 'team', taskQueue: world.taskQueue }];
+  await world.open({ config: { model, models, workflows }, roles: ['worker', 'executor', 'models'] });
+  const workflowsPath = fileURLToPath(new URL('fixtures/team.ts', import.meta.url));
+  await world.startWorker({
+    workflowBundle: await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') }),
+  });
+});
+afterAll(async () => {
+  chat.close();
+  await world.close();
+});
+
+function start(agent: Setup['agent']): Promise<Run> {
+  const runId = randomUUID();
+  return world.start({ runId, agent: { workflow: 'built-in', objective: `Look after ${runId}.`, ...agent } });
+}
+
+const keepGoing = async (run: Run) => (await chat.next(run.id)).call('look_around', {});
+const readReservations = async (run: Run) =>
+  (await world.mandate.store.agents.get(run.agentId))?.workflowTurn?.reservations ?? [];
+
+it('shows the cost while a turn works, and writes it to the ledger once', async () => {
+  const run = await start({ model: 'priced' });
+  await keepGoing(run);
+  const second = await chat.next(run.id);
+
+  expect(await createReadActivities(world.mandate).readRun({ runId: run.id })).toMatchObject({
+    cost: { usd: 1 },
+    activity: { work: { usage: { usd: 1 } } },
+  });
+  second.call('finish', { text: 'All is well.' });
+  const report = await world.client.result(run.id);
+
+  expect(report).toMatchObject({ status: 'completed', cost: { usd: 2, models: [{ model: 'small', calls: 2 }] } });
+  expect(reportText(report)).toMatch(/small +2 +[\d,]+ +0 +0 +20 +about \$2\.00/);
+  expect((await run.entries('agent.event')).filter(({ event }) => event === 'usage')).toMatchObject([{ usd: 2 }]);
+});
+
+it('stops a model that loops one call after maxUsd', async () => {
+  const run = await start({ model: 'priced', budget: { maxUsd: 2.5 } });
+
+  for (let call = 0; call < 3; call++) await keepGoing(run);
+  const { status, error } = await run.result();
+
+  expect(status).toBe('failed');
+  expect(error).toContain('the built-in agent has used about $3.00');
+  expect(chat.list(run.id)).toHaveLength(3);
+});
+
+it('stops a model without a price at maxTokens, and leaves its cost unknown', async () => {
+  const run = await start({ budget: { maxTokens: 10 } });
+
+  await keepGoing(run);
+  const { status, stages, cost } = await world.client.result(run.id);
+
+  expect([status, stages[0]?.error]).toEqual(['failed', expect.stringContaining('Raise budget.maxTokens')]);
+  expect(cost).toEqual({ tokens: expect.any(Number), unpricedTokens: cost?.tokens, models: [expect.anything()] });
+  expect(chat.list(run.id)).toHaveLength(1);
+});
+
+it('refuses maxUsd for a model without a price before the run starts', async () => {
+  await expect(start({ budget: { maxUsd: 1 } })).rejects.toThrow("doesn't know the price of small");
+});
+
+it('lets sub-agents call at once while the budget has room', async () => {
+  const run = await start({ workflow: 'team', model: 'default' });
+
+  const requests = [await chat.next(run.id), await chat.next(run.id), await chat.next(run.id)];
+  for (const request of requests) request.call('finish', { text: 'All is well.' });
+
+  expect(await world.client.result(run.id)).toMatchObject({ status: 'completed', cost: { models: [{ calls: 3 }] } });
+});
+
+it('makes sub-agents wait near the limit at the same time, and fails a workflow that catches the error', async () => {
+  const updates = vi.spyOn(world.mandate.store.agents, 'update');
+  const run = await start({ workflow: 'team', model: 'priced', budget: { maxUsd: 0.5 } });
+  const first = await chat.next(run.id);
+  const before = updates.mock.calls.length;
+  await until('the others to ask again', () => updates.mock.calls.length > before + 4);
+  updates.mockRestore();
+
+  first.call('finish', { text: 'All is well.' });
+  const { status, stages, cost } = await world.client.result(run.id);
+
+  expect([status, stages[0]?.error]).toEqual(['failed', expect.stringContaining('Raise budget.maxUsd')]);
+  expect(cost?.usd).toBe(1);
+  expect(chat.list(run.id)).toHaveLength(1);
+});
+
+it('frees the room of a call that was cancelled with its run', async () => {
+  const run = await start({ model: 'priced', budget: { maxUsd: 5 } });
+  await chat.next(run.id);
+  expect(await readReservations(run)).toHaveLength(1);
+
+  await world.client.operate(run.id, { order: 'cancel', by: 'olga' });
+
+  await until('the release', async () => (await readReservations(run)).length === 0);
+});
