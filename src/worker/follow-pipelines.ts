@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Config } from '../config/config.ts';
 import { digestOf } from '../contract/canonical.ts';
+import type { NamedPipeline } from '../contract/run/named-pipeline.ts';
 import type { PipelineVersion } from '../contract/run/pipeline-version.ts';
 import { explainUnknownChannels } from '../notifications/channels.ts';
 import { readEventVersion } from '../pipeline/event-pipeline.ts';
@@ -16,6 +17,8 @@ import { omitUndefined } from '../values/omit-undefined.ts';
 const RUN = 'operators';
 
 export interface PipelineFollower {
+  /** The named pipelines as this process has last read them. The list is updated in place. */
+  readonly named: readonly NamedPipeline[];
   /** Reads all files for a starting worker, which saves them with its other settings. */
   readAll(): Promise<SavedPipelines>;
   /** Saves the files that have changed since. */
@@ -38,7 +41,13 @@ interface Source {
 export function followPipelines({ config, store, onInvalid }: FollowerOptions): PipelineFollower {
   const sources = listSources(config);
   const stamps = new Map<Source, string>();
+  const entries = listPipelineEntries(config);
+  const named: (NamedPipeline & PipelineVersion)[] = [...entries];
   let refreshing = Promise.resolve();
+
+  function remember({ name }: Source, version: PipelineVersion): void {
+    for (const [index, entry] of entries.entries()) if (entry.name === name) named[index] = { ...entry, ...version };
+  }
 
   async function readSaved({ name, file }: Source): Promise<PipelineVersion | undefined> {
     const { pipelines, eventPipelines } = (await store.accessSettings.getLimits()) ?? {};
@@ -61,6 +70,7 @@ export function followPipelines({ config, store, onInvalid }: FollowerOptions): 
     if (stamp === stamps.get(source)) return;
     const version = await readSettled(source.file, async () => source.read(await readSaved(source)));
     if (version === undefined) return;
+    remember(source, version);
     await report(source, version);
     await store.accessSettings.savePipelineVersion(source.name, version);
     stamps.set(source, stamp);
@@ -69,21 +79,21 @@ export function followPipelines({ config, store, onInvalid }: FollowerOptions): 
   async function readAtStart(source: Source): Promise<PipelineVersion> {
     stamps.set(source, readFileStamp(source.file));
     const version = await source.read(await readSaved(source));
+    remember(source, version);
     await report(source, version);
     return version;
   }
 
   return {
+    named,
+
     async readAll() {
-      const versions = new Map<string | undefined, PipelineVersion>();
       const eventPipelines: PipelineVersion[] = [];
       for (const source of sources) {
         const version = await readAtStart(source);
         if (source.name === undefined) eventPipelines.push(version);
-        else versions.set(source.name, version);
       }
-      const pipelines = listPipelineEntries(config).map((entry) => ({ ...entry, ...versions.get(entry.name) }));
-      return { pipelines, eventPipelines };
+      return { pipelines: named, eventPipelines };
     },
 
     refresh() {

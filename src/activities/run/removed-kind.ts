@@ -1,14 +1,14 @@
 // A run keeps its copy of a named pipeline, and can wait for weeks. An operator who takes a kind out of that pipeline, or
 // the pipeline out of the configuration, expects it to stop happening.
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
-import type { PipelineEntry } from '../../contract/run/named-pipeline.ts';
+import type { NamedPipeline } from '../../contract/run/named-pipeline.ts';
 import { listAllStages } from '../../policy/run/stage-paths.ts';
 import type { Store } from '../../store/open.ts';
 
 export interface NamedPipelineDeps {
   readonly store: Pick<Store, 'accessSettings'>;
-  /** The configuration's entries, in a process with the role `worker`. Their files are read from the store. */
-  readonly namedPipelines?: readonly PipelineEntry[] | undefined;
+  /** Set in a process with the role `worker`. Others may lack the files, and read the copy that a worker has saved. */
+  readonly namedPipelines?: readonly NamedPipeline[] | undefined;
 }
 
 export interface KindCheck {
@@ -22,11 +22,11 @@ export interface KindCheck {
 export async function checkNamedKind(
   kind: string,
   spec: Pick<AgentRunInput, 'namedPipeline' | 'stage'> | undefined,
-  { store }: NamedPipelineDeps,
+  { namedPipelines, store }: NamedPipelineDeps,
 ): Promise<KindCheck> {
   const name = spec?.namedPipeline;
   if (name === undefined || !spec?.stage.actions.some((rule) => rule.kind === kind)) return {};
-  const listed = (await store.accessSettings.getLimits())?.pipelines ?? [];
+  const listed = namedPipelines ?? (await store.accessSettings.getLimits())?.pipelines ?? [];
   const entry = listed.find((each) => each.name === name);
   if (entry === undefined) return { removal: `The pipeline ${name} was removed after this run started.` };
   if (entry.pipeline === undefined)

@@ -4,7 +4,6 @@ import { describeLoadedKinds } from '../../config/warnings.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { attendCalls } from '../../integrations/calls/report.ts';
 import { followGithubRuns } from '../follow-github-runs.ts';
-import type { PipelineFollower } from '../follow-pipelines.ts';
 import { createSilenceWatch, LOOKS } from '../orphaned-activities.ts';
 import { listenForAnswers } from '../channels.ts';
 import { watchExecutors } from '../executor-watch.ts';
@@ -36,9 +35,8 @@ export function startWorkerTasks(
   options: RoleOptions,
   deps: WorkerDeps,
   ownRules: WorkerActionRules,
-  pipelines: PipelineFollower,
 ): BackgroundTask[] {
-  const { config, store, client } = options;
+  const { config, store, client, pipelines } = options;
   const { channels, limits } = deps;
   const checkWarnings = watchWarnings(store, limits);
   return [

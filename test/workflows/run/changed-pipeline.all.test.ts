@@ -79,7 +79,9 @@ describe('a kind that has left the named pipeline', () => {
 
   it("doesn't run as a step of a plan that was waiting, unlike the kinds that remain", async () => {
     const run = await plan(POST, SCALE);
-    await deploy(WITHOUT_SCALE);
+    await write(WITHOUT_SCALE);
+    const readSaved = async () => JSON.stringify((await world.mandate.store.accessSettings.getLimits())?.pipelines);
+    await until('the change', async () => !(await readSaved()).includes('"scale"'));
 
     await run.decide('approve');
     (await run.next()).finish();
@@ -115,9 +117,13 @@ describe('a kind that has left the named pipeline', () => {
     expect(await run.entries('proposal.refused')).toMatchObject([{ outcome: 'Denied' }]);
   });
 
-  it("can't be ruled out while the pipeline is invalid, so the step waits for the fix", async () => {
+  it("can't be ruled out while the pipeline has no valid version, so the step waits for the fix", async () => {
     const run = await plan(SCALE);
-    await deploy({ ...JOB, actions: [] });
+    const { accessSettings } = world.mandate.store;
+    await world.mandate.rest(['worker']);
+    await write({ ...JOB, actions: [] });
+    await accessSettings.savePipelineVersion('ops', { file: world.mandate.config.pipelines[0]!.file });
+    await world.mandate.work(['worker']);
 
     await run.decide('approve');
     await until('the wait', async () => (await world.client.show(run.id)).effects[0]?.deferred);
