@@ -53,11 +53,11 @@ describeOnEachDatabase('recording a transcript', (fresh) => {
       const agent = { spec: { runId: 'run', stage }, requestId: 'plan' } as unknown as AgentRecord;
       const toCall = (key: string, attempt: number) => ({ agent, turnNumber: 1, eventKey: `${name}-${key}`, attempt });
       return {
-        request(key: string, later: readonly Message[] = [], attempt = 1) {
+        request: (key: string, later: readonly Message[] = [], attempt = 1) => {
           const request = { system: 'Be brief.', messages: [PROMPT, ...later], tools: [] } as unknown as ModelRequest;
           return recordModelRequest(toCall(key, attempt), request, store, servers);
         },
-        reply(key: string, names: readonly string[], { attempt = 1, text = '', input = {} } = {}) {
+        reply: (key: string, names: readonly string[], { attempt = 1, text = '', input = {} } = {}) => {
           const calls = names.map((tool, index) => ({ id: `call_${index}`, name: tool, input }));
           const reply = { messages: [], text, calls };
           return recordModelReply(toCall(key, attempt), { model: 'small', reply }, 5, store);
@@ -122,7 +122,12 @@ describeOnEachDatabase('recording a transcript', (fresh) => {
     await request('e', [...sent, nudge, nudge]);
 
     expect((await list()).slice(3).map(({ type }) => type)).toEqual([
-      ...['result', 'failure', 'reply', 'prompt', 'reply', 'prompt'],
+      'result',
+      'failure',
+      'reply',
+      'prompt',
+      'reply',
+      'prompt',
     ]);
   });
 

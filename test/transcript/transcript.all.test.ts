@@ -72,11 +72,23 @@ describeOnSharedDatabases("a run's transcript", (env) => {
 
     expect(ShownTranscript.parse(shown)).toEqual(shown);
     expect(outline(shown.entries)).toEqual([
-      ...['1 system', '1 user', '1 reply bank__balance,bank__balance,bank__balance'],
-      ...['1 result 1 completed', '1 result 2 refused', '1 result 3 failed'],
-      ...['1 reply vault__balance', '1 result 4 completed', '1 reply bank__pay,bank__pay,shred'],
-      ...['1 result 5 refused', '1 result 6 planned', '1 result 7 refused', '1 reply'],
-      ...['2 system', '2 user', '2 reply finish', '2 result 1 unanswered'],
+      '1 system',
+      '1 user',
+      '1 reply bank__balance,bank__balance,bank__balance',
+      '1 result 1 completed',
+      '1 result 2 refused',
+      '1 result 3 failed',
+      '1 reply vault__balance',
+      '1 result 4 completed',
+      '1 reply bank__pay,bank__pay,shred',
+      '1 result 5 refused',
+      '1 result 6 planned',
+      '1 result 7 refused',
+      '1 reply',
+      '2 system',
+      '2 user',
+      '2 reply finish',
+      '2 result 1 unanswered',
     ]);
     expect(shown.entries[2]).toMatchObject({ model: expect.stringContaining('scripted'), tokens: { output: 10 } });
     expect(shown.entries[9]).toMatchObject({ reason: expect.stringContaining('Mallory is blocked') });
@@ -84,15 +96,15 @@ describeOnSharedDatabases("a run's transcript", (env) => {
   });
 
   it('has pages, and refuses an unknown stage or run', async () => {
-    const { transcript } = office.as('ana');
+    const ana = office.as('ana');
 
-    expect(await transcript(paid.id, { stage: 'work', after: 2, limit: 2 })).toMatchObject({
+    expect(await ana.transcript(paid.id, { stage: 'work', after: 2, limit: 2 })).toMatchObject({
       entries: [{ position: 3 }, { position: 4 }],
       hasMore: true,
     });
-    expect(await transcript(paid.id, { after: 15, limit: 2 })).toMatchObject({ hasMore: false });
-    await expect(transcript(paid.id, { stage: 'wrok' })).rejects.toMatchObject({ type: 'InvalidInput' });
-    await expect(transcript('gone')).rejects.toMatchObject({ type: 'UnknownRun' });
+    expect(await ana.transcript(paid.id, { after: 15, limit: 2 })).toMatchObject({ hasMore: false });
+    await expect(ana.transcript(paid.id, { stage: 'wrok' })).rejects.toMatchObject({ type: 'InvalidInput' });
+    await expect(ana.transcript('gone')).rejects.toMatchObject({ type: 'UnknownRun' });
   });
 
   it('stores neither a secret nor a result of a server with keepResults: false', async () => {
@@ -125,7 +137,11 @@ describeOnSharedDatabases("a run's transcript", (env) => {
     await run.result();
 
     expect(outline(await office.read(run))).toEqual([
-      ...['1 system', '1 user', '1 failure', '1 reply finish', '1 result 1 unanswered'],
+      '1 system',
+      '1 user',
+      '1 failure',
+      '1 reply finish',
+      '1 result 1 unanswered',
     ]);
   });
 

@@ -20,8 +20,9 @@ export function formatLog(log: string): string {
 
 /** Returns what a log has gained. A full one also loses its start, so this looks for the longest overlap. */
 export function findAddedText(before: string, now: string): string {
+  if (now === '') return '';
   const opening = now.slice(0, 1);
-  for (let start = before.indexOf(opening); start >= 0 && now !== ''; start = before.indexOf(opening, start + 1))
+  for (let start = before.indexOf(opening); start >= 0; start = before.indexOf(opening, start + 1))
     if (now.startsWith(before.slice(start))) return now.slice(before.length - start);
   return now;
 }

@@ -37,13 +37,13 @@ export function labelEntry(entry: TranscriptEntry): string {
       return [subject, ...figures.filter(Boolean)].join(' · ');
     }
     case 'result':
-      return nameCall({ number: entry.call, name: entry.name });
+      return labelNumberedCall({ number: entry.call, name: entry.name });
     case 'full':
       return 'The rest of this turn was too long to keep.';
   }
 }
 
-export function nameCall({ number, name }: Pick<TranscriptCall, 'number' | 'name'>): string {
+export function labelNumberedCall({ number, name }: Pick<TranscriptCall, 'number' | 'name'>): string {
   return `Call ${number}: ${escapeControls(name)}`;
 }
 

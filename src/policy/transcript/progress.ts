@@ -8,7 +8,7 @@ export interface TranscriptProgress {
   readonly bytes: number;
   readonly calls: number;
   /** The calls without a result, oldest first. */
-  readonly open: readonly OpenCall[];
+  readonly open: readonly UnansweredCall[];
   /** The digest of the latest system message. */
   readonly system?: string;
   /** The digests of the messages since the latest reply that wasn't empty. A repeated request has them again. */
@@ -16,7 +16,7 @@ export interface TranscriptProgress {
   readonly lastReply?: { readonly eventKey: string; readonly attempt: number; readonly time: string };
 }
 
-export interface OpenCall {
+export interface UnansweredCall {
   /** The provider's ID. */
   readonly id: string;
   readonly number: number;

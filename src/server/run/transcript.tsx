@@ -10,7 +10,7 @@ import {
   isSameTurn,
   labelEntry,
   listNotes,
-  nameCall,
+  labelNumberedCall,
   nameTurn,
   OUTCOME_LABELS,
   WITHHELD_TRANSCRIPT,
@@ -114,7 +114,12 @@ function Entry(props: { entry: TranscriptEntry; findResult: (call: number) => Re
           )}
           {entry.type === 'reply' &&
             entry.calls.map((call) => (
-              <Call id={`${id}-${call.number}`} label={nameCall(call)} call={call} result={findResult(call.number)} />
+              <Call
+                id={`${id}-${call.number}`}
+                label={labelNumberedCall(call)}
+                call={call}
+                result={findResult(call.number)}
+              />
             ))}
           <Notes entry={entry} />
         </div>

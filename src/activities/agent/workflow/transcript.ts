@@ -21,7 +21,7 @@ export async function recordModelRequest(
   { agent, turnNumber, eventKey, attempt }: RecordedCall,
   request: ModelRequest,
   { transcripts }: TranscriptStore,
-  servers: readonly ReadServer[] = [],
+  servers: readonly ReadServer[],
 ): Promise<void> {
   const event = toEvent(agent, turnNumber, eventKey);
   if (attempt > 1 && (await transcripts.hasEvent(event))) return;
