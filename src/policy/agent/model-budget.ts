@@ -10,7 +10,7 @@ import type { AgentRecord, Reservation } from './record.ts';
 import { changeTurn, failWorkflowTurn, isTurnOpen } from './workflow-turn.ts';
 
 /** One attempt to call a model. */
-export type CallAttempt = Pick<Reservation, 'eventKey' | 'attempt'>;
+export type ModelAttempt = Pick<Reservation, 'eventKey' | 'attempt'>;
 
 export interface BudgetRequest {
   readonly turnNumber: number;
@@ -19,7 +19,7 @@ export interface BudgetRequest {
   readonly modelMaxTokens: number;
 }
 
-export interface FinishedCall extends CallAttempt {
+export interface FinishedCall extends ModelAttempt {
   readonly model: string;
   readonly tokens: ModelTokens;
   /** Undefined if the price is unknown. */
@@ -56,7 +56,7 @@ export function reserveModelCall(changing: AgentLifecycle, request: BudgetReques
   return { is: 'reserved' };
 }
 
-export function releaseModelCall(changing: AgentLifecycle, { eventKey, attempt }: CallAttempt): void {
+export function releaseModelCall(changing: AgentLifecycle, { eventKey, attempt }: ModelAttempt): void {
   const { reservations = [] } = changing.agent.workflowTurn ?? {};
   const others = reservations.filter((each) => each.eventKey !== eventKey || each.attempt !== attempt);
   if (others.length < reservations.length) changing.agent = changeTurn(changing.agent, { reservations: others });
