@@ -43,6 +43,8 @@ export const PARTS: Readonly<Record<string, Measure>> = {
   task: async (environment, { startUps }) => (await import('./measure-task.ts')).measureTask(environment, startUps),
   'workflow-agents': async (environment, { workflowAgents }) =>
     (await import('./measure-workflow-agents.ts')).measureWorkflowAgents(environment, workflowAgents, progress),
+  'built-in-agent': async (environment, { jobs }) =>
+    (await import('./measure-built-in-agent.ts')).measureBuiltInAgent(environment, jobs),
   proposals: async (environment, { workflowAgents }) =>
     (await import('./measure-proposals.ts')).measureProposals(environment, workflowAgents),
   plans: async (environment, { planSteps }) => [
