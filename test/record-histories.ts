@@ -14,6 +14,7 @@ import { startReceiver } from './support/receiver.ts';
 import { PATHS } from './support/recorded/index.ts';
 import type { Recorded } from './support/recorded/path.ts';
 import { AGENT_FILES, AGENT_PIPELINES, AGENT_SERVERS, AGENT_WORKFLOWS } from './support/recorded/workflow-agents.ts';
+import { startChatModel } from './workflows/built-in-agent/chat-model.ts';
 
 const HISTORIES = path.join(import.meta.dirname, 'histories');
 // Low enough that one path continues in a new history, and high enough that no other does.
@@ -32,12 +33,14 @@ const binary = await ensureTemporal({
 });
 const server = await startImpatientServer(binary.path, CONTINUES_AT);
 const receiver = await startReceiver();
+const model = await startChatModel();
 const config = path.join(folder, 'config.json');
 await writeFile(
   config,
   JSON.stringify({
     approvals: { rules: LAX_RULES },
     workflows: AGENT_WORKFLOWS,
+    model: model.settings,
     mcp: AGENT_SERVERS,
     pipelines: AGENT_PIPELINES,
   }),
@@ -57,6 +60,7 @@ try {
 } finally {
   await mandate.stop();
   await receiver.close();
+  model.close();
   await server.stop();
   await rm(folder, { recursive: true });
 }
@@ -64,7 +68,7 @@ try {
 async function record(name: string): Promise<void> {
   const drive = PATHS[name];
   if (drive === undefined) throw new Error(`There is no path "${name}"; known: ${Object.keys(PATHS).join(', ')}.`);
-  const recorded = await drive({ mandate, receiver, continuesAt: CONTINUES_AT });
+  const recorded = await drive({ mandate, receiver, model, continuesAt: CONTINUES_AT });
   for (const file of await readdir(HISTORIES)) {
     if (file.startsWith(`${name}.`)) await rm(path.join(HISTORIES, file));
   }

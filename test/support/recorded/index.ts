@@ -1,4 +1,5 @@
 import { APPROVALS } from './approvals.ts';
+import { BUILT_IN_AGENT } from './built-in-agent.ts';
 import { CALLS } from './calls.ts';
 import { DISPATCHES } from './dispatches.ts';
 import { MANDATES } from './mandates.ts';
@@ -11,6 +12,7 @@ import { WORKFLOW_AGENTS } from './workflow-agents.ts';
 /** All recorded paths through the workflows, by name. */
 export const PATHS: Readonly<Record<string, Path>> = {
   ...APPROVALS,
+  ...BUILT_IN_AGENT,
   ...CALLS,
   ...DISPATCHES,
   ...MANDATES,

@@ -1,3 +1,4 @@
+import type { ChatModel } from '../../workflows/built-in-agent/chat-model.ts';
 import type { Mandate } from '../open-mandate.ts';
 import type { Receiver } from '../receiver.ts';
 
@@ -5,6 +6,7 @@ import type { Receiver } from '../receiver.ts';
 export interface Surroundings {
   readonly mandate: Mandate;
   readonly receiver: Receiver;
+  readonly model: ChatModel;
   readonly continuesAt: number;
 }
 
