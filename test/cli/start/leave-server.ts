@@ -41,7 +41,8 @@ export async function openLeaveServer({ hasWorkers = true, env = {} } = {}) {
   const names = hasWorkers ? (['leave', 'release'] as const) : (['release'] as const);
   for (const name of names) writeFileSync(join(cli.folder, `${name}.json`), JSON.stringify(PIPELINES[name]));
   const pipelines = names.map((name) => ({ name, file: `${name}.json` }));
-  writeFileSync(join(cli.folder, 'mandate.yaml'), JSON.stringify({ pipelines, ...(hasWorkers && WITH_WORKERS) }));
+  if (!('MANDATE_CONFIG' in env))
+    writeFileSync(join(cli.folder, 'mandate.yaml'), JSON.stringify({ pipelines, ...(hasWorkers && WITH_WORKERS) }));
 
   let running: Running;
   const start = async (variables = {}): Promise<Record<'localUrl' | 'temporalAddress' | 'signIn', string>> => {
