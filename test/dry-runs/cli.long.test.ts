@@ -11,7 +11,8 @@ const INPUT = ['--input', 'customer=anna'];
 it('shows a plan with its facts without a server, and cancels the dry run at Ctrl-C', async () => {
   const model = await startScriptedModel();
   const project = await createProject(model.url);
-  onTestFinished(() => Promise.all([model.close(), project.remove()]).then(() => undefined));
+  onTestFinished(() => model.close());
+  onTestFinished(() => project.remove());
   const env = { MANDATE_CONFIG: project.config };
   const plan = () => cli.start(['plan', 'care.yaml', ...INPUT], env, project.locate('.'));
   model.calls = [CALLS.read, CALLS.allowed, CALLS.denied, CALLS.asked];

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { WorkflowFailedError } from '@temporalio/client';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { guardAgainstLoss } from '../../src/activities/recovery/compare.ts';
 import { createMandate } from '../../src/client.ts';

@@ -187,7 +187,15 @@ export async function openTeam() {
   }
 
   return {
-    ...{ mandate, model, project, env, tokens, url, pages, file, query },
+    mandate,
+    model,
+    project,
+    env,
+    tokens,
+    url,
+    pages,
+    file,
+    query,
     /** Returns a person's client for the API. */
     as: (person: Person): Client => createMandate({ url, token: tokens[person] }),
 

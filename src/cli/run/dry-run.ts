@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import type { Mandate } from '../../client/mandate.ts';
 import type { Config } from '../../config/config.ts';
+import type { Cost } from '../../contract/agent/model-cost.ts';
 import type { DryRunPlan } from '../../contract/run/dry-run.ts';
 import type { NamedStart } from '../../contract/run/named-pipeline.ts';
 import type { RunInput } from '../../contract/run/run.ts';
@@ -108,11 +109,16 @@ function formatPlan(plan: DryRunPlan): string {
     omitsFacts ? [MISSING_FACTS] : [],
     [
       error === undefined ? describeRealRun(plan) : `No plan: ${escapeControls(error)}`,
-      ...(cost === undefined ? [] : [`Tokens and cost: ${countText(cost.tokens, 'token')}, ${costText(cost)}`]),
+      ...(cost === undefined ? [] : [formatCost(cost)]),
       `See what the model was told and said with: mandate logs ${quoteIdForShell(runId)}`,
     ],
   ];
   return paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n');
+}
+
+function formatCost(cost: Cost): string {
+  const tokens = cost.usd === undefined ? '' : ` for ${countText(cost.tokens, 'token')}`;
+  return `Cost: ${costText(cost)}${tokens}`;
 }
 
 function listAgentLines({ title, display, explanation }: DryRunPlan): string[] {

@@ -1,4 +1,4 @@
-import type { DryRunPlan, RefusedProposal } from '../../contract/run/dry-run.ts';
+import type { DryRunPlan, DryRunRefusal } from '../../contract/run/dry-run.ts';
 import { nameSteps } from '../../policy/plan/skip.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { nameToolInWords } from '../../values/label.ts';
@@ -31,7 +31,7 @@ export function describeVerdicts({ steps }: DryRunPlan): string[] {
 }
 
 /** The agent has written parts of this text, so escape it. */
-export function describeRefusedProposal({ kind, payload, reason }: RefusedProposal): string {
+export function describeRefusedProposal({ kind, payload, reason }: DryRunRefusal): string {
   const name = kind === undefined ? 'An action' : capitalizeFirstLetter(nameToolInWords(kind));
   const values = payload === undefined ? '' : ` ${truncateWithEllipsis(JSON.stringify(payload), MAX_PAYLOAD)}`;
   return `${name}${values}: ${ensureEndPunctuation(reason)}`;

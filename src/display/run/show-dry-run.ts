@@ -1,7 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { agentWorkflowId, approvalWorkflowId } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { DryRunPlan, type DryRunStep, type RefusedProposal } from '../../contract/run/dry-run.ts';
+import { DryRunPlan, type DryRunStep, type DryRunRefusal } from '../../contract/run/dry-run.ts';
 import { formatRunName, nameRun } from '../../policy/display-names.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { describeExactPlan } from '../../policy/plan/request.ts';
@@ -18,7 +18,7 @@ import { listStepsWithFacts } from '../plan/list-text.ts';
 import { showPlan, type ShownPlan } from '../plan/show-plan.ts';
 
 /** The request that a real run would have opened. */
-export type UnsentRequest = PlanRequest & Pick<InboxItem, 'createdAt' | 'status' | 'runId' | 'title'>;
+type UnsentRequest = PlanRequest & Pick<InboxItem, 'createdAt' | 'status' | 'runId' | 'title'>;
 
 export interface ShownDryRun {
   readonly result: DryRunPlan;
@@ -36,7 +36,9 @@ export async function showDryRun(runId: string, store: Store, audience: Audience
   const run = await store.runs.get(runId);
   if (state === undefined || run?.request.dryRun !== true) return undefined;
   const agent = await store.agents.get(agentWorkflowId(runId, run.stages[0]?.name ?? ''));
-  const { status, warnings, cost } = state;
+  const { status, cost } = state;
+  // No action runs, and `refused` says which were refused.
+  const warnings = state.warnings?.filter(({ code }) => code !== 'action_not_run');
   const name = (await store.runs.readNames([runId])).get(runId) ?? nameRun(state.pipeline);
   const refusals = run.prunedAt === undefined ? await store.ledger.listEntries({ run: runId, type: REFUSED }) : [];
   const error = state.endedAt && explainMissingPlan(run, agent);
@@ -92,7 +94,7 @@ function toUnsentRequest(
     workflowId: approvalWorkflowId(requestId),
     runId,
     title: redactSecretsIn(spec.stage.plan?.approval?.title) ?? title,
-    action: action as UnsentRequest['action'],
+    action,
     sharesComments: true,
     status: 'pending',
     createdAt: endedAt,
@@ -112,7 +114,7 @@ function toDryRunStep({ step, verdict }: ListedStep, shown: ShownPlan['steps'][n
   };
 }
 
-function toRefusedProposal({ body: { action, reason } }: LedgerEntry): RefusedProposal {
+function toRefusedProposal({ body: { action, reason } }: LedgerEntry): DryRunRefusal {
   const proposal = DryRunPlan.shape.refused.unwrap().element.safeParse(Object.assign({}, action, { reason }));
   return proposal.data ?? { reason: typeof reason === 'string' ? reason : '' };
 }
