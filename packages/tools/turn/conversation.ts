@@ -50,10 +50,14 @@ export function shortenConversation<Kept extends Message>(
       return saving === 0 ? result : toNote(result);
     });
 
-  const goal = chooseGoal(size - limit, limit);
+  // A change to an old message invalidates the provider's cache, so it should make room for many steps. The amounts are
+  // rounded, so that they also change seldom for a caller who passes the whole history each time.
+  const [excess, quarter] = [size - limit, Math.max(limit / 4, 1)];
+  const goal = (Math.ceil(excess / quarter) + 1) * quarter;
   const withNotes = removeResults(messages, goal, (result) => unread.includes(result));
   // The model shouldn't forget what it has done, only because it has just asked for too much at once.
-  const goalOfCalls = goal - unread.reduce((sum, result) => sum + countSaving(result), 0);
+  const ofLatest = Math.floor(measure(latest ?? '') / quarter) * quarter;
+  const goalOfCalls = Math.max(goal - ofLatest, excess) - unread.reduce((sum, result) => sum + countSaving(result), 0);
   // A provider only accepts a call together with its result.
   const withFewerCalls = splitExchanges(withNotes).filter((exchange) => {
     const results = exchange.flatMap(listResults);
@@ -62,7 +66,7 @@ export function shortenConversation<Kept extends Message>(
     return false;
   });
   // Results that the model hasn't seen only go if they don't fit.
-  const shortened = removeResults(withFewerCalls.flat(), size - limit, () => false);
+  const shortened = removeResults(withFewerCalls.flat(), excess, () => false);
   return dropBoundReasoning(messages, shortened);
 }
 
@@ -76,15 +80,6 @@ export function mapResults<Kept extends Message>(
     const content = results.map(change);
     return content.every((result, index) => result === results[index]) ? message : { ...message, content };
   });
-}
-
-/**
- * Returns how much to remove. A change to an old message invalidates the provider's cache, so it should make room for
- * many steps. The amount is rounded, so that it also changes seldom for a caller who passes the whole history each time.
- */
-function chooseGoal(excess: number, limit: number): number {
-  const quarter = Math.max(limit / 4, 1);
-  return (Math.ceil(excess / quarter) + 1) * quarter;
 }
 
 function toNote(result: ToolResult): ToolResult {

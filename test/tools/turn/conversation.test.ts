@@ -63,6 +63,13 @@ describe('a conversation over its limit', () => {
     expect(fit([...payment, ...reads])).toEqual([...payment, ...reads.slice(-2)]);
   });
 
+  it('keeps the calls of earlier reads if they fit beside a long result', () => {
+    const messages = ['a', 'b'].flatMap((letter) => exchange('look', [letter.repeat(3_000)]));
+
+    expect(listLetters(fit(messages))).toMatch(/^b+$/);
+    expect(fit(messages)).toHaveLength(4);
+  });
+
   it('keeps its latest result, however long that is', () => {
     const messages = exchange('look', ['x'.repeat(9_000)]);
 

@@ -72,7 +72,9 @@ it.concurrent.each(jobs)('$type does a long job on a server that requires encryp
     for await (const each of listWorkflows(workflow, query)) return each;
     return undefined;
   });
-  const { events } = await workflow.getHandle(workflowId, runId).fetchHistory();
-  const sent = events?.flatMap((event) => event.activityTaskScheduledEventAttributes?.input?.payloads ?? []) ?? [];
+  const start = { namespace: 'default', execution: { workflowId, runId }, maximumPageSize: 10 };
+  const { history } = await workflow.workflowService.getWorkflowExecutionHistory(start);
+  const sent =
+    history?.events?.flatMap((event) => event.activityTaskScheduledEventAttributes?.input?.payloads ?? []) ?? [];
   expect(new Set(sent.map((payload) => readKeyId(payload) !== undefined))).toEqual(new Set([true]));
 });

@@ -184,11 +184,11 @@ describe.concurrent('the loop', () => {
 
   it.each([128_000, 32_000])('plans after 60 reads of 50,000 characters, with %d tokens', async (contextTokens) => {
     const reads = Array.from({ length: 60 }, () => [look({ bytes: 50_000 })]);
-    const { run, job } = await start([...reads, [pay('ana')], 'It is due.'], { contextTokens });
+    const { run, job, listResults } = await start([...reads, [pay('ana')], 'It is due.'], { contextTokens });
     await until('the last reply', () => job.steps.length === 0, 280);
 
     expect(readExactPlan((await readRequest(run)).action)?.steps).toHaveLength(1);
-    expect(JSON.stringify(job.requests.at(-1))).toContain('removed to save space');
+    expect(listResults(-1)[0]?.slice(0, 200)).toContain('removed to save space');
   });
 });
 
@@ -204,7 +204,7 @@ describe.concurrent('long results', () => {
 
   it('fit into a payload when the turn continues as new with large inputs and many IDs', async () => {
     const inputs = Object.fromEntries(Array.from({ length: 30 }, (_, index) => [`note${index}`, '語'.repeat(10_000)]));
-    const reads = Array.from({ length: 10 }, (): Step => [['list_ids', {}]]);
+    const reads = Array.from({ length: 17 }, (): Step => [['list_ids', {}]]);
     const { run, job } = await start([...reads, [pay('ana')], 'It is due.'], { inputs, workflow: 'oncall' });
     await until('the last reply', () => job.steps.length === 0, 280);
 
