@@ -15,6 +15,8 @@ export class Undecodable {
 
 // Far deeper than real data. Deeper payloads could overflow the stack when they are serialised again.
 const MAX_DEPTH = 1_000;
+// Bytes are compared as numbers, because the sandbox is slow to look up a global such as `String` for each of them.
+const [QUOTE, BACKSLASH, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x22, 0x5c, 0x5b, 0x5d, 0x7b, 0x7d];
 
 export const payloadConverter: PayloadConverter = {
   toPayload: (value, context, hint) => defaultPayloadConverter.toPayload(value, context, hint),
@@ -40,13 +42,13 @@ function isTooDeep(data: Uint8Array | null | undefined): boolean {
   let depth = 0;
   let inText = false;
   for (let at = 0; at < data.length; at += 1) {
-    const character = String.fromCharCode(data[at] ?? 0);
+    const byte = data[at];
     if (inText) {
-      if (character === '\\') at += 1;
-      else if (character === '"') inText = false;
-    } else if (character === '"') inText = true;
-    else if (character === '[' || character === '{') depth += 1;
-    else if (character === ']' || character === '}') depth -= 1;
+      if (byte === BACKSLASH) at += 1;
+      else if (byte === QUOTE) inText = false;
+    } else if (byte === QUOTE) inText = true;
+    else if (byte === OPEN_LIST || byte === OPEN_OBJECT) depth += 1;
+    else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) depth -= 1;
     if (depth > MAX_DEPTH) return true;
   }
   return false;
