@@ -109,7 +109,7 @@ async function plan(job: Job, provider: StrictProvider, { environment, store, wo
   const [elapsedMs, processorMs] = [performance.now() - began, (await workers.measureProcessorMs()) - usedBefore];
   const billedActions = (await countBilledActions(environment)) - billedBefore;
 
-  const [{ requestId = '' } = {}] = await mandate.inbox({ run: runId });
+  const requestId = (await mandate.inbox({ run: runId }))[0]?.requestId ?? '';
   const listed = readExactPlan((await mandate.request(requestId)).action)?.steps.length;
   if (listed !== job.steps || provider.violations.length > 0)
     throw new Error(`Run ${runId} planned ${listed} of ${job.steps} steps. ${provider.violations.join(' ')}`);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fitConversation } from '../../../packages/tools/turn/conversation.ts';
 import { cutResult } from '../../../packages/tools/turn/cut-result.ts';

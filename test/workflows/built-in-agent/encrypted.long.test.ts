@@ -46,8 +46,12 @@ beforeAll(async () => {
     // A busy machine must not look like a deadlock.
     debugMode: true,
   });
-  const running = worker.run().finally(() => connection.close());
-  stopWorker = () => (worker.shutdown(), running);
+  const running = worker.run();
+  stopWorker = async () => {
+    worker.shutdown();
+    await running;
+    await connection.close();
+  };
 });
 afterAll(async () => {
   await stopWorker();
