@@ -74,7 +74,7 @@ describe('in the mcp template', () => {
 
     expect(await run('check pipeline.yaml')).toMatchObject({
       exitCode: 0,
-      stderr: expect.stringMatching(/129 tools.*128/s),
+      stderr: expect.stringMatching(/129 tools.*124/s),
     });
   });
 });

@@ -153,6 +153,8 @@ describe('check and doctor', () => {
     onTestFinished(() => mandate.stop());
     const sam = { id: 'sam', kind: 'person' as const, groups: [], email: null };
     await mandate.store.principals.add(sam, { by: 'root', time: new Date().toISOString() });
+    // A running worker would pick up the file.
+    await mandate.rest();
     await folder.write({ 'fixed.yaml': { ...ERASURE, name: 'fixed' } });
     const { address, namespace } = mandate;
     const env = { ...settings, MANDATE_DATA: mandate.folder, TEMPORAL_ADDRESS: address, TEMPORAL_NAMESPACE: namespace };
