@@ -1,27 +1,13 @@
 // Some servers put a result between marks such as `<untrusted-data-ID>`, and tell the model not to follow instructions
 // inside them. The ID is random, so that the data can't close the marks.
-import { sha256Hex } from '../../contract/canonical.ts';
-import { tryParseJson } from '../../contract/json.ts';
+import { tryParseJson } from '../../values/json.ts';
 
-const ID = String.raw`[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}`;
-const MARK = new RegExp(String.raw`<(untrusted-[a-z-]{0,30}?)(${ID})>`);
+export const MARK_ID = String.raw`[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}`;
 // Supabase's wording. It has to start the text, or a value that quotes it could pass for the whole result.
-const OPENING = new RegExp(String.raw`^Below is the result of [^\n]*?<(untrusted-data-${ID})>[^\n]*\n\n<\1>\n`);
+const OPENING = new RegExp(String.raw`^Below is the result of [^\n]*?<(untrusted-data-${MARK_ID})>[^\n]*\n\n<\1>\n`);
 // Its releases send that text as a JSON string, or as the only field of an object.
 const ENCODED_OPENING = /^(?:\{\s*"result":\s*)?"(?=Below is the result of )/;
 const STRING_CONTENT = /^(?:[^"\\\n]+|\\u[\da-f]{4}|\\[^u\n])*/i;
-
-/**
- * Gives the marks an ID that follows from the first `length` characters, so that equal data has an equal text. Those
- * characters can't contain their own digest, so they still can't close the marks.
- */
-export function stabilizeMarks(text: string, length: number): string {
-  const [, name, id] = MARK.exec(text) ?? [];
-  if (id === undefined || !text.includes(`/${name}${id}>`)) return text;
-  const mask = id.replaceAll(/\w/g, '0');
-  const digest = sha256Hex(text.replaceAll(id, mask).slice(0, length).toWellFormed());
-  return text.replaceAll(id, digest.replace(/(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5'));
-}
 
 /** Returns the data between the marks of a whole text, or undefined if it has none. */
 export function readMarkedData(text: string): string | undefined {

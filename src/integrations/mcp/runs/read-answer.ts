@@ -1,6 +1,6 @@
 import type { CalledRead } from '../../../contract/agent/reads.ts';
 import type { RunServer } from '../../../contract/dispatch/mcp-server.ts';
-import { stabilizeMarks } from '../../../policy/read-diff/marked-data.ts';
+import { stabilizeMarks } from '../../../policy/read-diff/stable-marks.ts';
 import type { Packet } from '../message.ts';
 import { needsInput } from '../outcome.ts';
 import { describeUnreadable, explainUnreadable } from '../tool-result.ts';
