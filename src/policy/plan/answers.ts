@@ -73,7 +73,7 @@ export function confirmClearing(removed: readonly string[], hasHole: boolean, is
     isWithdrawal ? 'Withdrawn: the plan will not run, and can no longer be kept.' : undefined,
     removed.length === 0
       ? 'Cleared: the plan had no steps.'
-      : `Cleared: these steps were removed, and did not run: ${quoteEach(removed)}.`,
+      : `Cleared: these steps did not run, and you may add them again: ${quoteEach(removed)}.`,
     hasHole ? `${LIMITS.cleared} ${CLEAR_AGAIN}` : 'Add every action that the plan should have, in order.',
   );
   return { outcome: 'recorded', removed: [...removed], message };
