@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { getDefaultFileSettings, readConfigFile } from '../../src/config/file.ts';
 
 const DOCS = new URL('../../docs/', import.meta.url);
-const OPTIONAL = ['operators', 'auditors', 'alerts', 'hardening'];
+const OPTIONAL = ['operators', 'auditors', 'alerts', 'hardening', 'model'];
 const listSections = (loaded: object) => Object.keys(loaded).map((name) => (name === 'mcpServers' ? 'mcp' : name));
 const SECTIONS = [...listSections(getDefaultFileSettings()), ...OPTIONAL];
 

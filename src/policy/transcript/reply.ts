@@ -6,7 +6,7 @@ import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { digestArguments } from './ending.ts';
 import type { TranscriptAddition, TranscriptProgress } from './progress.ts';
 
-export interface ModelAttempt {
+export interface AnsweredAttempt {
   readonly eventKey: string;
   readonly attempt: number;
   readonly time: string;
@@ -26,7 +26,7 @@ const MAX_OPEN_CALLS = 2_000;
 export function describeReply(
   reply: Pick<ModelReply, 'text' | 'calls'>,
   figures: CallFigures,
-  current: ModelAttempt,
+  current: AnsweredAttempt,
   before: TranscriptProgress,
 ): TranscriptAddition {
   const isRepeated = before.lastReply?.eventKey === current.eventKey;
