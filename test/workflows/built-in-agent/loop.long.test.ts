@@ -163,12 +163,14 @@ describe.concurrent('the loop', () => {
     expect(listResults(1).map((result) => JSON.parse(result).outcome)).toEqual(['refused', 'planned']);
   });
 
-  it('outlasts a rate limit of more than ten attempts', async () => {
+  it('waits out a rate limit, and sets no limit on its attempts', async () => {
     const limited = { status: 429, headers: { 'Retry-After': '1' }, body: { error: { message: 'Slow down.' } } };
-    const { run, job } = await start([...Array.from({ length: 11 }, () => limited), end('finish', 'Nothing is due.')]);
-    await until('the last reply', () => job.steps.length === 0, 280);
+    const { run } = await start([limited, limited, end('finish', 'Nothing is due.')]);
 
     expect(await run.result()).toMatchObject({ status: 'completed' });
+    const { events } = await run.turn().fetchHistory();
+    const policies = events?.flatMap((event) => event.activityTaskScheduledEventAttributes?.retryPolicy ?? []);
+    expect(policies?.map(({ maximumAttempts }) => maximumAttempts)).toEqual([0]);
   });
 
   it('stops retrying when the turn runs out of time', async () => {
