@@ -57,7 +57,7 @@ it('loads as one stage with an exact plan, even for an irreversible kind without
 
 it.each([
   [{ workflow: 'clerc' }, /:2:1: workflow: .*did you mean clerk/],
-  [{ workflow: undefined }, /: workflow: is missing/],
+  [{ workflow: undefined }, /: model: the configuration file has no model/],
   [{ objective: 'Pay {{inputs.who}}.' }, /:3:1: objective: /],
   [{ actions: ['webhook', 'webhok'] }, /:4:\d+: actions\[1\]: .*did you mean webhook/],
   [{ actions: ['webhook', 'webhook'] }, /:4:\d+: actions\[1\]: .*listed twice/],
