@@ -1,5 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { ModelSettings } from '../../src/contract/agent/model.ts';
 import { Caller, createActivity } from './support/caller.ts';
 import { PROVIDERS } from './support/provider-apis.ts';
 import { StrictProvider, type Answer } from './support/strict-provider.ts';
@@ -77,6 +80,35 @@ describe('retries', () => {
 
     expect(await caller.fail()).toMatchObject({ nonRetryable: true });
   });
+
+  it('continue if the connection drops during the TLS handshake', async () => {
+    const balancer = createServer((socket) => socket.once('data', () => socket.end()));
+    await once(balancer.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void balancer.close());
+    const url = `https://127.0.0.1:${(balancer.address() as AddressInfo).port}/v1`;
+
+    expect(await new Caller(provider, 'compatible', { url }).fail()).toMatchObject({ nonRetryable: false });
+  });
+});
+
+describe("a module's model", () => {
+  function endWith(unified: string, raw: string): Caller {
+    const usage = { inputTokens: { total: 10 }, outputTokens: { total: 1 } };
+    const result = { content: [{ type: 'text', ...DONE }], finishReason: { unified, raw }, usage, warnings: [] };
+    const fields = "specificationVersion: 'v3', provider: 'script', modelId: 'scripted'";
+    const source = `export const model = { ${fields}, doGenerate: async () => (${JSON.stringify(result)}) };`;
+    const caller = new Caller(provider, 'compatible');
+    caller.settings = ModelSettings.parse({ module: `data:text/javascript,${encodeURIComponent(source)}` });
+    return caller;
+  }
+
+  it("may have its own word for a reply's normal end", async () => {
+    expect(await endWith('stop', 'COMPLETE').ask()).toMatchObject(DONE);
+  });
+
+  it("is asked again after an end that its package doesn't know", async () => {
+    expect(await endWith('other', 'INTERRUPTED').fail()).toMatchObject({ nonRetryable: false });
+  });
 });
 
 describe('a limit on input tokens per minute', () => {
@@ -87,12 +119,14 @@ describe('a limit on input tokens per minute', () => {
     ['google', 'You exceeded your current quota.', { details: [{ violations: [GOOGLE] }] }],
   ] as const)('at %s only shortens a request that exceeds it by itself', async (name, message, details) => {
     const caller = new Caller(provider, name);
-    const fail = async (attempt: number) =>
-      (await caller.fail(provider.fail(429, message, details), createActivity(attempt))).type;
+    const refusal = provider.fail(429, message, details);
 
-    expect(await fail(9)).toBe('ModelRateLimited');
+    expect(await countAttempts(caller, () => refusal, 5)).toBe(Infinity);
     caller.system = LONG_TEXT;
-    expect([await fail(1), await fail(3)]).toEqual(['ModelRateLimited', 'ContextTooLong']);
+    expect(await countAttempts(caller, () => refusal)).toBe(3);
+    expect(caller.outcomes.at(-1)).toMatchObject({ failure: { type: 'ContextTooLong' } });
+    // A pause has raised the number of this attempt.
+    expect(await caller.fail(refusal, createActivity(40))).toMatchObject({ type: 'ModelRateLimited' });
   });
 });
 

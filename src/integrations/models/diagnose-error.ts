@@ -24,14 +24,13 @@ const QUOTA_SPENT =
   /insufficient[_ ](?:quota|balance)|spend_limit_reached|PerDay|(?:tokens|requests)[ -]per[ -]day|limit: 0\b/i;
 // Anthropic and Google use the same words whether the minute's tokens are spent or the request alone exceeds them.
 const TOKENS_PER_MINUTE = [/([\d,]+) input tokens per minute/, /InputTokens\w*PerMinute.*?"quotaValue": *"(\d+)"/s];
-// Cached tokens may not count toward that limit, so waiting comes first.
-const ATTEMPTS_BEFORE_SENDING_LESS = 3;
 
 const NEVER_CONNECTS = /CERT|SSL|TLS|UNABLE_TO_VERIFY|INVALID_ARG|MAX_SIZE|bad port|Proxy response \(4/;
+// These can match that too, as in "socket disconnected before secure TLS connection was established".
+const INTERRUPTED = /ECONNRESET|TIMEOUT|BAD_RECORD_MAC|UNEXPECTED_EOF|INTERNAL_ERROR|Proxy response \((?:408|429)/;
 
 interface Attempt {
   readonly request: ModelRequest;
-  readonly attempt: number;
   readonly keyVariable: string | undefined;
 }
 
@@ -54,7 +53,7 @@ function diagnoseConnection(error: APICallError, { request }: Attempt): ModelFai
   const causes = describeCauses(error.cause);
   const host = URL.canParse(error.url) ? ` at ${new URL(error.url).host}` : '';
   const message = `Can't reach the model${host}: ${causes || error.message}`;
-  if (NEVER_CONNECTS.test(causes)) return new ModelFailure('permanent', message);
+  if (NEVER_CONNECTS.test(causes) && !INTERRUPTED.test(causes)) return new ModelFailure('permanent', message);
   const hasReplied = request.messages.some(({ role }) => role === 'assistant');
   return new ModelFailure(causes.includes('ENOTFOUND') && !hasReplied ? 'unknownHost' : 'outage', message);
 }
@@ -77,14 +76,14 @@ function diagnoseResponse(error: APICallError, attempt: Attempt): ModelFailure {
   // Google puts the delay in the body.
   const retryAfter = error.responseHeaders?.['retry-after'] ?? /"retryDelay": *"(\d+)[\d.]*s"/.exec(body)?.[1];
   return new ModelFailure(
-    isOverMinuteLimit(status, body, attempt) ? 'tooLong' : classifyResponse(status, body),
+    isOverMinuteLimit(status, body, attempt) ? 'overMinuteLimit' : classifyResponse(status, body),
     `The model call failed: ${status} ${reason}${advice}`,
     parseRetryAfterSeconds(retryAfter, Date.now()),
   );
 }
 
-function isOverMinuteLimit(status: number, body: string, { request, attempt }: Attempt): boolean {
-  if (status !== 429 || attempt < ATTEMPTS_BEFORE_SENDING_LESS || QUOTA_SPENT.test(body)) return false;
+function isOverMinuteLimit(status: number, body: string, { request }: Attempt): boolean {
+  if (status !== 429 || QUOTA_SPENT.test(body)) return false;
   const limits = TOKENS_PER_MINUTE.flatMap((pattern) => pattern.exec(body)?.[1] ?? []);
   return limits.some((limit) => estimateTokens(request) > Number(limit.replaceAll(',', '')));
 }

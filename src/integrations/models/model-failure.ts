@@ -8,6 +8,8 @@ const KINDS = {
   permanent: { type: 'ModelFailed', attempts: 1 },
   /** The loop shortens the conversation. */
   tooLong: { type: 'ContextTooLong', attempts: 1 },
+  /** Cached tokens may not count toward the limit that this request exceeds, so waiting comes before shortening. */
+  overMinuteLimit: { type: 'ModelRateLimited', attempts: 3 },
   rateLimit: { type: 'ModelRateLimited', attempts: Infinity },
   outage: { type: 'ModelUnavailable', attempts: Infinity },
   /** About half an hour. Ollama also answers 500 if a model will never fit into memory. */
@@ -41,13 +43,14 @@ export class ModelFailure extends Error {
 export function toActivityFailure(failure: ModelFailure, info: Info, secrets: readonly string[]): ApplicationFailure {
   const { kind, retryAfterSeconds } = failure;
   const isFinal = isLastAttempt(kind, info);
+  const finalKind = kind === 'tooLong' || kind === 'overMinuteLimit' ? 'tooLong' : 'permanent';
   const spellings = secrets.flatMap((each) => [each, each.replaceAll('/', '\\/'), encodeURIComponent(each)]);
   const message = truncate(redactSecrets(redactKnownSecrets(failure.message, spellings)), MAX_MESSAGE_LENGTH);
   // A server may keep saying "one second" for hours, and this delay replaces Temporal's own backoff.
   const backoffSeconds = Math.min(2 ** (info.attempt - 1), MAX_BACKOFF_SECONDS);
   const created = ApplicationFailure.create({
     message,
-    type: isFinal && kind !== 'tooLong' ? KINDS.permanent.type : KINDS[kind].type,
+    type: KINDS[isFinal ? finalKind : kind].type,
     nonRetryable: isFinal,
     ...(!isFinal && retryAfterSeconds && { nextRetryDelay: Math.max(retryAfterSeconds, backoffSeconds) * 1_000 }),
   });

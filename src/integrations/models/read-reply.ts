@@ -2,6 +2,7 @@ import type { AssistantContent } from 'ai';
 import type { ModelSettings } from '../../contract/agent/model.ts';
 import { ModelMessage, type ModelReply } from '../../contract/agent/model-call.ts';
 import { isRecord } from '../../values/own-value.ts';
+import { isNestedTooDeeply } from '../../values/recordable-json.ts';
 import { classifyResponse } from './diagnose-error.ts';
 import { ModelFailure } from './model-failure.ts';
 import type { Generated } from './send-request.ts';
@@ -15,11 +16,11 @@ const MAX_REPLY_BYTES = 1_000_000;
 
 /** Throws a {@link ModelFailure} unless the reply is complete. */
 export function readReply(generated: Generated, settings: ModelSettings): ModelReply {
-  requireComplete(generated);
+  requireComplete(generated, settings);
   const text = generated.text.trim();
   const calls = generated.toolCalls
     .filter(({ providerExecuted }) => providerExecuted !== true)
-    .map(({ toolCallId: id, toolName: name, input }) => ({ id, name, input: isRecord(input) ? input : undefined }));
+    .map(({ toolCallId: id, toolName: name, input }) => ({ id, name, input: areArguments(input) ? input : undefined }));
   const isEmpty = calls.length === 0 && text === '';
   const reply = { messages: isEmpty ? [] : [toMessage(generated, settings)], text, calls };
   if (Buffer.byteLength(JSON.stringify(reply)) > MAX_REPLY_BYTES)
@@ -31,7 +32,8 @@ export function readReply(generated: Generated, settings: ModelSettings): ModelR
 }
 
 /** The agent would mistake an incomplete reply for its final answer, and half a plan would go to the approver. */
-function requireComplete({ finishReason, rawFinishReason: reason = 'stop', text, response }: Generated): void {
+function requireComplete(generated: Generated, { module }: ModelSettings): void {
+  const { finishReason, rawFinishReason: reason = 'stop', text, response } = generated;
   const error = (response.body as Body)?.error;
   if (error) {
     const body = JSON.stringify({ error });
@@ -47,6 +49,8 @@ function requireComplete({ finishReason, rawFinishReason: reason = 'stop', text,
     );
   if (finishReason === 'content-filter' || reason === 'refusal')
     throw new ModelFailure('permanent', `The model refused, or a content filter blocked its reply. ${text}`.trim());
+  // Only a module's own package knows its provider's words, such as Cohere's COMPLETE.
+  if (module !== undefined && (finishReason === 'stop' || finishReason === 'tool-calls')) return;
   if (finishReason === 'error' || !NORMAL_ENDS.includes(reason))
     throw new ModelFailure(
       'brokenReply',
@@ -72,8 +76,13 @@ function repairParts(content: AssistantContent): Exclude<AssistantContent, strin
     if (part.type === 'reasoning') return [part];
     if (part.type === 'text') return part.text.trim() !== '' || part.providerOptions !== undefined ? [part] : [];
     if (part.type !== 'tool-call' || part.providerExecuted === true) return [];
-    return [{ ...part, input: isRecord(part.input) ? dropRounded(part.input) : {} }];
+    return [{ ...part, input: areArguments(part.input) ? dropRounded(part.input) : {} }];
   });
+}
+
+/** A workflow can't decode a reply that is nested much too deeply, and Mandate would refuse such a call anyway. */
+function areArguments(input: unknown): input is object {
+  return isRecord(input) && !isNestedTooDeeply(input);
 }
 
 /** Parsing has rounded any integer above 2^53. If the model saw the result, it could copy the wrong ID. */
