@@ -62,11 +62,11 @@ export function releaseModelCall(changing: AgentLifecycle, { eventKey, attempt }
   if (others.length < reservations.length) changing.agent = changeTurn(changing.agent, { reservations: others });
 }
 
-/** Adds a call to the usage of the stage. Returns false if this attempt had already been counted. */
-export function countModelCall(changing: AgentLifecycle, call: FinishedCall): boolean {
+/** Adds a call to the usage of the stage. Safe to repeat for the same attempt. */
+export function countModelCall(changing: AgentLifecycle, call: FinishedCall): void {
   const key = `${call.eventKey}/${call.attempt}`;
   const { countedCalls = [], clock } = changing.agent.workflowTurn ?? {};
-  if (countedCalls.includes(key)) return false;
+  if (countedCalls.includes(key)) return;
   releaseModelCall(changing, call);
   changing.agent = changeTurn(changing.agent, { countedCalls: [...countedCalls, key].slice(-MAX_COUNTED_CALLS) });
 
@@ -78,7 +78,6 @@ export function countModelCall(changing: AgentLifecycle, call: FinishedCall): bo
   });
   // The turn has closed during the call, so its entry in the ledger lacks these tokens.
   if (clock === undefined) recordUsage(changing);
-  return true;
 }
 
 /** The ledger gets one entry for all the model calls of a turn. */

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { createReadActivities } from '../../../src/activities/read-activities.ts';
 import { reportText } from '../../../src/cli/run/report-text.ts';
 import { until } from '../../support/until.ts';
@@ -15,7 +15,7 @@ beforeAll(async () => {
   const model = { url: chat.url, name: 'small' };
   // A reply has ten tokens, and so costs a dollar.
   const models = { priced: { ...model, price: { input: 0, output: 100_000 } } };
-  const workflows = [{ name: 'team', taskQueue: world.taskQueue }];
+  const workflows = ['team', 'repeater'].map((name) => ({ name, taskQueue: world.taskQueue }));
   await world.open({ config: { model, models, workflows }, roles: ['worker', 'executor', 'models'] });
   const workflowsPath = fileURLToPath(new URL('fixtures/team.ts', import.meta.url));
   await world.startWorker({
@@ -93,7 +93,7 @@ it('makes sub-agents wait near the limit at the same time, and fails a workflow 
   const run = await start({ workflow: 'team', model: 'priced', budget: { maxUsd: 0.5 } });
   const first = await chat.next(run.id);
   const before = updates.mock.calls.length;
-  await until('the others to ask again', () => updates.mock.calls.length > before + 4);
+  await until('the others to ask again', () => updates.mock.calls.length > before + 1);
   updates.mockRestore();
 
   first.call('finish', { text: 'All is well.' });
@@ -102,6 +102,62 @@ it('makes sub-agents wait near the limit at the same time, and fails a workflow 
   expect([status, stages[0]?.error]).toEqual(['failed', expect.stringContaining('Raise budget.maxUsd')]);
   expect(cost?.usd).toBe(1);
   expect(chat.list(run.id)).toHaveLength(1);
+});
+
+it('counts a call that has the same activity ID as an earlier one', async () => {
+  const run = await start({ workflow: 'repeater', model: 'priced' });
+
+  for (let call = 0; call < 2; call++) await keepGoing(run);
+
+  expect(await world.client.result(run.id)).toMatchObject({ cost: { usd: 2 } });
+});
+
+it('takes a retry for the same call', async () => {
+  const run = await start({ model: 'priced' });
+  const first = await chat.next(run.id);
+  const [reserved] = await readReservations(run);
+
+  first.fail(503, 'Try again.');
+  const second = await chat.next(run.id);
+
+  expect(await readReservations(run)).toMatchObject([{ eventKey: reserved?.eventKey, attempt: 2 }]);
+  second.call('finish', { text: 'All is well.' });
+  expect(await world.client.result(run.id)).toMatchObject({ cost: { usd: 1 } });
+});
+
+it('holds a sub-agent during a pause that began while it waited for room', async () => {
+  const { agents, pauses } = world.mandate.store;
+  const scope = { scope: 'agent', agent: 'oncall' } as const;
+  const order = { by: 'olga', time: new Date().toISOString(), reason: 'a drill' };
+  const updates = vi.spyOn(agents, 'update');
+  const run = await start({ workflow: 'team', model: 'priced', budget: { maxUsd: 5 } });
+  const first = await chat.next(run.id);
+  const before = updates.mock.calls.length;
+  await until('the others to ask again', () => updates.mock.calls.length > before + 1);
+  updates.mockRestore();
+  const listStalls = async () => (await run.entries('agent.event')).filter(({ event }) => event === 'stalled');
+
+  await pauses.pause(scope, order);
+  onTestFinished(async () => void (await pauses.resume(scope, order)));
+  await until('the hold', async () => (await listStalls())[0]);
+  first.call('finish', { text: 'All is well.' });
+  await until('the release', async () => (await readReservations(run)).length === 0);
+
+  expect(await listStalls()).toMatchObject([{ code: 'read_paused' }]);
+  expect(chat.list(run.id)).toHaveLength(1);
+  await world.client.operate(run.id, { order: 'cancel', by: 'olga' });
+});
+
+it.each([
+  ['nested too deeply', `{"a":${'['.repeat(1_500)}${']'.repeat(1_500)}}`],
+  ['half a character', '{"a":"\\ud83d"}'],
+])('pays only once for a reply whose arguments are %s, and continues', async (_, input) => {
+  const run = await start({ model: 'priced' });
+
+  (await chat.next(run.id)).call('look_around', input);
+  (await chat.next(run.id)).call('finish', { text: 'All is well.' });
+
+  expect(await world.client.result(run.id)).toMatchObject({ status: 'completed', cost: { usd: 2 } });
 });
 
 it('frees the room of a call that was cancelled with its run', async () => {

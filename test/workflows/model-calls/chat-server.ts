@@ -8,7 +8,8 @@ import { until } from '../../support/until.ts';
 export interface ChatRequest {
   readonly body: string;
   readonly authorization: string | undefined;
-  call(name: string, input: object): void;
+  /** A string is sent as it is. */
+  call(name: string, input: object | string): void;
   fail(status: number, message: string): void;
 }
 
@@ -31,7 +32,8 @@ export class ChatServer {
       body,
       authorization: request.headers.authorization,
       call(name, input) {
-        const call = { id: randomUUID(), type: 'function', function: { name, arguments: JSON.stringify(input) } };
+        const json = typeof input === 'string' ? input : JSON.stringify(input);
+        const call = { id: randomUUID(), type: 'function', function: { name, arguments: json } };
         reply({ content: null, tool_calls: [call] }, 'tool_calls');
       },
       fail: (status, message) => send(status, { error: { message } }),

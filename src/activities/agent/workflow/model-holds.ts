@@ -7,7 +7,7 @@ import type { ModelCall } from './model-call.ts';
 import { isReadHeld } from './reads.ts';
 
 export const MODEL_CALL_HELD = 'ModelCallHeld';
-const MAX_DELAY_SECONDS = 30;
+const PAUSE_CHECK_SECONDS = 30;
 
 /** Fails, so that Temporal tries again, while a pause or a stop lasts. The turn's clock doesn't run meanwhile. */
 export async function holdDuringPause({ id, agent, turnNumber, attempt }: ModelCall, store: Store): Promise<void> {
@@ -23,10 +23,16 @@ export async function holdDuringPause({ id, agent, turnNumber, attempt }: ModelC
   });
   await wakeAgentRun(id, changed);
   if (!isHeld) return;
-  throw ApplicationFailure.create({
+  const message = 'A pause or a stop holds this model call. Mandate checks again until it has ended.';
+  throw createHold(message, Math.min(attempt, PAUSE_CHECK_SECONDS));
+}
+
+/** Waiting between attempts takes none of the worker's slots, and each attempt repeats every check. */
+export function createHold(message: string, seconds: number): Error {
+  return ApplicationFailure.create({
     type: MODEL_CALL_HELD,
-    message: 'A pause or a stop holds this model call. Mandate checks again until it has ended.',
+    message,
     category: 'BENIGN',
-    nextRetryDelay: Math.min(attempt, MAX_DELAY_SECONDS) * 1_000,
+    nextRetryDelay: seconds * 1_000,
   });
 }

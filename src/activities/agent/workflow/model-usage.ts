@@ -1,4 +1,4 @@
-import { ApplicationFailure, Context } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/activity';
 import type { ModelOutcome, ModelRequest } from '../../../contract/agent/model-call.ts';
 import type { ModelTokens } from '../../../contract/agent/model-cost.ts';
 import type { ModelSettings } from '../../../contract/agent/model.ts';
@@ -16,6 +16,7 @@ import type { Store } from '../../../store/open.ts';
 import { countJsonBytes } from '../../../values/json-bytes.ts';
 import { signalToContinue } from '../../run/continue-run.ts';
 import type { ModelCall } from './model-call.ts';
+import { createHold } from './model-holds.ts';
 
 export interface UsageDeps {
   readonly store: Store;
@@ -28,38 +29,34 @@ export interface UsageDeps {
 const LONGEST_REPLY_TOKENS = 128_000;
 // A call gives up after ten minutes.
 const RESERVATION_MS = 11 * 60_000;
-// A longer wait would leave too little of the activity's time for the call.
-const MAX_WAIT_MS = 45_000;
-const POLL_MS = 500;
+const ROOM_CHECK_SECONDS = 5;
 // Retention keeps the name, so a server mustn't be able to put any text there.
 const MODEL_NAME = /^\w[\w.:/@+-]{0,199}$/;
 
 /**
- * Reserves room for a call, and waits if calls of other sub-agents may need all that's left. If the budget is used up,
- * it fails the stage and throws.
+ * Reserves room for a call. Fails, so that Temporal tries again, if calls of other sub-agents may need all that's left.
+ * If the budget is used up, it fails the stage and throws.
  */
 export async function requireModelBudget(call: ModelCall, deps: UsageDeps, request: ModelRequest): Promise<void> {
-  const { id, turnNumber, settings } = call;
+  const { id, turnNumber, attempt, settings } = call;
   await requirePrice(call, deps);
   const worstCase = await estimateWorstCase(call, request, deps);
-  const giveUpAtMs = Date.now() + MAX_WAIT_MS;
-  for (;;) {
-    const reservation = { ...worstCase, untilMs: Date.now() + RESERVATION_MS };
-    const asked = { turnNumber, reservation, modelMaxTokens: settings.maxTokens };
-    let answer = { is: 'reserved' } as BudgetAnswer;
-    await deps.store.agents.update(id, (changing) => {
-      answer = reserveModelCall(changing, asked, Date.now());
-    });
-    switch (answer.is) {
-      case 'reserved':
-        return;
-      case 'turn_ended':
-        throw ApplicationFailure.nonRetryable(TURN_ENDED);
-      case 'spent':
-        return endTurn(id, answer.problem);
-      case 'taken_by_others':
-        if (Date.now() >= giveUpAtMs) throw createReservedFailure();
-        await Context.current().sleep(POLL_MS);
+  const reservation = { ...worstCase, untilMs: Date.now() + RESERVATION_MS };
+  const asked = { turnNumber, reservation, modelMaxTokens: settings.maxTokens };
+  let answer = { is: 'reserved' } as BudgetAnswer;
+  await deps.store.agents.update(id, (changing) => {
+    answer = reserveModelCall(changing, asked, Date.now());
+  });
+  switch (answer.is) {
+    case 'reserved':
+      return;
+    case 'turn_ended':
+      throw ApplicationFailure.nonRetryable(TURN_ENDED);
+    case 'spent':
+      return endTurn(id, answer.problem);
+    case 'taken_by_others': {
+      const message = "The stage's other model calls may use up its budget, so this one waits for them.";
+      throw createHold(message, Math.min(attempt, ROOM_CHECK_SECONDS));
     }
   }
 }
@@ -107,11 +104,6 @@ async function estimateWorstCase(
 async function endTurn(id: string, problem: string): Promise<never> {
   await signalToContinue(id);
   throw ApplicationFailure.nonRetryable(`This workflow ${problem}`, 'BudgetSpent');
-}
-
-function createReservedFailure(): Error {
-  const message = "The stage's other model calls may use up its budget, so this one waits for them.";
-  return ApplicationFailure.create({ message, type: 'BudgetReserved', nextRetryDelay: POLL_MS });
 }
 
 /** A negative count would refill the budget, and a fraction would make the stage's usage unreadable. */
