@@ -9,6 +9,7 @@ import type { PipelineVersion } from '../contract/run/pipeline-version.ts';
 import { explainUnknownChannels } from '../notifications/channels.ts';
 import { readEventVersion } from '../pipeline/event-pipeline.ts';
 import { listPipelineEntries, readNamedPipeline } from '../pipeline/named-pipelines.ts';
+import { digestPipeline } from '../pipeline/read-version.ts';
 import { readSettled, readFileStamp } from '../pipeline/settled-files.ts';
 import type { SavedPipelines } from '../store/approval/access-settings.ts';
 import type { Store } from '../store/open.ts';
@@ -133,7 +134,7 @@ async function recordVersion(
   { ledger }: Pick<Store, 'ledger'>,
 ): Promise<void> {
   const type = fault === undefined ? 'pipeline.stored' : 'pipeline.invalid';
-  const version = pipeline && digestOf(JSON.parse(JSON.stringify(pipeline)));
+  const version = pipeline && digestPipeline(pipeline);
   const fields = { ...subject, file };
   const [last] = await ledger.listEntries({ run: RUN, fields, beforePosition: Number.MAX_SAFE_INTEGER, limit: 1 });
   if (last?.type === type && last.body['version'] === version) return;

@@ -3,6 +3,7 @@ import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Runtime } from '@temporalio/worker';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { stringify } from 'yaml';
 import { createMandate } from '../../src/client.ts';
 import { readConfig } from '../../src/config/config.ts';
 import { readEventPipeline } from '../../src/pipeline/event-pipeline.ts';
@@ -104,6 +105,17 @@ describeOnSqlite('a pipeline file', () => {
     expect((await listAlerts()).filter((message) => message.includes('erasure'))).toEqual([
       'The pipeline erasure is invalid or its file is missing, so new runs use its last valid version. Find the cause with: mandate doctor',
     ]);
+  });
+
+  it.each([
+    ['an alias to itself', 'inputs: &all { customer: { type: object, fields: *all } }'],
+    ['half a character', String.raw`description: "\ud83d"`],
+  ])('is only invalid with %s, so that runs and workers still start', async (_, line) => {
+    await folder.write({ 'erasure.yaml': `${stringify({ name: 'erasure', stages: [aGate()] })}${line}` });
+    await restart();
+
+    expect(await readVersion(await start())).toBe('first');
+    expect(await listRecorded()).toEqual(['pipeline.stored', 'pipeline.invalid']);
   });
 
   it('alerts again if it breaks after a repair', async () => {
