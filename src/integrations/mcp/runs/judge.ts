@@ -6,7 +6,7 @@ import type { ConfiguredKinds, ServerPlace } from '../../../contract/rules.ts';
 import { describeMachine } from '../wrapped-tool.ts';
 import { listRoots } from './launch.ts';
 
-type Settings = Pick<Config, 'mcpServers' | 'dataFolder' | 'ruled' | 'rulesFile'>;
+type Settings = Pick<Config, 'mcpServers' | 'dataFolder' | 'ruled' | 'rulesFile' | 'pipelines' | 'events'>;
 
 interface Process {
   readonly env: NodeJS.ProcessEnv;
@@ -39,6 +39,8 @@ function describePlace(server: RunServer, config: Settings, { env, privateFiles 
   const { folder } = server;
   if (server.command === undefined) return { folder };
   const beside = ['mandate.yaml', PINS_FILE, '.env'].map((file) => path.join(folder, file));
-  const ownFiles = [...beside, path.resolve(config.rulesFile ?? config.ruled.file), ...privateFiles];
+  // A pipeline names its own approvers, and a change to it applies at once.
+  const pipelines = [...config.pipelines.map(({ file }) => file), ...config.events.github.map(({ run }) => run)];
+  const ownFiles = [...beside, path.resolve(config.rulesFile ?? config.ruled.file), ...pipelines, ...privateFiles];
   return { folder, ...describeMachine({ dataFolder: config.dataFolder, env }), ownFiles, roots: listRoots(server) };
 }

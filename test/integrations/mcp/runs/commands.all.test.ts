@@ -5,6 +5,7 @@ import { toPauseTarget } from '../../../../src/policy/pause.ts';
 import { listShownRules } from '../../../../src/server/rules/rule-sets.ts';
 import { tryCall } from '../../../../src/server/rules/try-call.ts';
 import { runHosted } from '../../../cli/support/hosts.ts';
+import { ERASURE } from '../../../support/named-pipelines.ts';
 import { PageWorld } from '../../../support/page-world.ts';
 import { until } from '../../../support/until.ts';
 import { tool } from '../../../workflows/workflow-agent/model.ts';
@@ -26,6 +27,7 @@ const CALLS = [
   ['bank/note', { to: 'ana' }, 'allow'],
   ['bank/note', DROP, 'deny'],
   ['bank/note', { path: '../mandate.mcp.json' }, 'deny'],
+  ['bank/note', { path: '../erasure.yaml' }, 'deny'],
   ['bank/pay', { to: 'ana' }, 'ask'],
   ['bank/hold', {}, 'allow'],
   ['bank/hold', { to: 'ana' }, 'deny'],
@@ -41,7 +43,9 @@ const write = (name: string, text: string) => writeFileSync(path.join(world.fold
 
 beforeAll(async () => {
   const bank = { command: [...BANK_COMMAND, 'books'], read: ['hold', 'get_account'], actions: ['pay', 'note'] };
-  await world.open({ config: { mcp: { bank } }, roles: [] });
+  const pipelines = [{ name: 'erasure', file: 'erasure.yaml' }];
+  await world.open({ config: { mcp: { bank }, pipelines }, roles: [] });
+  write('erasure.yaml', JSON.stringify(ERASURE));
   write('mandate.rules.yaml', RULES);
   mkdirSync(path.join(world.folder, 'books'));
   pinBank(world.folder, {}, ['get_account']);
