@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
 import { CODE_FOLDER } from '../code-folder.ts';
 import { ownValue } from '../values/own-value.ts';
 import { renewLauncher } from '../integrations/hook/launcher/renew.ts';
@@ -27,9 +28,25 @@ export async function mandate(): Promise<void> {
   }
   const { runCommandLine } = await import('./commands.ts');
   const run = (): Promise<void> => runCommandLine(words[0]);
-  if (!existsSync('mandate.yaml')) return run();
-  const { runInProject } = await import('./project/run-in-project.ts');
-  await runInProject(words, run);
+  const project = findProjectFolder();
+  if (project === undefined) return run();
+  const { runBelowProject, runInProject } = await import('./project/run-in-project.ts');
+  await (project === process.cwd() ? runInProject(words, run) : runBelowProject(words, project, run));
+}
+
+/** Returns the nearest folder that has a mandate.yaml, from the current one upward. */
+function findProjectFolder(): string | undefined {
+  try {
+    let folder = process.cwd();
+    while (!existsSync(path.join(folder, 'mandate.yaml'))) {
+      if (folder === path.dirname(folder)) return undefined;
+      folder = path.dirname(folder);
+    }
+    return folder;
+  } catch {
+    // The current folder has been deleted.
+    return undefined;
+  }
 }
 
 /** Returns the usual spelling of a command line whose output may be stored. */

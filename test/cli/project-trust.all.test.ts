@@ -1,15 +1,18 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { selectProject } from '../../src/cli/project/select-project.ts';
+import { announceProject } from '../../src/cli/project/selection-hint.ts';
 import { UNTRUSTED_PROJECT } from '../../src/cli/project/settings.ts';
 import { isTrustedProject, trustProject } from '../../src/cli/project/trusted-projects.ts';
 import { findDataFolder } from '../../src/config/data-folder.ts';
 import { saveHookedProjects } from '../../src/config/hooked-projects.ts';
 import { HOOK_FOLDER } from '../../src/files/hook/folder.ts';
+import { findGuardrailFile } from '../../src/integrations/coding-judge/detect/guardrails.ts';
+import { createLocalContext } from '../../src/integrations/coding-judge/local-context.ts';
 import { writeMigratedSqlite } from '../support/migrated-sqlite.ts';
 import { ERASURE } from '../support/named-pipelines.ts';
 import { runHosted } from './support/hosts.ts';
@@ -79,6 +82,23 @@ describe('a cloned repository', () => {
 
     expect(isTrustedProject(project, env)).toBe(false);
   });
+
+  it("doesn't inherit it by being moved there, even if it's older", async () => {
+    await sleep(50);
+    createProject(join(root, 'clone'));
+    await sleep(50);
+    trustProject(project, env);
+    rmSync(project, { recursive: true });
+    renameSync(join(root, 'clone'), project);
+
+    expect(isTrustedProject(project, env)).toBe(false);
+  });
+
+  it("can't be trusted by a coding agent that writes the mark", () => {
+    const mark = join(usual, 'trusted-projects', 'mark');
+
+    expect(findGuardrailFile(mark, createLocalContext(project, true))).toBeDefined();
+  });
 });
 
 describe('a trusted project', () => {
@@ -127,6 +147,18 @@ describe('a trusted project', () => {
     await writeMigratedSqlite(join(usual, 'mandate.db'));
 
     expect((await run('runs')).stderr.match(/Using this folder's project/g)).toHaveLength(1);
+  });
+
+  it.each(['approve 1', 'start-again', 'executor stop', 'tokens revoke 1', 'backup copy'])('says so for %s', (line) => {
+    writeFileSync(join(usual, 'mandate.db'), '');
+
+    expect(announceProject(line.split(' '), env)).toContain("Using this folder's project");
+  });
+
+  it("says that it isn't used in a subfolder", async () => {
+    mkdirSync(join(project, 'notes'));
+
+    expect((await run('paused', join(project, 'notes'))).stderr).toMatch(/^Not using the project in .*shop\./);
   });
 
   it("says that it is used for another project's pipeline", async () => {

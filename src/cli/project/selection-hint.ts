@@ -6,7 +6,13 @@ import { findDataFolder } from '../../config/data-folder.ts';
 import { SERVER_FILE_NAME } from '../../config/server-file.ts';
 import { isSameFile } from '../../files/same-file.ts';
 import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
-import { findSelectedConfig, isConfigSelected, isPipelineCommand, isProjectCommand } from './select-project.ts';
+import {
+  findSelectedConfig,
+  isConfigSelected,
+  isPipelineCommand,
+  isProjectCommand,
+  selectProject,
+} from './select-project.ts';
 import { listOverridingVariables, PROJECT_CONFIG, PROJECT_DATA, UNTRUSTED_PROJECT } from './settings.ts';
 import { isTrustedProject } from './trusted-projects.ts';
 
@@ -31,6 +37,9 @@ const FINDS_NOTHING = [
   'stop-all',
 ];
 
+// These are about the project's files, and reach no server.
+const ONLY_FOR_FILES = ['check', 'mcp'];
+
 interface EndedCommand {
   readonly words: readonly string[];
   readonly hasFailed: boolean;
@@ -38,10 +47,20 @@ interface EndedCommand {
 
 /** Says that a command has gone to the project, if it may have been meant for the user's shared server. */
 export function announceProject(words: readonly string[], env: NodeJS.ProcessEnv): string | undefined {
-  if (env['MANDATE_DATA'] || isPipelineCommand(words) || !FINDS_NOTHING.includes(words[0] ?? '')) return undefined;
+  if (env['MANDATE_DATA'] || isPipelineCommand(words) || ONLY_FOR_FILES.includes(words[0] ?? '')) return undefined;
   const usual = findDataFolder(env);
   if (!['mandate.db', SERVER_FILE_NAME].some((name) => existsSync(path.join(usual, name)))) return undefined;
   return "Using this folder's project. To reach your other Mandate server, run the command in another folder.";
+}
+
+/** Says that a command in a subfolder doesn't reach the project in `parent`, as it would from there. */
+export function warnOfParentProject(
+  words: readonly string[],
+  env: NodeJS.ProcessEnv,
+  parent: string,
+): string | undefined {
+  if (selectProject(words, env, parent) === undefined) return undefined;
+  return `Not using the project in ${escapeControls(parent)}. To use it, run the command in that folder.`;
 }
 
 /** Says before a pipeline runs that the rules in `folder` won't apply to it. */
@@ -70,7 +89,7 @@ export function findSelectionHint(command: EndedCommand, env: NodeJS.ProcessEnv,
   const { words, hasFailed } = command;
   const [name = ''] = words;
   const isAboutOthers = !isProjectCommand(words) || (name === 'dev' && !words.includes('--stop'));
-  const findsProjectItself = (name === 'check' || name === 'mcp') && !env['MANDATE_CONFIG'];
+  const findsProjectItself = ONLY_FOR_FILES.includes(name) && !env['MANDATE_CONFIG'];
   if (isAboutOthers || findsProjectItself || words.includes('--json')) return undefined;
 
   const selectedData = findDataFolder(env);

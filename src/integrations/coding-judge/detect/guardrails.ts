@@ -16,7 +16,7 @@ const FILES: readonly (readonly [RegExp, string])[] = [
   [/\/\.claude\/mandate(?:\/.*)?$/i, "the mark that applies Mandate's hook to this project"],
   [/\/\.git\/mandate-wrapped$/i, 'the MCP servers behind Mandate'],
   [
-    /\/mandate\/(?:mandate\.db(?:-\w+)?|draft-key\.json|hook-secret|data-folder|(?:judge|mcp)(?:\/.*)?)$/i,
+    /\/mandate\/(?:mandate\.db(?:-\w+)?|draft-key\.json|hook-secret|data-folder|(?:judge|mcp|trusted-projects)(?:\/.*)?)$/i,
     "Mandate's own data",
   ],
 ];
