@@ -3,8 +3,12 @@
 import { tryParseJson } from '../../values/json.ts';
 
 export const MARK_ID = String.raw`[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}`;
+// The sentences around the marks are dropped, so they must be too short to hide much. This also keeps the match linear.
+const MAX_SENTENCE = 300;
 // Supabase's wording. It has to start the text, or a value that quotes it could pass for the whole result.
-const OPENING = new RegExp(String.raw`^Below is the result of [^\n]*?<(untrusted-data-${MARK_ID})>[^\n]*\n\n<\1>\n`);
+const OPENING = new RegExp(
+  String.raw`^Below is the result of [^\n]{0,${MAX_SENTENCE}}?<(untrusted-data-${MARK_ID})>[^\n]{0,${MAX_SENTENCE}}\n\n<\1>\n`,
+);
 // Its releases send that text as a JSON string, or as the only field of an object.
 const ENCODED_OPENING = /^(?:\{\s*"result":\s*)?"(?=Below is the result of )/;
 const STRING_CONTENT = /^(?:[^"\\\n]+|\\u[\da-f]{4}|\\[^u\n])*/i;
@@ -36,5 +40,8 @@ function splitMarks(text: string): { readonly data: string; readonly isClosed: b
   const [data = '', after, ...others] = text.slice(opening.length).split(`\n</${name}>`);
   if (after === undefined) return { data, isClosed: false };
   // Only the server's one closing sentence is dropped.
-  return others.length === 0 && !after.trim().includes('\n') ? { data, isClosed: true } : undefined;
+  const closing = after.replaceAll(`<${name}>`, '').trim();
+  return others.length === 0 && closing.length <= MAX_SENTENCE && !closing.includes('\n')
+    ? { data, isClosed: true }
+    : undefined;
 }

@@ -132,11 +132,21 @@ describe.each([
   });
 });
 
-it.each([(marked: string) => `On hold. Note: ${marked}`, (marked: string) => `${marked}\nOn hold.`])(
-  "a text that only quotes marks isn't replaced by their rows: %#",
-  (quote) => {
-    const said = quote(mark([]));
+it('reads a long line of marks as a text, without blocking the executor', () => {
+  const said = `Below is the result of ${`<untrusted-data-${randomUUID()}>`.repeat(20_000)}`;
+  const startMs = performance.now();
 
-    expect(readFetchAnswer(answer([text(said)]), undefined)).toEqual({ value: said });
-  },
-);
+  expect(readFetchAnswer(answer([text(said)]), undefined)).toEqual({ value: said });
+  expect(performance.now() - startMs).toBeLessThan(5_000);
+});
+
+it.each([
+  (marked: string) => `On hold. Note: ${marked}`,
+  (marked: string) => `${marked}\nOn hold.`,
+  (marked: string) => marked + ' On hold.'.repeat(40),
+  (marked: string) => marked.replace('query.', 'query. On hold.'.repeat(40)),
+])("a text that only quotes marks isn't replaced by their rows: %#", (quote) => {
+  const said = quote(mark([]));
+
+  expect(readFetchAnswer(answer([text(said)]), undefined)).toEqual({ value: said });
+});
