@@ -4,6 +4,7 @@ import type { Json } from '../../contract/json.ts';
 import type { InputSpec, Pipeline } from '../../contract/run/pipeline.ts';
 import { truncate } from '../../contract/text.ts';
 import { matchesGlob } from '../standing-approval/target-pattern.ts';
+import { isRecord } from '../../values/own-value.ts';
 import { renderTemplate } from './template.ts';
 
 export type RunIdentity = { readonly id: string; readonly requester: string };
@@ -16,7 +17,7 @@ const TYPES: Readonly<Record<InputSpec['type'], { readonly name: string; readonl
   boolean: { name: 'a boolean', has: (value) => typeof value === 'boolean' },
   path: { name: 'a path', has: (value) => typeof value === 'string' && value !== '' },
   list: { name: 'a list', has: Array.isArray },
-  object: { name: 'an object', has: (value) => typeof value === 'object' && !Array.isArray(value) },
+  object: { name: 'an object', has: isRecord },
 };
 
 // Texts such as `report.*`, `[urgent] *` and `C:\data\*` are ordinary patterns.
@@ -108,6 +109,8 @@ function requireValidValueWithDefaults(spec: InputSpec, value: Json, place = '')
   // A repeated run passes the inputs of the first one, including those that were left out.
   const isEmptyList = type === 'list' && Array.isArray(value) && value.length === 0;
   if (spec.optional === true && (value === null || isEmptyList)) return type === 'list' ? [] : null;
+  // Before `optional`, this default was the way to leave out an object.
+  if (type === 'object' && value === null && spec.default === null) return null;
   const subject = place === '' ? 'the value' : place;
   const refuse = (requirement: string): never => {
     throw new InvalidValue(`${requirement}, given ${truncate(JSON.stringify(value), 100)}`);

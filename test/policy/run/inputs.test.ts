@@ -34,6 +34,12 @@ describe('the inputs of a run', () => {
     });
   });
 
+  it("can't be null in place of a required object", () => {
+    const pipeline = aPipeline({ payee: { type: 'object', fields: { iban: { type: 'string' } } } });
+
+    expect(resolveInputs(pipeline, { payee: null }, RUN)).toMatchObject({ ok: false, name: 'payee' });
+  });
+
   it('are never treated as templates', () => {
     const pipeline = aPipeline({ title: { type: 'string' } });
 
