@@ -13,6 +13,7 @@ import { saveHookedProjects } from '../../src/config/hooked-projects.ts';
 import { HOOK_FOLDER } from '../../src/files/hook/folder.ts';
 import { findGuardrailFile } from '../../src/integrations/coding-judge/detect/guardrails.ts';
 import { createLocalContext } from '../../src/integrations/coding-judge/local-context.ts';
+import { PROJECTS_FILE } from '../../src/integrations/coding-judge/hook/initialized.ts';
 import { writeMigratedSqlite } from '../support/migrated-sqlite.ts';
 import { ERASURE } from '../support/named-pipelines.ts';
 import { runHosted } from './support/hosts.ts';
@@ -127,6 +128,13 @@ describe('a trusted project', () => {
 
     const lines = ['run pipeline.yaml', 'stop-all', 'approve 1', 'check', 'doctor'];
     expect(lines.filter((line) => select(line) !== undefined)).toEqual(['run pipeline.yaml']);
+  });
+
+  it("leaves stop-all to the shared server where only a project's own hooks are installed", () => {
+    mkdirSync(join(usual, HOOK_FOLDER));
+    writeFileSync(join(usual, HOOK_FOLDER, PROJECTS_FILE), JSON.stringify([root]));
+
+    expect(select('stop-all')).toBeUndefined();
   });
 
   it("gives way to the team's server that runs it, but not to another project's", () => {

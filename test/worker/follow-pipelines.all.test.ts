@@ -133,6 +133,15 @@ describeOnSqlite('a pipeline file', () => {
     ]);
   });
 
+  it("isn't saved by a worker whose configuration names another file", async () => {
+    const { accessSettings } = mandate.store;
+    const before = await accessSettings.getLimits();
+
+    await accessSettings.savePipelineVersion('erasure', { file: folder.locate('old.yaml'), fault: 'file not found' });
+
+    expect(await accessSettings.getLimits()).toEqual(before);
+  });
+
   it('becomes usable when it is fixed after the start', async () => {
     await expect(start('late')).rejects.toMatchObject({ type: 'Unavailable' });
 
