@@ -4,6 +4,7 @@ import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { createReadActivities } from '../../../src/activities/read-activities.ts';
 import { reportText } from '../../../src/cli/run/report-text.ts';
+import { changeTurn } from '../../../src/policy/agent/workflow-turn.ts';
 import { until } from '../../support/until.ts';
 import { World, type Run, type Setup } from '../workflow-agent/world.ts';
 import { ChatServer } from './chat-server.ts';
@@ -15,7 +16,7 @@ beforeAll(async () => {
   const model = { url: chat.url, name: 'small' };
   // A reply has ten tokens, and so costs a dollar.
   const models = { priced: { ...model, price: { input: 0, output: 100_000 } } };
-  const workflows = ['team', 'repeater'].map((name) => ({ name, taskQueue: world.taskQueue }));
+  const workflows = ['team', 'repeater', 'stubborn', 'tired'].map((name) => ({ name, taskQueue: world.taskQueue }));
   await world.open({ config: { model, models, workflows }, roles: ['worker', 'executor', 'models'] });
   const workflowsPath = fileURLToPath(new URL('fixtures/team.ts', import.meta.url));
   await world.startWorker({
@@ -77,6 +78,59 @@ it('stops a model without a price at maxTokens, and leaves its cost unknown', as
 
 it('refuses maxUsd for a model without a price before the run starts', async () => {
   await expect(start({ budget: { maxUsd: 1 } })).rejects.toThrow("doesn't know the price of small");
+});
+
+it('fails at the next call if the model has lost the price that maxUsd needs', async () => {
+  const run = await start({});
+  const first = await chat.next(run.id);
+  await world.mandate.store.agents.update(run.agentId, (changing) => {
+    changing.agent = structuredClone(changing.agent);
+    Object.assign(changing.agent.spec.stage.agent.budget, { maxUsd: 1 });
+  });
+
+  first.call('look_around', {});
+
+  expect((await run.result()).error).toContain("can't keep to budget.maxUsd");
+});
+
+it('ends the turn of a workflow that ignores its spent budget', async () => {
+  const run = await start({ workflow: 'stubborn', model: 'default', budget: { maxTokens: 10 } });
+
+  await keepGoing(run);
+
+  expect((await run.result()).error).toContain('Raise budget.maxTokens');
+});
+
+it('ends a turn that a restored database has never heard of', async () => {
+  const run = await start({ workflow: 'stubborn', model: 'default' });
+  const first = await chat.next(run.id);
+  await world.mandate.store.agents.update(run.agentId, (changing) => {
+    changing.agent = changeTurn(changing.agent, { number: 0 });
+  });
+
+  first.call('look_around', {});
+
+  expect((await run.result()).error).toContain('a backup was restored');
+  expect(chat.list(run.id)).toHaveLength(1);
+});
+
+it('stops a model after 500 steps, even if its budget has room', async () => {
+  const run = await start({ workflow: 'tired', model: 'default' });
+
+  await keepGoing(run);
+
+  expect((await run.result()).error).toContain('within 500 steps');
+});
+
+it("doesn't pay again for a reply whose transcript can't be written at first", async () => {
+  const run = await start({ model: 'priced' });
+  const first = await chat.next(run.id);
+  const failing = vi.spyOn(world.mandate.store.transcripts, 'append').mockRejectedValueOnce(new Error('Restarting.'));
+  onTestFinished(() => failing.mockRestore());
+
+  first.call('finish', { text: 'All is well.' });
+
+  expect(await world.client.result(run.id)).toMatchObject({ status: 'completed', cost: { usd: 1 } });
 });
 
 it('lets sub-agents call at once while the budget has room', async () => {

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { until } from '../../support/until.ts';
@@ -18,27 +18,7 @@ export class ChatServer {
   url = '';
   private readonly requests: ChatRequest[] = [];
   private readonly taken = new Set<ChatRequest>();
-  private readonly server = createServer(async (request, response) => {
-    const body = await text(request);
-    const send = (status: number, answer: object) =>
-      void response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(answer));
-    const reply = (message: object, reason: string) =>
-      send(200, {
-        model: 'small',
-        choices: [{ index: 0, message: { role: 'assistant', ...message }, finish_reason: reason }],
-        usage: { prompt_tokens: Math.ceil(body.length / 4), completion_tokens: 10 },
-      });
-    this.requests.push({
-      body,
-      authorization: request.headers.authorization,
-      call(name, input) {
-        const json = typeof input === 'string' ? input : JSON.stringify(input);
-        const call = { id: randomUUID(), type: 'function', function: { name, arguments: json } };
-        reply({ content: null, tool_calls: [call] }, 'tool_calls');
-      },
-      fail: (status, message) => send(status, { error: { message } }),
-    });
-  });
+  private readonly server = createServer((request, response) => void this.receive(request, response));
 
   async listen(): Promise<void> {
     this.server.keepAliveTimeout = 0;
@@ -59,5 +39,27 @@ export class ChatServer {
 
   close(): void {
     this.server.close().closeAllConnections();
+  }
+
+  private async receive(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const body = await text(request);
+    const send = (status: number, answer: object) =>
+      void response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(answer));
+    const reply = (message: object, reason: string) =>
+      send(200, {
+        model: 'small',
+        choices: [{ index: 0, message: { role: 'assistant', ...message }, finish_reason: reason }],
+        usage: { prompt_tokens: Math.ceil(body.length / 4), completion_tokens: 10 },
+      });
+    this.requests.push({
+      body,
+      authorization: request.headers.authorization,
+      call(name, input) {
+        const json = typeof input === 'string' ? input : JSON.stringify(input);
+        const call = { id: randomUUID(), type: 'function', function: { name, arguments: json } };
+        reply({ content: null, tool_calls: [call] }, 'tool_calls');
+      },
+      fail: (status, message) => send(status, { error: { message } }),
+    });
   }
 }
