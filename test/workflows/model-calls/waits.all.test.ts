@@ -91,7 +91,7 @@ it('keeps a reply whose record fails at first, and counts it once', async () => 
   const { agents } = world.mandate.store;
   const run = await start();
   const request = await chat.next(run.id);
-  const { update } = agents;
+  const update = agents.update.bind(agents);
   // The first write fails before its commit, and the second after it.
   const failing = vi
     .spyOn(agents, 'update')
