@@ -15,11 +15,11 @@ const ASSISTANT: Message = { role: 'assistant', content: 'Let me see.' };
 
 const toRead = (text: string) => ({ outcome: 'completed', receipt: { text } });
 
-function toResults(...results: (readonly [id: string, result: unknown])[]): Message {
-  const content = results.map(([toolCallId, result]) => ({
+function toResults(...results: (readonly [id: string, result: unknown, tool?: string])[]): Message {
+  const content = results.map(([toolCallId, result, toolName = 'crm__find']) => ({
     type: 'tool-result' as const,
     toolCallId,
-    toolName: 'any',
+    toolName,
     output: { type: 'text' as const, value: JSON.stringify(result) },
   }));
   return { role: 'tool', content };
@@ -107,6 +107,51 @@ describeOnEachDatabase('recording a transcript', (fresh) => {
     ]);
   });
 
+  it('ignores an attempt that finishes after the next call', async () => {
+    const { request, reply, list } = await open();
+    await reply('a', ['crm__find'], { attempt: 2 });
+    await request('b', [ASSISTANT, toResults(['call_0', toRead('Bo')])]);
+    await reply('b', [], { text: 'Nothing is due.' });
+    await reply('a', ['crm__update'], { attempt: 1 });
+
+    expect(JSON.stringify(await list())).not.toContain('crm__update');
+  });
+
+  it('tells apart the calls of sub-agents whose provider gives them the same ID', async () => {
+    const servers = [CRM, { name: 'hr', read: ['find'], keepResults: false }];
+    const { request, reply, list } = await open({ reads: ['crm', 'hr'], servers });
+    const calls = [
+      ['hr__find', 'Al', 'Salary'],
+      ['crm__find', 'Al', 'Oslo'],
+      ['crm__find', 'Bo', 'Rome'],
+      ['crm__find', 'Cy', 'Bern'],
+    ] as const;
+    for (const [tool, name] of calls) await reply(tool + name, [tool], { input: { name } });
+    for (const [toolName, name, text] of [calls[0], calls[2], calls[3], calls[1]]) {
+      const call = { type: 'tool-call', toolCallId: 'call_0', toolName, input: { name } } as const;
+      await request(text, [{ role: 'assistant', content: [call] }, toResults(['call_0', toRead(text), toolName])]);
+    }
+
+    const entries = await list();
+    expect(JSON.stringify(entries)).not.toContain('Salary');
+    expect(entries.filter(({ type }) => type === 'result')).toMatchObject([
+      { call: 1, isNotKept: true },
+      { call: 3, text: 'Rome' },
+      { call: 4, text: 'Bern' },
+      { call: 2, text: 'Oslo' },
+    ]);
+  });
+
+  it("keeps a sub-agent's result when another's reply is replaced", async () => {
+    const { request, reply, list } = await open();
+    await reply('a', ['crm__find']);
+    await reply('b', ['crm__update']);
+    await reply('b', [], { attempt: 2, text: 'Nothing is due.' });
+    await request('c', [ASSISTANT, toResults(['call_0', toRead('Bo')])]);
+
+    expect((await list()).at(-1)).toMatchObject({ call: 1, text: 'Bo' });
+  });
+
   it('lists a result once, although it is sent again after an overflow and after an empty reply', async () => {
     const { request, reply, fail, list } = await open();
     const sent = [ASSISTANT, toResults(['call_0', toRead('Bo')])];
@@ -138,12 +183,12 @@ describeOnEachDatabase('recording a transcript', (fresh) => {
     const { request, reply, list } = await open({ reads: ['crm', 'hr'], servers });
     await reply('a', ['hr__find', 'hr__find', 'own_tool', 'hr__find', 'crm__find', 'crm__update']);
     const results = toResults(
-      ['call_0', toRead('Salary')],
-      ['call_1', { outcome: 'completed_with_error', reason: 'Salary' }],
-      ['call_2', { rows: ['Salary'] }],
-      ['call_3', { outcome: 'refused', reason: 'Denied' }],
+      ['call_0', toRead('Salary'), 'hr__find'],
+      ['call_1', { outcome: 'completed_with_error', reason: 'Salary' }, 'hr__find'],
+      ['call_2', { rows: ['Salary'] }, 'own_tool'],
+      ['call_3', { outcome: 'refused', reason: 'Denied' }, 'hr__find'],
       ['call_4', toRead('Bo')],
-      ['call_5', { outcome: 'planned', message: 'Planned' }],
+      ['call_5', { outcome: 'planned', message: 'Planned' }, 'crm__update'],
     );
     await request('b', [ASSISTANT, results]);
 
@@ -180,7 +225,10 @@ describeOnEachDatabase('recording a transcript', (fresh) => {
     };
     await readAll('a');
     await reply('b', ['crm__update'], { text: 'word '.repeat(300).trim() });
-    await request('c', [ASSISTANT, toResults(['call_0', { outcome: 'refused', reason: 'word '.repeat(300) }])]);
+    await request('c', [
+      ASSISTANT,
+      toResults(['call_0', { outcome: 'refused', reason: 'word '.repeat(300) }, 'crm__update']),
+    ]);
 
     const entries = await list();
     expect(entries[301]).toMatchObject({ text: 'word '.repeat(800) });

@@ -13,12 +13,22 @@ export interface TranscriptProgress {
   readonly system?: string;
   /** The digests of the messages since the latest reply that wasn't empty. A repeated request has them again. */
   readonly told: readonly string[];
-  readonly lastReply?: { readonly eventKey: string; readonly attempt: number; readonly time: string };
+  readonly lastReply?: AnsweredAttempt;
+  /** The latest replies that took more than one attempt. */
+  readonly retried?: readonly AnsweredAttempt[];
+}
+
+export interface AnsweredAttempt {
+  readonly eventKey: string;
+  readonly attempt: number;
+  readonly time: string;
 }
 
 export interface UnansweredCall {
-  /** The provider's ID. */
+  /** The provider's ID. Some number the calls of each reply from the start, so those of sub-agents can share one. */
   readonly id: string;
+  /** Of the model call that has made it. */
+  readonly eventKey: string;
   readonly number: number;
   readonly name: string;
   /** Of the redacted arguments, as the ledger has them. */

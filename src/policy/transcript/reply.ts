@@ -4,13 +4,7 @@ import type { Json } from '../../contract/json.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { digestArguments } from './ending.ts';
-import type { TranscriptAddition, TranscriptProgress } from './progress.ts';
-
-export interface AnsweredAttempt {
-  readonly eventKey: string;
-  readonly attempt: number;
-  readonly time: string;
-}
+import type { AnsweredAttempt, TranscriptAddition, TranscriptProgress } from './progress.ts';
 
 export interface CallFigures {
   readonly model: string;
@@ -22,6 +16,7 @@ export interface CallFigures {
 const MAX_NAME = 200;
 // A turn accepts 2,000 events.
 const MAX_OPEN_CALLS = 2_000;
+const MAX_RETRIED = 10;
 
 export function describeReply(
   reply: Pick<ModelReply, 'text' | 'calls'>,
@@ -29,19 +24,20 @@ export function describeReply(
   current: AnsweredAttempt,
   before: TranscriptProgress,
 ): TranscriptAddition {
-  const isRepeated = before.lastReply?.eventKey === current.eventKey;
+  const { eventKey, attempt } = current;
+  const { retried = [] } = before;
   // An attempt that has timed out may still finish, but the agent doesn't get its reply.
-  if (isRepeated && before.lastReply.attempt > current.attempt) return { contents: [], progress: before };
+  if (retried.some((each) => each.eventKey === eventKey && each.attempt > attempt))
+    return { contents: [], progress: before };
 
   const calls = reply.calls.map(({ id, name, input }, index) => ({
     id,
     number: before.calls + index + 1,
-    name: truncateWithEllipsis(redactSecrets(name), MAX_NAME),
+    name: toCallName(name),
     input: redactSecretsIn(input ?? null) as Json,
   }));
-  // Some providers number the calls of each reply from the start.
-  const stillOpen = isRepeated ? [] : before.open.filter(({ id }) => !calls.some((call) => call.id === id));
-  const opened = calls.map(({ input, ...call }) => ({ ...call, digest: digestArguments(input) }));
+  const stillOpen = before.open.filter((call) => call.eventKey !== eventKey);
+  const opened = calls.map(({ input, ...call }) => ({ ...call, eventKey, digest: digestArguments(input) }));
   const isEmpty = calls.length === 0 && reply.text.trim() === '';
   return {
     contents: [
@@ -50,7 +46,7 @@ export function describeReply(
         ...figures,
         text: redactSecrets(reply.text),
         calls: calls.map(({ id: _id, ...call }) => call),
-        ...(isRepeated && { replacesPrevious: true }),
+        ...(before.lastReply?.eventKey === eventKey && { replacesPrevious: true }),
       },
     ],
     progress: {
@@ -59,6 +55,11 @@ export function describeReply(
       open: [...stillOpen, ...opened].slice(-MAX_OPEN_CALLS),
       told: isEmpty ? before.told : [],
       lastReply: current,
+      ...(attempt > 1 && { retried: [...retried, current].slice(-MAX_RETRIED) }),
     },
   };
+}
+
+export function toCallName(name: string): string {
+  return truncateWithEllipsis(redactSecrets(name), MAX_NAME);
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { ModelRequest } from '../../contract/agent/model-call.ts';
+import type { ModelMessage, ModelRequest } from '../../contract/agent/model-call.ts';
 import { toModelName } from '../../contract/agent/model-names.ts';
 import type { TranscriptContent, TranscriptResult } from '../../contract/agent/transcript.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
@@ -7,8 +7,11 @@ import type { RunServer } from '../../contract/dispatch/mcp-server.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { redactReadResult } from '../read-diff/parse-result.ts';
-import type { TranscriptAddition, TranscriptProgress } from './progress.ts';
+import { digestArguments } from './ending.ts';
+import type { TranscriptAddition, TranscriptProgress, UnansweredCall } from './progress.ts';
+import { toCallName } from './reply.ts';
 
+type Part = Exclude<ModelMessage['content'], string>[number];
 export type ReadServer = Pick<RunServer, 'name' | 'read' | 'keepResults'>;
 
 const OUTCOMES = {
@@ -49,10 +52,9 @@ export function describeRequest(
       tools: tools.map(({ name }) => name),
     });
 
-  const latest = messages.slice(messages.findLastIndex(({ role }) => role === 'assistant') + 1);
-  const parts = latest.flatMap(({ content }) =>
-    typeof content === 'string' ? [{ type: 'text' as const, text: content }] : content,
-  );
+  const replyIndex = messages.findLastIndex(({ role }) => role === 'assistant');
+  const reply = listParts(messages[replyIndex]);
+  const parts = messages.slice(replyIndex + 1).flatMap(listParts);
   for (const [index, part] of parts.entries()) {
     if (part.type === 'text') {
       const digest = sha256Hex(`${index}/${part.text}`);
@@ -60,7 +62,7 @@ export function describeRequest(
       progress.told.push(digest);
       contents.push({ type: 'prompt', role: 'user', text: redactSecrets(part.text) });
     } else if (part.type === 'tool-result') {
-      const call = progress.open.find(({ id }) => id === part['toolCallId']);
+      const call = findAnsweredCall(part, reply, progress.open);
       if (call === undefined) continue;
       progress.open = progress.open.filter((each) => each !== call);
       const answer = describeAnswer(part.output.value, keepsResultOf(call.name));
@@ -68,6 +70,24 @@ export function describeRequest(
     }
   }
   return { contents, progress };
+}
+
+function listParts(message: ModelMessage | undefined): Part[] {
+  const { content = [] } = message ?? {};
+  return typeof content === 'string' ? [{ type: 'text', text: content }] : content;
+}
+
+/** The name must match, because it decides whether the result may be kept. */
+function findAnsweredCall(
+  { toolCallId, toolName }: Extract<Part, { type: 'tool-result' }>,
+  reply: readonly Part[],
+  open: readonly UnansweredCall[],
+): UnansweredCall | undefined {
+  const alike = open.filter(({ id, name }) => id === toolCallId && name === toCallName(toolName));
+  if (alike.length < 2) return alike[0];
+  const made = reply.filter((part) => part.type === 'tool-call').find((call) => call.toolCallId === toolCallId);
+  const digest = digestArguments(redactSecretsIn(made?.input));
+  return alike.findLast((call) => call.digest === digest) ?? alike[0];
 }
 
 /**
