@@ -21,6 +21,8 @@ interface FollowedLogs {
 /** Prints a run's transcript and logs as they grow, until the run ends. */
 export async function followLogs({ runId, stage, json, reader, readTranscript }: FollowedLogs): Promise<void> {
   const logs = new Map<string, { readonly text: string; readonly isComplete: boolean }>();
+  const positions = new Map<string, number>();
+  let wasIncomplete = false;
   let lastEntry: TranscriptEntry | undefined;
   let lastStage = stage;
   let lastNotice: string | undefined;
@@ -42,25 +44,38 @@ export async function followLogs({ runId, stage, json, reader, readTranscript }:
     );
   }
 
-  async function printEntries(): Promise<string | undefined> {
-    const { entries, gap } = await readTranscript({ stage, after: lastEntry?.position });
-    if (entries.length === 0) return gap;
+  /** An approver gets a stage's entries with its plan, when later ones of a parallel stage may have been printed. */
+  async function printTranscript(names: readonly string[]): Promise<string | undefined> {
+    const queries = wasIncomplete
+      ? names.map((name) => ({ stage: name, after: positions.get(name) }))
+      : [{ stage, after: lastEntry?.position }];
+    let lastGap: string | undefined;
+    for (const query of queries) {
+      const { entries, gap } = await readTranscript(query);
+      if (entries.length > 0) await printEntries(entries);
+      wasIncomplete ||= gap !== undefined;
+      lastGap = gap ?? lastGap;
+    }
+    return lastGap;
+  }
+
+  async function printEntries(entries: readonly TranscriptEntry[]): Promise<void> {
     await printLines(json ? entries.map((entry) => toEscapedJson(entry)) : [formatTranscript(entries, lastEntry), '']);
+    for (const entry of entries) positions.set(entry.stage, entry.position);
     lastEntry = entries.at(-1);
     lastStage = stage;
-    return gap;
   }
 
   /** The status is read first, so that nothing is missing once it says that the run has ended. */
   async function printNews(): Promise<boolean> {
     const run = await reader.show(runId);
-    let hasWorkflow = false;
+    const withWorkflow: string[] = [];
     for (const name of listLoggingStages(run, stage)) {
       const { workflow, endedAt } = run.stages.find((each) => each.name === name) ?? {};
-      hasWorkflow ||= workflow !== undefined;
+      if (workflow !== undefined) withWorkflow.push(name);
       if (logs.get(name)?.isComplete !== true) await printLog(name, endedAt !== undefined);
     }
-    notify(hasWorkflow ? await printEntries() : undefined);
+    notify(withWorkflow.length > 0 ? await printTranscript(withWorkflow) : undefined);
     return run.endedAt !== undefined;
   }
 
