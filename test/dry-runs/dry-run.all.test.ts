@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createMandate, planRun } from '../../src/client.ts';
 import { MAX_OPEN_DRY_RUNS } from '../../src/policy/run/dry-run.ts';
 import { issueStartKey } from '../support/agent-key.ts';
+import { findColumns, pruneContent } from '../support/erasure.ts';
 import { until } from '../support/until.ts';
 import { CALLS, EXPLANATION, FACT, JOB, listEffects, ONLY_READ, openTeam, type Person, type Team } from './world.ts';
 
@@ -133,6 +134,33 @@ describe('a dry run', () => {
     };
 
     expect([await start({ dryRun: true }), await start({})]).toEqual([403, 200]);
+  });
+
+  it("isn't among the open, running or failed runs of any figure", async () => {
+    const { store } = team.mandate;
+    const period = { from: '2000-01-01T00:00:00.000Z', to: '9999-01-01T00:00:00.000Z' };
+    team.model.calls = [CALLS.giveUp];
+    await plan();
+    const [release, asked] = [team.model.hold(), team.model.asked];
+    await team.as('sam').start({ ...START, dryRun: true });
+    await until('a model call', () => team.model.asked > asked);
+
+    expect(await store.runs.countRunsByFilter({})).toEqual({ all: 2, running: 0, waiting: 0, failed: 0 });
+    expect((await store.readStatus(Date.now())).runs.count).toBe(0);
+    expect((await store.readPeriodReport(period.from, period.to)).open).toEqual([]);
+    expect(await store.overview.readFigures([period])).toMatchObject([{ runs: 0, failed: 0 }]);
+    release();
+  });
+
+  it('is erased by retention, although no request names its facts, reads and transcript', async () => {
+    team.model.calls = [CALLS.read, CALLS.denied, CALLS.asked];
+    const { runId } = await plan();
+
+    await pruneContent(team.mandate);
+
+    for (const text of [FACT, ONLY_READ, 'anna']) expect(await findColumns(team.mandate, text)).toEqual([]);
+    const error = expect.stringContaining('Retention');
+    expect(await team.as('sam').dryRunPlan(runId)).toMatchObject({ steps: [], refused: [], error });
   });
 
   it('has a limit of its own, apart from that of real runs', async () => {

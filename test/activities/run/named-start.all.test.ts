@@ -231,6 +231,14 @@ describeOnEachDatabase('a start by name', (fresh) => {
     await expect(requireCanStart(sign('sam', START), 'erasure-1', createDeps())).rejects.toMatchObject(refusal);
   });
 
+  it('alerts nobody if a global stop refuses a dry run', async () => {
+    await store.globalStops.stopEverything({ ...by(), orderId: 'stop', reason: 'drill' });
+
+    await expect(open('sam', { ...START, dryRun: true })).rejects.toMatchObject({ type: 'Frozen' });
+
+    expect(await store.ledger.listEntries({ type: 'run.refused' })).toEqual([]);
+  });
+
   it('returns the same run when repeated, even if the file has changed or become invalid', async () => {
     const first = await open('sam', ENDS_AT_ONCE);
     const changed = ExpandedPipeline.parse({ name: 'erasure', stages: [aGate()] });

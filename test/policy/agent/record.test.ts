@@ -44,6 +44,13 @@ describe('an agent', () => {
     expect(toAgentOutcome(ended.agent, [], false)).toMatchObject({ status: 'COMPLETED', phase: 'EXIT' });
   });
 
+  it('never asks or takes a turn to execute in a dry run', () => {
+    const toDry = (agent: AgentRecord): AgentRecord => ({ ...agent, spec: { ...agent.spec, dryRun: true } });
+    const asking = change(ready(ASKS), (agent) => agent.endTurn('PLAN', { steps: ['one'] })).agent;
+
+    for (const agent of [ready(), asking]) expect(nextAgentStep(toDry(agent))).toEqual({ do: 'give up' });
+  });
+
   it("needs people's approval for its plan if the stage requires it", () => {
     const planning = ready(ASKS);
     const planned = change(planning, (agent) => agent.endTurn('PLAN', { steps: ['one'] })).agent;
