@@ -7,6 +7,7 @@ import type { NamedStart } from '../../contract/run/named-pipeline.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { listPlanLines } from '../../display/plan/list-text.ts';
+import { WorkEvent } from '../../display/review/activity.ts';
 import { costText } from '../../display/run/cost-text.ts';
 import {
   describeRealRun,
@@ -17,6 +18,7 @@ import {
 import { waitAtMost } from '../../lib/wait.ts';
 import { quoteLines } from '../../policy/review/values-text.ts';
 import { countText } from '../../values/count-text.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { isZone } from '../../values/wall-time.ts';
 import { connect } from '../access/connect.ts';
@@ -50,12 +52,15 @@ export async function planAndPrint(config: Config, start: NewDryRun, json: boole
     await mandate.start({ ...request, dryRun: true }, { runId }).catch((error) => Promise.reject(explain(error)));
     printToStderr(`Planning in dry run ${escapeControls(runId)} ...`);
     const ended = mandate.result(runId);
+    // If this fails, so does the wait for the result.
+    const telling = printStalls(mandate, runId, listening.signal).catch(() => undefined);
     const exitCode = await Promise.race([ended.then(() => undefined), interrupted]);
     // A second Ctrl-C ends the process at once.
     listening.abort();
+    await telling;
     if (exitCode !== undefined) {
       process.exitCode = exitCode;
-      return await cancelDryRun(mandate, start, ended);
+      return await cancelDryRun(mandate, runId, config.token === undefined ? request.requester : undefined, ended);
     }
     const { display, ...plan } = await readPlan(mandate, runId, config);
     printAnswer(json, plan, () => formatPlan({ ...plan, ...(display && { display }) }));
@@ -72,11 +77,26 @@ function waitForInterruption(signal: AbortSignal): Promise<number | undefined> {
   return Promise.race(waits).catch(() => undefined);
 }
 
-/** Waits for the end, because an embedded server stops with this process, and would continue the run next time. */
-async function cancelDryRun(mandate: Mandate, { request, runId }: NewDryRun, ended: Promise<unknown>): Promise<void> {
+async function printStalls(mandate: Mandate, runId: string, signal: AbortSignal): Promise<void> {
+  for await (const { type, body } of mandate.follow(runId, { signal })) {
+    const event = type === 'agent.event' ? WorkEvent.safeParse(body).data : undefined;
+    if (event?.event === 'stalled') printToStderr(escapeControls(event.message));
+  }
+}
+
+/**
+ * Waits for the end, because an embedded server stops with this process, and would continue the run next time. An order
+ * that names its author isn't signed, so `by` is only for a user without a token.
+ */
+async function cancelDryRun(
+  mandate: Mandate,
+  runId: string,
+  by: string | undefined,
+  ended: Promise<unknown>,
+): Promise<void> {
   printToStderr('Cancelling the dry run ...');
   const cancel = async (): Promise<string | undefined> => {
-    const order = { order: 'cancel', by: request.requester, reason: 'mandate plan was interrupted' } as const;
+    const order = { order: 'cancel', reason: 'mandate plan was interrupted', ...omitUndefined({ by }) } as const;
     const { outcome, message } = await mandate.operate(runId, order);
     if (outcome === 'Invalid' || outcome === 'NotAnOperator') return message;
     await ended;

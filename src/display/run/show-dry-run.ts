@@ -2,6 +2,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import { agentWorkflowId, approvalWorkflowId } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { DryRunPlan, type DryRunStep, type DryRunRefusal } from '../../contract/run/dry-run.ts';
+import type { RunWait } from '../../contract/run/run.ts';
 import { formatRunName, nameRun } from '../../policy/display-names.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { describeExactPlan } from '../../policy/plan/request.ts';
@@ -23,6 +24,8 @@ type UnsentRequest = PlanRequest & Pick<InboxItem, 'createdAt' | 'status' | 'run
 export interface ShownDryRun {
   readonly result: DryRunPlan;
   readonly agentId: string | undefined;
+  /** What holds up the agent, if anything does. */
+  readonly wait?: RunWait | undefined;
   /** Missing unless the agent has made a list. */
   readonly list?: { readonly item: UnsentRequest; readonly plan: ShownPlan };
 }
@@ -60,7 +63,7 @@ export async function showDryRun(runId: string, store: Store, audience: Audience
   // The facts belong to a request that doesn't exist, so nobody's filter finds them.
   const plan = item && (await showPlan(item, { ...store, callLog: store.unfiltered.callLog }, audience));
   if (item === undefined || plan === undefined || agent?.stepList === undefined)
-    return { result: withoutList, agentId };
+    return { result: withoutList, agentId, wait: state.waits?.[0] };
   const { steps, allowed } = redactSecretsIn(agent.stepList);
   const omitsFacts = (!audience.seesFacts && listStepsWithFacts(item).length > 0) || undefined;
   const result = {

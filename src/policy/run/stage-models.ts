@@ -57,7 +57,7 @@ export async function findUnpricedBudgets(
 export function explainUnknownModel(name: string, models: Models): string {
   const names = Object.keys(models);
   if (names.length === 0)
-    return 'the configuration file has no model; add a line such as "model: anthropic/NAME" to it, then restart Mandate';
+    return 'the configuration file has no model; add a line such as "model: anthropic/NAME" to mandate.yaml, then restart Mandate';
   const missing = name === DEFAULT_MODEL ? 'no default model' : `no model named ${quoteInvalidValue(name)}`;
   return `the configuration file has ${missing}; set the pipeline's model to one of its names: ${names.join(', ')}`;
 }

@@ -15,10 +15,17 @@ export function findUnknownActionKinds(pipeline: Pipeline, { onlyTypos = false }
       const meant = findClosestName(kind, listKindNames());
       if (isKnownKind(kind) || (onlyTypos && meant === undefined)) return [];
       const advice = meant === undefined ? adviseOnNewKind(kind) : `did you mean ${meant}?`;
-      const message = `the kind of action must be one of ${listKindNames().join(', ')}, given ${quoteInvalidValue(kind)}; ${advice}`;
+      const message = `the kind of action must be one of ${listAlternatives(kind).join(', ')}, given ${quoteInvalidValue(kind)}; ${advice}`;
       return [createFault([...toPipelineSegments(path), 'actions', index, 'kind'], message)];
     }),
   );
+}
+
+/** For a tool of a known MCP server, only that server's actions are of interest. */
+function listAlternatives(kind: string): readonly string[] {
+  const prefix = kind.slice(0, kind.indexOf('/') + 1);
+  const ofServer = prefix === '' ? [] : listKindNames().filter((name) => name.startsWith(prefix));
+  return ofServer.length > 0 ? ofServer : listKindNames();
 }
 
 function adviseOnNewKind(kind: string): string {
@@ -27,7 +34,7 @@ function adviseOnNewKind(kind: string): string {
   const step = isMcpKind(kind)
     ? 'list the tool under its server\'s "actions" in the configuration file, run "mandate mcp pin"'
     : 'define the kind under "kinds" in the configuration file';
-  return `${step}, then restart Mandate with this file in MANDATE_CONFIG`;
+  return `${step}, then restart Mandate with that configuration`;
 }
 
 /** Finds actions whose kind needs an input that the pipeline doesn't have. */

@@ -12,6 +12,7 @@ import {
 } from '../../display/run/dry-run-text.ts';
 import { showDryRun, type ShownDryRun } from '../../display/run/show-dry-run.ts';
 import { nameAgent } from '../../policy/display-names.ts';
+import { describeAwaited } from '../../policy/run/waits.ts';
 import { PlanSections } from '../approval/plan.tsx';
 import { AgentWords } from '../approval/run-context.tsx';
 import { toAudience } from '../frame/clock.ts';
@@ -98,11 +99,12 @@ function DryRunPage({ viewer, shown, reads, inputs, form }: DryRunProps): Html {
 }
 
 function Outcome({ shown }: { shown: ShownDryRun }): Html {
-  const { result } = shown;
+  const { result, wait } = shown;
   if (isPlanning(shown))
     return (
       <Notice>
-        The agent is planning, and this page then shows its plan. Nothing runs, and nobody is asked.{' '}
+        {wait === undefined ? 'The agent is planning' : `The dry run is waiting for ${describeAwaited(wait)}`}, and this
+        page then shows its plan. Nothing runs, and nobody is asked.{' '}
         <a href={runPath(result.runId)}>Follow or cancel the dry run</a>
       </Notice>
     );

@@ -49,7 +49,9 @@ export function addStartRoutes(app: Page): void {
     const previewed = previewedId === undefined ? undefined : await options.store.runs.get(previewedId);
     const inputs = previewed?.request.requester === viewer.person ? previewed.request.inputs : {};
     const fields = listStartFields(pipeline, fillForm(pipeline, inputs));
-    return context.html(<StartPage {...{ viewer, pipeline, fields }} runId={createRunId(pipeline)} />);
+    // The cause can quote the file.
+    const fault = viewer.isOperator ? entry.fault : undefined;
+    return context.html(<StartPage {...{ viewer, pipeline, fields, fault }} runId={createRunId(pipeline)} />);
   });
 }
 

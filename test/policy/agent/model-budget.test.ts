@@ -94,6 +94,7 @@ describe('the budget for model calls', () => {
   it.each([
     [{ maxTokens: 400 }, 1e6, 'used 400 tokens, and its budget is 400 tokens. Raise budget.maxTokens in the pipeline'],
     [{ maxTokens: 1e9 }, 300, "its budget is 300 tokens. Raise the model's maxTokens in the configuration file"],
+    [{ maxUsd: 0.015 }, 1e6, 'its budget is $0.015.'],
     [{ maxUsd: 0.004 }, 1e6, 'used about $0.10, and its budget is $0.004. Raise budget.maxUsd in the pipeline'],
   ])('fails the stage at %j, and asks nobody', (budget, modelMaxTokens, message) => {
     const changing = inTurn(budget);

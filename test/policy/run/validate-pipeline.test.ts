@@ -215,6 +215,6 @@ describe('a pipeline', () => {
     const pipeline = Pipeline.parse(aRunRequest([anAction('wire_money', {})]).pipeline);
     const [fault] = validatePipelineWithoutInputs(pipeline, { approvalRules: {} });
 
-    expect(fault?.message).toMatch(/given "wire_money"; define the kind .* then restart Mandate with this file/);
+    expect(fault?.message).toMatch(/given "wire_money"; define the kind .* then restart Mandate/);
   });
 });
