@@ -216,3 +216,9 @@ describe('a server that counts few input tokens', () => {
     expect(caller.outcomes.at(-1)?.tokens?.output).toBeGreaterThan(0);
   });
 });
+
+it('names the address that had no such model', async () => {
+  const { message } = await new Caller(provider, 'compatible').fail(provider.fail(404));
+
+  expect(message).toMatch(/called http:\/\/127\.0\.0\.1:\d+\/.*chat\/completions, so check/);
+});

@@ -72,14 +72,21 @@ function diagnoseResponse(error: APICallError, attempt: Attempt): ModelFailure {
   // OpenAI's SDK says 400 for an error that came with status 200.
   const status = isRecord(error.responseBody) ? 200 : (error.statusCode ?? 200);
   const reason = error.data === undefined && body.trim() ? body.trim() : error.message;
-  const advice = status === 401 ? ` Check ${attempt.keyVariable ?? 'the model\'s "apiKey"'}.` : '';
   // Google puts the delay in the body.
   const retryAfter = error.responseHeaders?.['retry-after'] ?? /"retryDelay": *"(\d+)[\d.]*s"/.exec(body)?.[1];
   return new ModelFailure(
     isOverMinuteLimit(status, body, attempt) ? 'overMinuteLimit' : classifyResponse(status, body),
-    `The model call failed: ${status} ${reason}${advice}`,
+    `The model call failed: ${status} ${reason}${advise(status, error, attempt)}`,
     parseRetryAfterSeconds(retryAfter, Date.now()),
   );
+}
+
+function advise(status: number, { url }: APICallError, { keyVariable }: Attempt): string {
+  if (status === 401) return ` Check ${keyVariable ?? 'the model\'s "apiKey"'}.`;
+  if (status !== 404 || !URL.canParse(url)) return '';
+  // A query can hold a key.
+  const { origin, pathname } = new URL(url);
+  return ` Mandate called ${origin}${pathname}, so check the model's "name" and "url".`;
 }
 
 function isOverMinuteLimit(status: number, body: string, { request }: Attempt): boolean {
