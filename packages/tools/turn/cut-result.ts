@@ -3,7 +3,7 @@ import type { Decision } from './types.ts';
 
 const CUT = "This result was too long, so you only get its start. Don't assume anything about the rest.";
 
-/** Cuts the JSON of a tool's result. It keeps the form of a read's, so that the transcript cites it instead of copying it. */
+/** Cuts the JSON of a tool's result. It keeps the form of a read's, by which the transcript recognizes it. */
 export function cutResult(json: string, maxBytes: number): string {
   if (countBytes(json) <= maxBytes) return json;
   const { outcome: given, receipt } = (JSON.parse(json) ?? {}) as Partial<Decision>;
