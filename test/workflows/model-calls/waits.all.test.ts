@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { recordStalls } from '../../../src/activities/agent/workflow/stalls.ts';
+import { ALERT_AFTER_MINUTES } from '../../../src/policy/agent/stall.ts';
 import { changeTurn } from '../../../src/policy/agent/workflow-turn.ts';
 import { until } from '../../support/until.ts';
 import { World, type Run, type Setup } from '../workflow-agent/world.ts';
@@ -62,6 +64,25 @@ it('says that it waits for its model during an outage, and alerts operators with
 
   expect(await finish(run)).toMatchObject({ status: 'completed' });
   expect(await listWaits(run)).toEqual([]);
+});
+
+it("doesn't alert while a slow call follows a single failure", async () => {
+  const { agents } = world.mandate.store;
+  const run = await start();
+  (await chat.next(run.id)).fail(429, 'Slow down.');
+  const slow = await chat.next(run.id);
+  await until('the outage', async () => (await readTurn(run))?.outage);
+
+  // By now it would have lasted long enough, but not by the time that the slow call began.
+  const outage = { sinceMs: Date.now() - ALERT_AFTER_MINUTES * 60_000, isAlerted: false };
+  await agents.update(run.agentId, (changing) => {
+    changing.agent = changeTurn(changing.agent, { outage });
+  });
+  await recordStalls(world.mandate.client.workflow, world.mandate.store, new AbortController().signal);
+
+  expect((await readTurn(run))?.outage).toEqual(outage);
+  slow.call('finish', { text: 'All is well.' });
+  expect(await run.result()).toMatchObject({ status: 'completed' });
 });
 
 it("calls no model during a pause, and doesn't count the pause toward the timeout", async () => {

@@ -30,6 +30,11 @@ const UNREADABLE = {
   message: "Mandate can't decode the error. Give your worker Mandate's codec and the keys from: mandate payload-keys",
 };
 
+interface FoundStall extends Stall {
+  /** When the attempt that is now running began. It may well succeed, so the outage is only known to last until then. */
+  readonly retriedAtMs?: number;
+}
+
 /** Records when an agent's workflow gets stuck and when it continues, so that nobody has to wait for its timeout. */
 export async function recordStalls(
   workflows: WorkflowClient,
@@ -38,14 +43,16 @@ export async function recordStalls(
 ): Promise<void> {
   for (const { id, turn } of await agents.listWatchedTurns()) {
     await sleep(BETWEEN_TURNS_MS, undefined, { signal });
-    const stall = await findStall(workflows, turnWorkflowId(id, turn.number));
-    if ((stall ?? findReadStall(turn, Date.now()))?.code === turn.stall && !needsOutageUpdate(turn, Date.now()))
+    const found = await findStall(workflows, turnWorkflowId(id, turn.number));
+    const stall = found && { code: found.code, message: found.message };
+    const stuckAtMs = found?.retriedAtMs ?? Date.now();
+    if ((stall ?? findReadStall(turn, Date.now()))?.code === turn.stall && !needsOutageUpdate(turn, stuckAtMs))
       continue;
     await agents.update(id, (changing) => {
       const current = findUnclosedTurn(changing.agent, turn.number);
       if (current === undefined) return;
       applyStall(changing, stall ?? findReadStall(current, Date.now()));
-      trackOutage(changing, Date.now());
+      trackOutage(changing, stuckAtMs);
     });
   }
 }
@@ -62,7 +69,7 @@ export async function explainTimeout(workflows: WorkflowClient, turnId: string):
 }
 
 /** Returns what keeps a turn's workflow or one of its sub-agents from continuing. */
-async function findStall(workflows: WorkflowClient, turnId: string): Promise<Stall | undefined> {
+async function findStall(workflows: WorkflowClient, turnId: string): Promise<FoundStall | undefined> {
   const ids = [turnId];
   for (const id of ids) {
     const workflow = await describeWorkflow(workflows, id);
@@ -117,15 +124,22 @@ async function findFailure(workflows: WorkflowClient, workflow: DescribedWorkflo
   return { code: 'activity_failing', message };
 }
 
-async function findModelFailure(workflows: WorkflowClient, { pending }: DescribedWorkflow): Promise<Stall | undefined> {
+async function findModelFailure(
+  workflows: WorkflowClient,
+  { pending }: DescribedWorkflow,
+): Promise<FoundStall | undefined> {
   // After the timeout of a worker that has died, the next attempt is an ordinary call.
-  const failure = pending.activities
+  const call = pending.activities
     .filter(isModelCall)
-    .map(({ lastFailure }) => lastFailure)
-    .find((each) => each?.applicationFailureInfo && each.applicationFailureInfo.type !== MODEL_CALL_HELD);
+    .find(
+      ({ lastFailure }) =>
+        lastFailure?.applicationFailureInfo && lastFailure.applicationFailureInfo.type !== MODEL_CALL_HELD,
+    );
+  const { lastFailure: failure, state, lastStartedTime } = call ?? {};
   if (!failure) return undefined;
   const message = `The agent is waiting for its model, and Mandate keeps trying. ${await quote(workflows, failure)}`;
-  return { code: 'model_failing', message };
+  const startedAt = Number(state) === SCHEDULED ? undefined : lastStartedTime;
+  return { code: 'model_failing', message, ...(startedAt && { retriedAtMs: toDate(startedAt).getTime() }) };
 }
 
 function isModelCall({ activityOptions }: DescribedWorkflow['pending']['activities'][number]): boolean {
