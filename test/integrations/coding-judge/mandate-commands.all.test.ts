@@ -29,7 +29,7 @@ it.each([
   'mandate --all --help',
   'mandate standing --all',
   'mandate new playground --template tools',
-  'mandate new oncall --template workflow',
+  'mandate new release-notes',
 ])('allows %s', (command) => expect(findRule(command)).toBe(''));
 
 it.each([
@@ -59,6 +59,8 @@ it.each([
   'mandate new shop --template playground',
   'mandate new --template=playground shop',
   'mandate new shop $OPTIONS',
+  'mandate new oncall --template workflow',
+  'mandate new invoices --template mcp',
   'mandate standing --json grant',
   'mandate reject 1 --reason --help',
   'mandate "$COMMAND"',

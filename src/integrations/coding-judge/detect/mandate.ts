@@ -54,16 +54,19 @@ export function isHarmlessMandateCommand(args: readonly string[]): boolean {
   if (/^(?:-h|--help)$/.test(args.find((arg) => arg.startsWith('-')) ?? '')) return true;
   if (command === 'restored' && args.some((arg) => hasPlaceholder(arg) || /^--(?:accept|close-gap)/.test(arg)))
     return false;
-  if (command === 'new' && args.some(mayNamePlayground)) return false;
+  if (command === 'new' && args.some(mayNameGuardedTemplate)) return false;
   if (HARMLESS_COMMANDS.includes(command) || HARMLESS_COMMANDS.includes(`${command} ${second}`)) return true;
   // Without a subcommand, a group prints its list or its help.
   const isGroup = HARMLESS_COMMANDS.some((each) => each.startsWith(`${command} `));
   return isGroup && args.slice(1).every((arg) => arg.startsWith('-'));
 }
 
-/** A playground has a rules file, which replaces that of the project for an agent that changes into its folder. */
-function mayNamePlayground(arg: string, index: number, args: readonly string[]): boolean {
+/**
+ * A playground has a rules file, which replaces that of the project for an agent that changes into its folder. A new
+ * project is trusted, as after `mandate trust`.
+ */
+function mayNameGuardedTemplate(arg: string, index: number, args: readonly string[]): boolean {
   if (hasPlaceholder(arg)) return true;
   const template = args[index - 1] === '--template' ? arg : /^--template=(.*)/s.exec(arg)?.[1];
-  return template !== undefined && !['pipeline', 'workflow', 'tools'].includes(template);
+  return template !== undefined && !['pipeline', 'tools'].includes(template);
 }
