@@ -130,7 +130,7 @@ function formatPlan(plan: DryRunPlan): string {
     [
       error === undefined ? describeRealRun(plan) : `No plan: ${escapeControls(error)}`,
       ...(cost === undefined ? [] : [formatCost(cost)]),
-      `See what the model was told and said with: mandate logs ${quoteIdForShell(runId)}`,
+      `Operators and the pipeline's owners can see what the model was told and said with: mandate logs ${quoteIdForShell(runId)}`,
     ],
   ];
   return paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n');
