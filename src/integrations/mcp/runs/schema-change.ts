@@ -18,9 +18,9 @@ const ANCHORS = ['$id', '$anchor', '$dynamicAnchor', '$recursiveAnchor'];
 const SAME_VALUE = new Set(['allOf', 'anyOf', 'oneOf', 'then', 'else']);
 const INNER_VALUES = new Set(['items', 'prefixItems', 'additionalItems', 'additionalProperties']);
 
-// Amounts are often passed as text, such as "1,250.00", "-5", "$20" or "500 EUR".
+// Amounts are often passed as text, such as "1,250.00", "-5", "$20", "500 EUR" or "30d".
 const NUMBER_TEXT =
-  /^(?:[A-Z]{3} )?[\s\p{Sc}+\-−(]*[.,]?\p{Nd}[\p{Nd}\s.,'’_]*(?:[eE][+-]?\d+)?[\s\p{Sc}%)]*(?:[A-Z]{3})?$/u;
+  /^(?:[A-Z]{3} ?)?[\s\p{Sc}+\-−(]*[.,]?\p{Nd}[\p{Nd}\s.,'’_]*(?:[eE][+-]?\d+)?[\s\p{Sc}%)]*[A-Za-z]{0,7}$/u;
 
 /** `path` has the names that lead to the argument, and is empty for the arguments as a whole. */
 export interface UnsafeChange {
