@@ -267,7 +267,7 @@ describe('an invalid command line', () => {
     [
       'an unknown role',
       () => ['worker', '--roles', 'worker,cook'],
-      `option '--roles <list>' argument 'worker,cook' is invalid. Unknown role: cook. Use: worker, executor, agents, mail\n${helpOf('mandate worker')}`,
+      `option '--roles <list>' argument 'worker,cook' is invalid. Unknown role: cook. Use: worker, executor, agents, models, mail\n${helpOf('mandate worker')}`,
     ],
   ])('is refused for %s', async (_, args, fault) => {
     const { exitCode, stdout, stderr } = await cli.run(args());

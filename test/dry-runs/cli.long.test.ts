@@ -43,8 +43,14 @@ it("plans on a team's server, by name for a starter and by file for an operator"
   const byFile = await cli.json(['plan', team.project.locate('care.yaml'), ...INPUT], laptop('olga'));
   team.model.calls = [CALLS.question];
   const asking = await cli.run(['plan', 'care', ...INPUT], { env: laptop('sam') });
-  const { address, namespace } = team.mandate;
-  const onServer = { TEMPORAL_ADDRESS: address, TEMPORAL_NAMESPACE: namespace, MANDATE_TOKEN: team.tokens.sam };
+  const { address, namespace, folder } = team.mandate;
+  const onServer = {
+    TEMPORAL_ADDRESS: address,
+    TEMPORAL_NAMESPACE: namespace,
+    MANDATE_DATA: folder,
+    MANDATE_CONFIG: team.project.config,
+    MANDATE_TOKEN: team.tokens.sam,
+  };
   const exitCodes = [];
   for (const env of [laptop('sam'), onServer]) {
     const [release, asked] = [team.model.hold(), team.model.asked];

@@ -59,7 +59,7 @@ async function runStep(values: object) {
 }
 
 async function readPage(url: string, person: string): Promise<string> {
-  const page = new PageWorld(world.mandate.store, { operators: [{ id: 'ana' }] });
+  const page = new PageWorld(world.mandate.store, { operators: [{ id: 'eve' }] });
   return readUnfoldedText(await (await page.get(url, await page.signIn(person))).text());
 }
 
@@ -87,7 +87,7 @@ describe("the unknown outcome of a plan's step", () => {
 
   it("has its time, the server's words and what to check on each page", async () => {
     for (const url of ['/unknown', `/requests/${step.id}`, `/runs/${step.action.run}`]) {
-      const text = await readPage(url, 'eve');
+      const text = await readPage(url, 'ana');
 
       expect(text).toMatch(/Sent .*\d:\d\d:\d\d.* Its answer violates the foreign key of &lt;orders&gt;\. Check in /);
       expect(text).not.toMatch(NESTED);
@@ -98,11 +98,11 @@ describe("the unknown outcome of a plan's step", () => {
   it("is counted on its plan's page", async () => {
     const { planId } = (await world.mandate.store.requests.get(step.id))!.state.draft!.step!;
 
-    expect(await readPage(`/requests/${planId}`, 'eve')).toContain('0 of 1 done, 1 with an unknown outcome');
+    expect(await readPage(`/requests/${planId}`, 'ana')).toContain('0 of 1 done, 1 with an unknown outcome');
   });
 
   it('shows an operator its values first, and advice on settings last', async () => {
-    expect(await readPage('/unknown', 'ana')).toMatch(
+    expect(await readPage('/unknown', 'eve')).toMatch(
       /FROM closed\).* Sent .* The action happened For next time: [^.]*returnedError/,
     );
   });
@@ -163,7 +163,7 @@ it("an action's own request explains its unknown outcome", async () => {
   await run.decide('approve');
   const { draftId } = await run.action('needs_reconciliation');
 
-  const page = await readPage(`/requests/${draftId}`, 'eve');
+  const page = await readPage(`/requests/${draftId}`, 'ana');
   const { stdout } = await cli.run(['show', draftId]);
 
   expect(page).toMatch(/Sent at .* Its answer No such account\. Check in .*FROM closed\)/);
