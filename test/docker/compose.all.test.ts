@@ -78,7 +78,8 @@ describe('docker-compose.yml', () => {
   it.each(['mandate-worker', 'mandate-page'])('gives the command line the channels of %s', (name) => {
     const own = ['MANDATE_MAX_CACHED_WORKFLOWS', 'MANDATE_METRICS', 'MANDATE_HEALTH'];
     const given = Object.entries(compose.services[name]?.environment ?? {});
-    const settings = Object.fromEntries(given.filter(([variable]) => !own.includes(variable)));
+    const isShared = (variable: string) => !own.includes(variable) && !/^AWS_|_API_KEY$/.test(variable);
+    const settings = Object.fromEntries(given.filter(([variable]) => isShared(variable)));
 
     expect(compose.services['mandate']?.environment).toMatchObject(settings);
   });

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 
-test("plans to move each invoice to its supplier's folder", (context) => {
+await test("plans to move each invoice to its supplier's folder", (context) => {
   const plan = planWithInbox(context, { 'A-1.txt': 'Supplier: Acme', 'G-2.txt': 'Supplier: Globex' });
 
   const moves = plan.steps.filter(({ kind }) => kind === 'files/move_file').map(({ payload }) => payload);
@@ -18,7 +18,7 @@ test("plans to move each invoice to its supplier's folder", (context) => {
   assert.equal(plan.needsApproval, true);
 });
 
-test('asks nobody if the inbox is empty', (context) => {
+await test('asks nobody if the inbox is empty', (context) => {
   const plan = planWithInbox(context, {});
 
   assert.deepEqual(plan.steps, []);

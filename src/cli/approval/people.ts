@@ -144,7 +144,7 @@ export function explainRights(principal: Principal, roles: Roles): string {
   if (principal.kind === 'agent') return `${id} is an agent, and can never decide.`;
   const role = roleOf(principal, roles);
   if (role === 'auditor') return `${id} is an auditor, who can see everything, but cannot decide.`;
-  if (role === 'person') return `${id} can decide requests when asked, and only sees their own work.`;
+  if (role === 'person') return `${id} can decide requests when asked and see their own work, but is not an operator.`;
   const rights = `${id} is an operator, who can also start runs, stop agents, and change rules, people and tokens.`;
   if (roles.operators !== undefined) return rights;
   return [

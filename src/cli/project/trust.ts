@@ -13,7 +13,7 @@ Example:
 export function addTrustCommand(program: Command): void {
   program
     .command('trust')
-    .description("let commands use this folder's mandate.yaml")
+    .description("allow commands to use this folder's mandate.yaml")
     .option('--remove', 'stop trusting this folder')
     .addHelpText('after', HELP)
     .action(({ remove = false }: { readonly remove?: boolean }) => {

@@ -240,7 +240,7 @@ describe('a starter who is a person', () => {
     expect((await desk.as('tom').request(planId)).status).toBe('pending');
     const { question } = (await run.state(planId))!;
     const sees = async (id: string) =>
-      maySeeReads(id, await desk.mandate.store.principals.get(id), question!, desk.options);
+      maySeeReads(id, await desk.mandate.store.principals.get(id), question, desk.options);
     expect(await sees('tom')).toBe(false);
     expect(await sees('ana')).toBe(true);
   });
