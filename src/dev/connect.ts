@@ -16,6 +16,9 @@ export interface TemporalConnection {
   close(): Promise<void>;
 }
 
+/** A page of a long turn's history can exceed gRPC's default of 4 MB. */
+export const LARGE_ANSWERS = { 'grpc.max_receive_message_length': 128 * 1024 * 1024 };
+
 const CONNECT_WITHIN_MS = 5_000;
 // About three seconds, because a person waits for a command or a page. The default is 20 seconds.
 const ATTEMPTS_WITHOUT_SERVER = 6;
@@ -68,6 +71,7 @@ export async function connectToTemporal(
   const connection = await Connection.connect({
     interceptors: [retryCall],
     ...options,
+    channelArgs: { ...LARGE_ANSWERS, ...options.channelArgs },
     connectTimeout: CONNECT_WITHIN_MS,
   });
   return {

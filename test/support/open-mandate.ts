@@ -5,6 +5,7 @@ import { Client, Connection } from '@temporalio/client';
 import { NativeConnection } from '@temporalio/worker';
 import { readConfig, type Config } from '../../src/config/config.ts';
 import { TASK_QUEUES } from '../../src/contract/ids.ts';
+import { LARGE_ANSWERS } from '../../src/dev/connect.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import { auditDatabase, type Audit } from '../../src/server/record/audit.ts';
 import { openStore, type Store } from '../../src/store/open.ts';
@@ -81,7 +82,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
     config.notifications.routes,
   );
   await store.migrate();
-  const connection = await Connection.connect({ address });
+  const connection = await Connection.connect({ address, channelArgs: LARGE_ANSWERS });
   const client = new Client({ connection, namespace, ...(await loadExtensions(config)).options });
   const nativeConnection = await NativeConnection.connect({ address });
   const place = `${address}/${namespace}`;
