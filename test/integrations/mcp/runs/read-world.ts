@@ -47,7 +47,8 @@ export class ReadWorld extends World {
   async openBank(options: MandateOptions = {}): Promise<void> {
     const pins = Object.keys(SERVERS).flatMap((server) =>
       TOOLS.map(({ name }) => {
-        const inputSchema = name === 'changed' ? { type: 'object' } : ARGUMENTS;
+        const inputSchema =
+          name === 'changed' ? { type: 'object', properties: { removed: { type: 'string' } } } : ARGUMENTS;
         return [`${server}/${name}`, { description: `The pinned ${name}.`, inputSchema }];
       }),
     );
