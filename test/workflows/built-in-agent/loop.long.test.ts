@@ -54,6 +54,7 @@ async function hasContinued(run: Run): Promise<boolean> {
 
 const readRequest = async (run: Run, except?: string) => world.client.request(await run.request(except));
 
+// Each approved payment has its own amount, because a repeat of an overlapping run's would need another approval.
 describe.concurrent('the loop', () => {
   it('ends an idle job quietly', async () => {
     const { run, listTools } = await start([end('finish', 'No invoice is due.')]);
@@ -93,7 +94,7 @@ describe.concurrent('the loop', () => {
   });
 
   it("doesn't let a question after a plan pass for success", async () => {
-    const { run } = await start([[pay('ana')], 'It is due.', 'And Ben?', 'And Ben?', end('finish', 'Paid Ana.')]);
+    const { run } = await start([[pay('ana', 6)], 'It is due.', 'And Ben?', 'And Ben?', end('finish', 'Paid Ana.')]);
     await run.decide('approve');
     // The step is in the inbox too, while it runs.
     await run.action('completed');
@@ -104,7 +105,7 @@ describe.concurrent('the loop', () => {
   });
 
   it("gives up with a plain reply if the turn can't ask, and only offers what each turn can use", async () => {
-    const { run, listTools } = await start([[pay('ana')], 'It is due.', 'Sorry.', 'Ben is missing.'], {
+    const { run, listTools } = await start([[pay('ana', 7)], 'It is due.', 'Sorry.', 'Ben is missing.'], {
       replan: false,
     });
     await run.decide('approve');

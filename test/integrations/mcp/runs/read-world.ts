@@ -48,7 +48,9 @@ export class ReadWorld extends World {
     const pins = Object.keys(SERVERS).flatMap((server) =>
       TOOLS.map(({ name }) => {
         const inputSchema =
-          name === 'changed' ? { type: 'object', properties: { removed: { type: 'string' } } } : ARGUMENTS;
+          name === 'changed'
+            ? { ...ARGUMENTS, properties: { ...ARGUMENTS.properties, removed: { type: 'string' } } }
+            : ARGUMENTS;
         return [`${server}/${name}`, { description: `The pinned ${name}.`, inputSchema }];
       }),
     );
