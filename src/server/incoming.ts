@@ -22,8 +22,10 @@ export async function createIncomingOptions(
 ): Promise<Pick<ServerOptions, 'slack' | 'github'>> {
   const { slack } = config.notifications;
   const { githubSecret: secret, github: rules } = config.events;
-  if (secret !== undefined)
-    for (const rule of rules) await readEventPipeline(rule, config, await store.accessSettings.listEventPipelines());
+  if (secret !== undefined && rules.length > 0) {
+    const saved = await store.accessSettings.listEventPipelines();
+    for (const rule of rules) await readEventPipeline(rule, config, saved);
+  }
   const github = secret === undefined && rules.length === 0 ? undefined : { secret, rules, mandate, config };
   if (slack?.signingSecret === undefined) return { github };
   const answerKey = createMailCodeDeriver(await store.addresses.ensureSigningSecret());

@@ -5,7 +5,7 @@ import path from 'node:path';
 import type { Config } from '../config/config.ts';
 import { digestOf } from '../contract/canonical.ts';
 import type { NamedPipeline } from '../contract/run/named-pipeline.ts';
-import type { PipelineVersion } from '../contract/run/pipeline-version.ts';
+import type { PipelineVersion, SavedPipeline } from '../contract/run/pipeline-version.ts';
 import { explainUnknownChannels } from '../notifications/channels.ts';
 import { readEventVersion } from '../pipeline/event-pipeline.ts';
 import { listPipelineEntries, readNamedPipeline } from '../pipeline/named-pipelines.ts';
@@ -43,7 +43,7 @@ export function followPipelines({ config, store, onInvalid }: FollowerOptions): 
   const sources = listSources(config);
   const stamps = new Map<Source, string>();
   const entries = listPipelineEntries(config);
-  const named: (NamedPipeline & PipelineVersion)[] = [...entries];
+  const named: SavedPipeline[] = [...entries];
   let refreshing = Promise.resolve();
 
   function remember({ name }: Source, version: PipelineVersion): void {

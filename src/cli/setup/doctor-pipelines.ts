@@ -7,7 +7,7 @@ import { readNamedPipelines } from '../../pipeline/named-pipelines.ts';
 import { isAmong } from '../../policy/roles.ts';
 import { listFreeInputs } from '../../policy/run/free-text.ts';
 import { listAllStages } from '../../policy/run/stage-paths.ts';
-import type { PipelineVersion } from '../../contract/run/pipeline-version.ts';
+import type { SavedPipeline } from '../../contract/run/pipeline-version.ts';
 import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
 import { passedCheck, warningWithFix, type CheckOutcome, type Diagnosis } from './diagnosis.ts';
 
@@ -15,7 +15,7 @@ import { passedCheck, warningWithFix, type CheckOutcome, type Diagnosis } from '
 interface Known {
   readonly active: readonly Principal[];
   readonly isTrusted: boolean;
-  readonly saved: readonly (NamedPipeline & PipelineVersion)[];
+  readonly saved: readonly SavedPipeline[];
 }
 
 /** Checks the configuration's `pipelines` for `mandate doctor`. Load the kinds first. */

@@ -1,3 +1,4 @@
+import type { NamedPipeline } from './named-pipeline.ts';
 import type { Pipeline } from './pipeline.ts';
 
 /** A pipeline file as a worker has last read it. */
@@ -8,3 +9,5 @@ export interface PipelineVersion {
   /** Why the file can't be used as it is. */
   readonly fault?: string;
 }
+
+export type SavedPipeline = NamedPipeline & PipelineVersion;

@@ -1,7 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { agentWorkflowId, approvalWorkflowId } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { DryRunPlan, type DryRunStep, type DryRunRefusal } from '../../contract/run/dry-run.ts';
+import { DryRunRefusal, type DryRunPlan, type DryRunStep } from '../../contract/run/dry-run.ts';
 import type { RunWait } from '../../contract/run/run.ts';
 import { formatRunName, nameRun } from '../../policy/display-names.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
@@ -118,6 +118,6 @@ function toDryRunStep({ step, verdict }: ListedStep, shown: ShownPlan['steps'][n
 }
 
 function toRefusedProposal({ body: { action, reason } }: LedgerEntry): DryRunRefusal {
-  const proposal = DryRunPlan.shape.refused.unwrap().element.safeParse(Object.assign({}, action, { reason }));
+  const proposal = DryRunRefusal.safeParse(Object.assign({}, action, { reason }));
   return proposal.data ?? { reason: typeof reason === 'string' ? reason : '' };
 }

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { LanguageModel as ModelOrName } from 'ai';
 import { importUserModule } from '../../lib/own-package.ts';
 import { isRecord } from '../../values/own-value.ts';
+import { errorMessage } from '../../contract/text.ts';
 
 export type LanguageModel = Exclude<ModelOrName, string>;
 
@@ -18,7 +19,7 @@ export async function loadModelModule(module: string): Promise<LanguageModel> {
     throw refuse('doesn\'t exist. Correct "module" in the configuration.');
 
   const { model } = await importUserModule(module).catch((error: unknown) => {
-    throw refuse(`can't be loaded: ${error instanceof Error ? error.message : String(error)}`, error);
+    throw refuse(`can't be loaded: ${errorMessage(error)}`, error);
   });
   // The SDK would take a string for the name of a model at Vercel's gateway.
   if (!isRecord(model) || typeof model['doGenerate'] !== 'function' || typeof model['modelId'] !== 'string')

@@ -6,6 +6,7 @@ import { isNestedTooDeeply } from '../../values/recordable-json.ts';
 import { classifyResponse } from './diagnose-error.ts';
 import { ModelFailure } from './model-failure.ts';
 import type { Generated } from './send-request.ts';
+import { countJsonBytes } from '../../values/json-bytes.ts';
 
 type Body = { error?: unknown; choices?: { message?: object }[] } | undefined;
 
@@ -23,7 +24,7 @@ export function readReply(generated: Generated, settings: ModelSettings): ModelR
     .map(({ toolCallId: id, toolName: name, input }) => ({ id, name, input: areArguments(input) ? input : undefined }));
   const isEmpty = calls.length === 0 && text === '';
   const reply = { messages: isEmpty ? [] : [toMessage(generated, settings)], text, calls };
-  if (Buffer.byteLength(JSON.stringify(reply)) > MAX_REPLY_BYTES)
+  if (countJsonBytes(reply) > MAX_REPLY_BYTES)
     throw new ModelFailure(
       'permanent',
       'The model\'s reply is larger than 1 MB. Lower the model\'s "maxOutputTokens".',

@@ -1,6 +1,7 @@
 import type { LanguageModelUsage } from 'ai';
 import type { ModelRequest } from '../../contract/agent/model-call.ts';
 import type { ModelTokens } from '../../contract/agent/model-cost.ts';
+import { countJsonBytes } from '../../values/json-bytes.ts';
 
 const BYTES_PER_TOKEN = 4;
 
@@ -31,7 +32,7 @@ export function readReportedTokens({ inputTokens, inputTokenDetails, outputToken
 }
 
 export function estimateTokens(value: unknown): number {
-  return Math.ceil(Buffer.byteLength(JSON.stringify(value)) / BYTES_PER_TOKEN);
+  return Math.ceil(countJsonBytes(value) / BYTES_PER_TOKEN);
 }
 
 export function addTokens(earlier: ModelTokens | undefined, later: ModelTokens): ModelTokens {

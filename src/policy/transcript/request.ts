@@ -10,6 +10,7 @@ import { redactReadResult } from '../read-diff/parse-result.ts';
 import { digestArguments } from './ending.ts';
 import type { TranscriptAddition, TranscriptProgress, UnansweredCall } from './progress.ts';
 import { toCallName } from './reply.ts';
+import { tryParseJson } from '../../values/json.ts';
 
 type Part = Exclude<ModelMessage['content'], string>[number];
 export type ReadServer = Pick<RunServer, 'name' | 'read' | 'keepResults'>;
@@ -103,7 +104,7 @@ export function keepsResultInStage(tool: string, stage: AgentStage, servers: rea
 }
 
 function describeAnswer(json: string, isKept: boolean): Omit<TranscriptResult, 'type' | 'call' | 'name'> {
-  const answer = parseJson(json);
+  const answer = tryParseJson(json) ?? json;
   const decision = Decision.safeParse(answer).data;
   const outcome = decision === undefined ? 'completed' : OUTCOMES[decision.outcome];
   // A refused read never reached its server, while the reason for a failure is the server's own text.
@@ -119,12 +120,4 @@ function describeAnswer(json: string, isKept: boolean): Omit<TranscriptResult, '
 
 function toRedactedText(value: unknown): string {
   return typeof value === 'string' ? redactReadResult(value) : JSON.stringify(redactSecretsIn(value));
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
 }

@@ -1,6 +1,5 @@
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isNewerThanFolder } from '../../../files/folder-age.ts';
 import { listParents, readRepository } from '../../../judge/project.ts';
 
 /** The folder, within that of the hooks, with the last good version of each rules file. */
@@ -16,7 +15,9 @@ export function getKeptPath(folder: string, hookFolder: string): string {
 /** Returns whether a folder has a copy. A new folder at the path of a deleted project does not inherit its rules. */
 export function hasKeptRules(folder: string, hookFolder: string): boolean {
   try {
-    return isNewerThanFolder(getKeptPath(folder, hookFolder), folder);
+    const { birthtimeMs, ctimeMs } = statSync(folder);
+    // Systems that do not record a birth report the last change instead.
+    return statSync(getKeptPath(folder, hookFolder)).mtimeMs >= (birthtimeMs === ctimeMs ? 0 : birthtimeMs);
   } catch {
     return false;
   }
