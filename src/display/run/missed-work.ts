@@ -80,7 +80,8 @@ export function summarizePlanStop(
 ): string | undefined {
   const plan = plans.findLast(({ stage }) => stage === name);
   if (plan?.stop === undefined || plan.stop.cause === 'ended' || !error?.includes(plan.stop.reason)) return undefined;
-  if (isWithdrawn(plan)) return undefined;
+  // With items, the error also counts them.
+  if (isWithdrawn(plan) || plan.steps.some(({ item }) => item !== undefined)) return undefined;
   return `${namePlan(plan)} stopped at step ${plan.stop.step}.`;
 }
 
