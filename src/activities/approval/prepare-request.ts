@@ -1,3 +1,4 @@
+import { isMarkedExact } from '../../contract/agent/exact-plan.ts';
 import type { ApprovalRequest, PreparedRequest } from '../../contract/approval/request.ts';
 import { MAX_APPROVERS, type Approver, type ApproverList } from '../../contract/approval/terms.ts';
 import { findClosestName } from '../../values/closest-name.ts';
@@ -7,6 +8,7 @@ import { validateApprovalRequest } from '../../policy/approval/opening.ts';
 import { isRequester } from '../../policy/approval/quorum.ts';
 import { expandGroups } from '../../policy/approval/replace-approvers.ts';
 import { mergeApprovers } from '../../policy/approval/state.ts';
+import { validatePlanSize } from '../../policy/plan/limits.ts';
 import { validateActionSize } from '../dispatch/admission.ts';
 import { countIndependentChannels } from '../../notifications/channels.ts';
 import { findRunAudience, isReserved, mayReceive, type PipelineAudience } from '../../notifications/audience.ts';
@@ -24,10 +26,7 @@ type PrepareDeps = ReachDeps & PeopleDeps;
 export async function prepareRequest(request: ApprovalRequest, deps: PrepareDeps): Promise<PreparedRequest> {
   const findPipeline = async (): ReturnType<PipelineFinder> =>
     request.run === undefined ? undefined : findRunAudience(request.run, deps);
-  const fault =
-    validateActionSize(request.action) ??
-    validateRequestSize(request) ??
-    (await validateChannels(request, findPipeline, deps));
+  const fault = validateSize(request) ?? (await validateChannels(request, findPipeline, deps));
   return fault === undefined ? prepareApprovers(request, deps) : { ok: false, message: fault };
 }
 
@@ -121,7 +120,13 @@ function explainMisspeltApprover(id: string, known: readonly string[]): string |
 // Includes the text for approvers. The server accepts messages of up to 2 MiB.
 const MAX_REQUEST_BYTES = 320 * 1024;
 
-function validateRequestSize(request: ApprovalRequest): string | undefined {
+function validateSize(request: ApprovalRequest): string | undefined {
+  const { action, ...others } = request;
+  if (isMarkedExact(action)) return validatePlanSize(action) ?? validateRequestSize(others);
+  return validateActionSize(action) ?? validateRequestSize(request);
+}
+
+function validateRequestSize(request: Partial<ApprovalRequest>): string | undefined {
   const size = Buffer.byteLength(JSON.stringify(request));
   if (size <= MAX_REQUEST_BYTES) return undefined;
   return `The request has ${size} bytes; at most ${MAX_REQUEST_BYTES} are allowed. Replace large data in the field "context" with a link.`;

@@ -1,7 +1,8 @@
 import type { EarlierPlans, EarlierStep } from '../../contract/agent/exact-plan.ts';
 import { mayTakeEffect, type PastAction } from '../../policy/agent/earlier-actions.ts';
 import { toTraits } from '../../policy/agent/likeness.ts';
-import { listCandidates, MAX_LIST_BYTES, type EarlierEntry } from '../../policy/plan/listed-actions.ts';
+import { MAX_LIST_BYTES } from '../../policy/plan/limits.ts';
+import { listCandidates, type EarlierEntry } from '../../policy/plan/listed-actions.ts';
 import {
   BRIEF_MARK_BYTES,
   findDoubt,

@@ -5,8 +5,8 @@ import type { AgentLifecycle } from './agent-lifecycle.ts';
 import { endReadWait } from './read-wait.ts';
 import { changeTurn, claimEvent, isTurnOpen, TURN_ENDED, updateTurnClock } from './workflow-turn.ts';
 
-// Each read adds an entry to the ledger, even if it's refused.
-export const MAX_READS = 1_000;
+// Each read adds an entry to the ledger, even if it's refused. A full plan can have four for each step.
+export const MAX_READS = 2_000;
 const TOO_MANY_READS = `This turn has made ${MAX_READS} reads, which is the limit. Continue with what you have.`;
 
 /** What the ledger records about a read. */

@@ -2,9 +2,8 @@ import type { EarlierPlans, EarlierStep, ExactPlan } from '../../contract/agent/
 import { groupByKey } from '../../values/group-by.ts';
 import { countJsonBytes } from '../../values/json-bytes.ts';
 
-// Leaves 32 KiB of a request for its explanation and its terms.
-export const MAX_LIST_BYTES = 224 * 1_024;
-const MAX_EARLIER_BYTES = 24 * 1_024;
+// Enough for the titles of a full plan, each of which a step may resemble.
+const MAX_EARLIER_BYTES = 128 * 1_024;
 
 type RestartedAction = ExactPlan['earlier'][number];
 

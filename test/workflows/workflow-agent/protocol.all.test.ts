@@ -136,8 +136,8 @@ it("redacts a workflow's error", () => {
 it('fails a turn that floods Mandate with events', () => {
   const changing = openedAgent();
   changing.agent = beginWorkflowTurn(changing.agent, 1, 'secret', 0);
-  const claims = Array.from({ length: 2_001 }, (_, index) => claimEvent(changing, 1, String(index)));
+  const claims = Array.from({ length: 4_001 }, (_, index) => claimEvent(changing, 1, String(index)));
 
-  expect(claims.indexOf(false)).toBe(2_000);
-  expect(changing.agent.error).toContain('more than 2000 events');
+  expect(claims.indexOf(false)).toBe(4_000);
+  expect(changing.agent.error).toContain('more than 4000 events');
 });
