@@ -48,7 +48,7 @@ function readResultOutcome(kind: ActivityKind, attempt: Extract<AttemptState, { 
   if (error === undefined || kind.returnedError === 'success') return { happened: result };
   if (attempt.isGuessed)
     return toUnknownOutcome(
-      'guessed_error',
+      reportsLostAnswer(error) ? 'reported_loss' : 'guessed_error',
       `The result of the activity ${kind.activity} looks like an error: `,
       error,
     );

@@ -33,6 +33,7 @@ export const NotificationClass = z.enum([
   'agent_stalled',
   'plan_waiting',
   'plan_stopped',
+  'item_failed',
   'run_paused',
   'run_failed',
   'run_ended',
@@ -60,6 +61,11 @@ export function isForApprovers(notificationClass: NotificationClass): boolean {
 /** Returns whether a notification asks approvers for a decision. */
 export function isDecisionNeeded(notificationClass: NotificationClass): boolean {
   return isForApprovers(notificationClass) && notificationClass !== 'approval_ended';
+}
+
+/** Returns whether a notification says that part of an approved plan won't run. Its subject is the plan's request. */
+export function isAboutPlan(notificationClass: NotificationClass): boolean {
+  return notificationClass === 'plan_stopped' || notificationClass === 'item_failed';
 }
 
 /** A row of the routing table: a class, or an approval class with a priority, which takes precedence. */

@@ -10,6 +10,7 @@ const PRINTED: readonly unknown[] = [
   classes.decision_refused,
   classes.effect_refused,
   classes.effect_unknown,
+  classes.item_failed,
   classes.plan_stopped,
   classes.proposal_refused,
   classes.request_overdue,

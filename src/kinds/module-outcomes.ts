@@ -1,7 +1,7 @@
 import type { JsonObject } from '../contract/json.ts';
 import { errorMessage } from '../contract/text.ts';
 import { hasErrorShape, looksLikeFailedAction } from '../../packages/tools/shared/guessed-error.ts';
-import { refusalReportsLostAnswer } from '../../packages/tools/shared/lost-answer.ts';
+import { refusalReportsLostAnswer, reportsLostAnswer } from '../../packages/tools/shared/lost-answer.ts';
 import { describeReturnedError, readReturnedError } from '../values/returned-error.ts';
 import { createCredentialRedactor } from './credential-redactor.ts';
 import type { ExecutionContext, KindCalls } from './kind.ts';
@@ -53,9 +53,9 @@ export function checkModuleOutcomes(
         return { ...result, failed };
       }
       const error = findReceiptError(result.happened, context);
-      if (error !== undefined)
-        throw new UnknownResult('guessed_error', 'The receipt looks like an error: ', redact(error, context));
-      return result;
+      if (error === undefined) return result;
+      const code = reportsLostAnswer(error) ? 'reported_loss' : 'guessed_error';
+      throw new UnknownResult(code, 'The receipt looks like an error: ', redact(error, context));
     },
     async lookUp(context) {
       const found = await call(ready.lookUp, context);

@@ -9,8 +9,12 @@ const PROMPT_MS = 10_000;
 /** Returns whether a notification reports a state that has ended since, such as the pause of a run that continues. */
 export async function isOutdated(
   { notification, createdAt }: StoredNotification,
-  { globalStops, ledger }: Pick<Store, 'globalStops' | 'ledger'>,
+  { globalStops, ledger, unknownCalls }: Pick<Store, 'globalStops' | 'ledger' | 'unknownCalls'>,
 ): Promise<boolean> {
+  const { planId } = notification.details;
+  // The first alert has led the operator to a page with all of the plan's outcomes.
+  if (notification.class === 'effect_unknown' && typeof planId === 'string')
+    return !(await unknownCalls.hasSetAside(planId));
   if (notification.class === 'everything_stopped' && notification.severity === 'critical')
     return Date.now() - Date.parse(createdAt) > PROMPT_MS && (await globalStops.getGlobalStop()) === undefined;
   for (const type of listEndingFacts(notification)) {

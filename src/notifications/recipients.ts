@@ -1,6 +1,7 @@
 import type { InboxItem } from '../contract/approval/request.ts';
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import {
+  isAboutPlan,
   isForApprovers,
   isDecisionNeeded,
   LOG_CHANNEL,
@@ -209,7 +210,7 @@ async function listPersonalChannels(
   return names;
 }
 
-/** Returns the deliveries that tell approvers that their action has expired or their plan has stopped, wherever they were asked. */
+/** Returns the deliveries that tell approvers that what they approved won't run, wherever they were asked. */
 export async function followUpDeliveries(
   notification: Notification,
   time: string,
@@ -217,7 +218,7 @@ export async function followUpDeliveries(
   { notifications, requests }: Pick<Store, 'notifications' | 'requests'>,
 ): Promise<Delivery[]> {
   const hasExpired = notification.class === 'effect_refused' && notification.details['status'] === 'expired';
-  if (!hasExpired && notification.class !== 'plan_stopped') return [];
+  if (!hasExpired && !isAboutPlan(notification.class)) return [];
   const state = (await requests.get(notification.subject))?.state;
   const approvers = state?.question?.approval.approvals.map(({ by }) => by) ?? [];
   if (state === undefined || approvers.length === 0 || isHookCall(state.draft?.request.action ?? { kind: '' }))

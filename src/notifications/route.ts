@@ -1,4 +1,5 @@
 import {
+  isAboutPlan,
   isForApprovers,
   LOG_CHANNEL,
   type ConfiguredRoutes,
@@ -79,9 +80,9 @@ function replaceMissing(
   return { channels: [...new Set(missing.length > 0 ? [...available, LOG_CHANNEL] : available)], missing };
 }
 
-/** Without a route, a run's end only goes to whoever started it, and a plan's stop to whoever approved it. */
+/** Without a route, a run's end only goes to whoever started it, and news of a plan to whoever approved it. */
 export function hasOwnAudience(notificationClass: NotificationClass): boolean {
-  return notificationClass === 'run_ended' || notificationClass === 'plan_stopped';
+  return notificationClass === 'run_ended' || isAboutPlan(notificationClass);
 }
 
 function getDefaultChannels(

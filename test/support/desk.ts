@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ApplicationFailure } from '@temporalio/common';
 import { judgeMessages } from '../../src/activities/approval/judge-messages.ts';
 import { openActionRequest } from '../../src/activities/approval/open-request.ts';
 import { createRequestActivities } from '../../src/activities/approval/request-activities.ts';
@@ -16,6 +17,7 @@ import { createChannels } from '../../src/notifications/channels.ts';
 import { readConfig } from '../../src/config/config.ts';
 import type { RequestProgress, RequestMessage } from '../../src/contract/approval/request-progress.ts';
 import type { DispatchOutcome, DispatchRequest, ReconcileAnswer } from '../../src/contract/dispatch/dispatch.ts';
+import type { ErrorCause } from '../../src/contract/dispatch/error-cause.ts';
 import type { Notification } from '../../src/contract/notification.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import { toDispatchOutcome } from '../../src/policy/dispatch/draft-state.ts';
@@ -63,6 +65,7 @@ export interface How {
   readonly workflowId?: string;
   readonly seen?: number;
   readonly error?: string;
+  readonly errorCause?: ErrorCause | undefined;
   /** How the Temporal server reacts to a reported version. Default: it accepts it. */
   readonly report?: (version: number) => Promise<void>;
   readonly copyClaim?: () => Promise<boolean>;
@@ -160,7 +163,11 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
     lookUp: (draftId, how = {}) =>
       lookUpOutcome(
         draftId,
-        { seen: how.seen ?? 0, error: how.error ?? 'The executor did not report back in time.' },
+        {
+          seen: how.seen ?? 0,
+          error: how.error ?? 'The executor did not report back in time.',
+          errorCause: how.errorCause,
+        },
         callOf(draftId, how),
         AbortSignal.timeout(60_000),
         { ...deps, ...how.deps },
@@ -188,7 +195,7 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
         if (next.do === 'end' || next.do === 'wait' || next.atMs > Date.now()) return desk.outcome(draftId);
         held = await (next.do === 'look up'
           ? desk.lookUp(draftId)
-          : desk.carryOut(draftId).catch((error: unknown) => desk.lookUp(draftId, { error: String(error) })));
+          : desk.carryOut(draftId).catch((error: unknown) => desk.lookUp(draftId, readFailure(error))));
       }
     },
     notices(run) {
@@ -211,4 +218,10 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
     },
   };
   return desk;
+}
+
+/** As the workflow passes it on. */
+function readFailure(error: unknown): How {
+  const details = error instanceof ApplicationFailure ? error.details : undefined;
+  return { error: String(error), errorCause: details?.[1] as ErrorCause | undefined };
 }

@@ -33,6 +33,18 @@ export function listToolWarnings(stage: AgentStage, config: Settings): string[] 
   return stage.agent.workflow === undefined ? [] : listOpenAiProblems(stage, config);
 }
 
+/** Only a connection tells whether a remote server uses sessions. A local one is a process, which may remember things. */
+export function listSessionWarnings({ plan, actions }: AgentStage, { mcpServers }: Settings): string[] {
+  if (plan?.item === undefined) return [];
+  return mcpServers
+    .filter(({ name, stateless }) => !stateless && actions.some(({ kind }) => kind.startsWith(`${name}/`)))
+    .map(({ name, url }) => {
+      const cause =
+        url === undefined ? `because the server ${name} keeps a session` : `if the server ${name} keeps a session`;
+      return `a failure for one ${plan.item} stops the whole plan, ${cause}. If it remembers nothing between calls, set "stateless: true" for it.`;
+    });
+}
+
 async function listUncallable(stage: AgentStage, { mcpServers }: Settings): Promise<string[]> {
   const names = [...stage.actions.map(({ kind }) => kind).filter(isServerTool), ...listReads(stage, mcpServers)];
   if (names.length === 0) return [];

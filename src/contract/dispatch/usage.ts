@@ -30,6 +30,7 @@ const StepCopy = z.object({
   planId: z.string(),
   number: z.int(),
   approvers: z.array(z.string()).readonly().exactOptional(),
+  isSetAside: z.literal(true).exactOptional(),
 });
 
 /** The result of the workflow `action`. Only a restore reads `usage` and `step`. */

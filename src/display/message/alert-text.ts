@@ -88,6 +88,25 @@ export function stoppedPlanMail({ message, details, run }: Notification, { name,
   return { summary, ...createMailText('Mandate', shortenSubject(title), paragraphs.map(escapeControls)) };
 }
 
+/** Phones only get the summary, so it has neither an item's name nor an error. */
+export function failedItemsMail(notification: Notification, { name, link }: AlertSubject): AlertText {
+  const { details, run } = notification;
+  const { text, others = [] } = readWording(notification);
+  const count = Number(details['count'] ?? 1);
+  const summary = `${count === 1 ? 'An item was' : `${count} more items were`} left unfinished: ${name}`;
+  const unlisted = count - 1 - others.length;
+  const paragraphs = [
+    escapeControls(summary),
+    escapeControls(text),
+    ...formatList('Later items', [...others, ...(unlisted > 0 ? [`… and ${unlisted} more.`] : [])]),
+    'The steps that were left out need a new approval before they can run.',
+    ...(link === undefined
+      ? [escapeControls(`To see which steps ran, run: mandate show ${quoteIdForShell(run)}`)]
+      : []),
+  ];
+  return { summary, ...createMailText('Mandate', shortenSubject(summary), paragraphs) };
+}
+
 /** Ends after a sentence or a word, because part of an amount would read as a smaller one. */
 function shortenSubject(summary: string): string {
   if (summary.length <= MAX_MAIL_TITLE) return summary;

@@ -15,6 +15,15 @@ export interface UnknownGroup {
   readonly advice?: string | undefined;
 }
 
+/** The steps that one plan has set aside. Each concerns another customer or order, so each gets its own answer. */
+export interface SetAsideSteps<Row extends DispatchOutcome = DispatchOutcome> {
+  readonly planId: string;
+  readonly run: string;
+  /** In the order of the plan. */
+  readonly steps: readonly (Row & Required<Pick<DispatchOutcome, 'setAside'>>)[];
+  readonly advice: string | undefined;
+}
+
 export function describeOverdue(timeoutSeconds: number): ActionError {
   return toActionError('report_overdue', `The agent did not report the outcome within ${timeoutSeconds} seconds.`);
 }
@@ -30,11 +39,11 @@ export function adviseOnUnknown(stored: StoredError, isFromMcp: boolean): string
     : `If this error proves that nothing happened, match its whole text in the nothingHappened option of govern, as in (error) => error.message === 'Order not found', or in Python, nothing_happened=lambda error: str(error) == "Order not found". If the tool returned a success, add ok: true to its result. ${reversible}`;
 }
 
-/** Groups the unknown outcomes that block no agent, the largest group first. */
+/** Groups the unknown outcomes that block no agent and weren't set aside, the largest group first. */
 export function groupUnknowns(rows: readonly DispatchOutcome[]): UnknownGroup[] {
   const groups = new Map<string, UnknownGroup & { ids: string[] }>();
-  for (const { draftId, agent, kind, tool = kind, error = '', startedAt, advice, blockedAt } of rows) {
-    if (blockedAt !== undefined) continue;
+  for (const { draftId, agent, kind, tool = kind, error = '', startedAt, advice, blockedAt, setAside } of rows) {
+    if ((blockedAt ?? setAside) !== undefined) continue;
     const pattern = maskValues(error);
     const key = JSON.stringify([agent, tool, pattern]);
     const group = groups.get(key) ?? { agent, tool, error, ids: [], advice };
@@ -43,6 +52,16 @@ export function groupUnknowns(rows: readonly DispatchOutcome[]): UnknownGroup[] 
     groups.set(key, { ...group, since, error: group.error === error ? error : pattern });
   }
   return [...groups.values()].sort((one, other) => other.ids.length - one.ids.length);
+}
+
+export function groupSetAside<Row extends DispatchOutcome>(rows: readonly Row[]): SetAsideSteps<Row>[] {
+  const all = rows.flatMap((row) => (row.setAside === undefined ? [] : { ...row, setAside: row.setAside }));
+  const runs = new Map(all.map(({ setAside, run }) => [setAside.planId, run]));
+  return [...runs].map(([planId, run]) => {
+    const steps = all.filter(({ setAside }) => setAside.planId === planId);
+    steps.sort((one, other) => one.setAside.step - other.setAside.step);
+    return { planId, run, steps, advice: steps[0]?.advice };
+  });
 }
 
 /** Keeps what may be the status of an HTTP answer, because 400 and 504 need different settlements. */

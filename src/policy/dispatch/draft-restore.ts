@@ -50,6 +50,7 @@ export function restoreDraftEnd(
     ...details,
     ...its.usage,
     ...omitUndefined({ result, mandate, default: its.default, errorCause: its.errorCause, hasErred: its.hasErred }),
+    ...omitUndefined({ isSetAside: its.step?.isSetAside }),
     status,
     digests,
     waits: 0,

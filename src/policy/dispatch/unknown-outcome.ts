@@ -1,4 +1,4 @@
-import type { ActionError, ErrorCause } from '../../contract/dispatch/error-cause.ts';
+import type { ActionError, ActionErrorCode, ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { AlertWording } from '../../contract/notification.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toActionError } from './action-error.ts';
@@ -25,8 +25,19 @@ interface FailedAttempt {
 export const WORKER_DIED_WARNING =
   "Ending the activity doesn't stop its code. If the worker is still running, the action can still happen, and a retry would repeat it.";
 
+const CONTINUES_WITHOUT_ITEM = 'Its plan continues with the other items, and then waits for all such outcomes.';
+const LIST_ALL = ['all of them', 'mandate inbox --unknown'] as const;
+
 // The delays between lookups of an unknown outcome.
 const LOOKS_SECONDS = [10, 60, 600, 3_600];
+
+// With any other code, the call may still be running, or the next one may be lost in the same way.
+const ANSWERED: readonly ActionErrorCode[] = ['returned_error', 'guessed_error'];
+
+/** Returns whether a plan continues with its other items while the outcome of this step is unknown. */
+export function setsItemAside({ step }: DraftState, { code }: ErrorCause): boolean {
+  return step?.item !== undefined && ANSWERED.includes(code);
+}
 
 /** Says why an outcome is unknown. `reported` comes from the workflow, which only knows the error right after the attempt. */
 export function toUnknownOutcome(
@@ -67,6 +78,7 @@ export function wordUnknownAlert(draft: DraftState): AlertWording {
       ' is unknown.',
       ...(sent === undefined ? [] : [`${sent.label} at ${sent.at}.`]),
       why,
+      ...(draft.isSetAside ? [CONTINUES_WITHOUT_ITEM] : []),
       check,
       `Then add "happened" or "did-not-happen" to: mandate reconcile ${draftId}`,
     ].join(' '),
@@ -75,7 +87,7 @@ export function wordUnknownAlert(draft: DraftState): AlertWording {
   return {
     text: named.join(`${action.kind} ${draftId}`),
     named,
-    rows: [...rows, ['values', `mandate show ${draftId}`]],
+    rows: [...rows, ['values', `mandate show ${draftId}`], ...(draft.isSetAside ? [LIST_ALL] : [])],
   };
 }
 

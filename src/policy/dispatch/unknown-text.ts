@@ -31,6 +31,10 @@ const CHECK = 'Check in the system it was sent to whether it took effect, fully 
 const CHECK_LATER =
   'It may still be running. Once it has ended, check in the system it was sent to whether it took effect.';
 
+/** Comes once before the steps whose items were set aside. */
+export const ABOUT_SET_ASIDE =
+  "Whatever the answer, the plan won't run the later steps of these items. Its agent continues once each has an answer.";
+
 const ATTEMPTS: Readonly<Partial<Record<ActionErrorCode, Wording>>> = {
   returned_error: {
     why: "The tool returned an error that doesn't say whether anything changed.",

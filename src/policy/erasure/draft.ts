@@ -23,6 +23,7 @@ const DRAFT: Erasure<DraftState> = {
   default: 'keep',
   mandate: 'keep',
   step: ({ planId, number }) => ({ planId, number, title: REMOVED }),
+  isSetAside: 'keep',
   planApproval: (approval) => eraseFields(approval, PLAN_APPROVAL),
   outdatedRecheck: 'keep',
   notCoveredBy: 'keep',

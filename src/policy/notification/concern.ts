@@ -43,6 +43,7 @@ const CONCERNS: Readonly<Record<AlertClass, Concern | typeof SERVER>> = {
   calls_denied: { of: 'owners', outline: 'An agent had calls denied' },
   pause_lasting: { of: 'owners', outline: 'A pause has lasted for an hour' },
   plan_stopped: { of: 'owners', outline: 'A plan stopped early' },
+  item_failed: { of: 'owners', outline: 'A plan left out one of its items' },
   run_paused: { of: 'owners', outline: 'The run or its agent was paused' },
   run_failed: { of: 'owners', outline: "The run failed or couldn't start" },
   run_ended: { of: 'owners', outline: 'The run has ended' },

@@ -1,6 +1,6 @@
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
-import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
+import type { SetAsideSteps, UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { formatRunName, nameAgent, type RunName, nameSession } from '../../policy/display-names.ts';
 import { dropFullStop } from '../../values/plain-text.ts';
 import { requestPath } from '../approval/request-summary.ts';
@@ -14,6 +14,7 @@ import { ResultIcon } from '../frame/result.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
 import { findSessionPlace } from '../session/session-name.ts';
 import { runPath } from './run-text.ts';
+import { SetAsideForm, type Answers } from './set-aside.tsx';
 import {
   BlockingCalls,
   RawError,
@@ -33,12 +34,15 @@ export interface OutcomeFormInput {
   readonly url: string;
   /** What is wrong with the link, or with the selection in a group. */
   readonly error?: string;
+  /** In the form of a plan, whose ID is then `id`. */
+  readonly answers?: Answers;
 }
 
 interface UnknownProps extends SettleContext {
   readonly blocking: readonly BlockedCall[];
   readonly groups: readonly UnknownGroup[];
-  /** The members of the groups. */
+  readonly plans: readonly SetAsideSteps[];
+  /** The members of the groups and the plans. */
   readonly actions: readonly RequestState[];
   readonly runs: ReadonlyMap<string, RunName>;
   readonly notice?: Html | undefined;
@@ -46,9 +50,9 @@ interface UnknownProps extends SettleContext {
   readonly refused?: OutcomeFormInput | undefined;
 }
 
-/** Lists unknown outcomes: first those that block an agent, then the others by tool and error. */
+/** Lists unknown outcomes: first those that block an agent, then those that plans have set aside, then the others by tool and error. */
 export function UnknownOutcomesPage(props: UnknownProps): Html {
-  const { viewer, blocking, groups, actions, notice, refused } = props;
+  const { viewer, blocking, groups, plans, actions, notice, refused } = props;
   return (
     <Frame
       title="Unknown outcomes"
@@ -71,6 +75,11 @@ export function UnknownOutcomesPage(props: UnknownProps): Html {
       <BlockingCalls calls={blocking} viewer={viewer} back="unknown" />
       {actions.length > 0 && (
         <ul class="not-stopped unknown-groups">
+          {plans.map((plan) => (
+            <li>
+              <SetAsideForm {...props} plan={plan} typed={refused?.id === plan.planId ? refused : undefined} />
+            </li>
+          ))}
           {groups.map((group) => {
             const members = actions.filter(({ requestId }) => group.ids.includes(requestId));
             const [state] = members;

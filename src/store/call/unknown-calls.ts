@@ -3,7 +3,7 @@ import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { getTool } from '../../policy/call/call-request.ts';
-import { adviseOnUnknown, groupUnknowns, type UnknownGroup } from '../../policy/call/unknown-groups.ts';
+import { adviseOnUnknown } from '../../policy/call/unknown-groups.ts';
 import { toDispatchOutcome } from '../../policy/dispatch/draft-state.ts';
 import { adviseOnSettings, findSentAt } from '../../policy/dispatch/unknown-text.ts';
 import { HAS_UNKNOWN_OUTCOME } from '../approval/request-lists.ts';
@@ -53,7 +53,11 @@ export function createUnknownCalls(database: Database) {
       );
     },
 
-    listGroups: async (): Promise<UnknownGroup[]> => groupUnknowns(await list()),
+    /** Returns whether a step that this plan has set aside may still need an answer. */
+    async hasSetAside(planId: string): Promise<boolean> {
+      const newest = await list();
+      return newest.length === MAX_UNKNOWNS || newest.some(({ setAside }) => setAside?.planId === planId);
+    },
 
     /** Saves that a duplicate call could not run. The first time stays. */
     async markBlocking(id: string): Promise<void> {
@@ -68,9 +72,12 @@ export function createUnknownCalls(database: Database) {
 function toUnknown({ draft, question }: RequestState, blockedAt: string | null): DispatchOutcome | undefined {
   if (draft === undefined) return undefined;
   const outcome = toDispatchOutcome(draft, question !== undefined);
-  const { call, begunAtMs } = draft;
-  if (call === undefined)
-    return { ...outcome, ...omitUndefined({ startedAt: findSentAt(draft), advice: adviseOnSettings(draft) }) };
+  const { call, begunAtMs, step, isSetAside } = draft;
+  if (call === undefined) {
+    const setAside = isSetAside && step && { planId: step.planId, step: step.number, item: step.item ?? '' };
+    const details = omitUndefined({ startedAt: findSentAt(draft), advice: adviseOnSettings(draft), setAside });
+    return { ...outcome, ...details };
+  }
   return {
     ...outcome,
     tool: getTool(draft),

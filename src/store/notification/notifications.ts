@@ -17,6 +17,7 @@ import { findDenialsDueMs } from '../../policy/notification/denials.ts';
 import {
   combineNotifications,
   createNotificationForFact,
+  findItemsKey,
   isCombinedAcrossRuns,
   similarityKey,
 } from '../../policy/notification/fact-notification.ts';
@@ -129,8 +130,11 @@ export function createNotifications(
     const rows: Tables['notices'][] = [];
     for (const [index, notice] of notices.entries()) {
       const told = await addApproverChannels(tx, notice);
-      if (told !== undefined)
-        rows.push(toTruncatedNotificationRow(told, `${sha256Hex(key).slice(0, 32)}-${notice.class}-${index}`, nowMs));
+      if (told === undefined) continue;
+      const row = toTruncatedNotificationRow(told, `${sha256Hex(key).slice(0, 32)}-${notice.class}-${index}`, nowMs);
+      // This needs no lock, because a plan runs one step at a time.
+      const alike = findItemsKey(told);
+      rows.push(alike === undefined ? row : await toScheduledRow(tx, row, alike));
     }
     if (rows.length > 0) await insertNotices(tx, rows);
   };

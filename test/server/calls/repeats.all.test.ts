@@ -4,6 +4,7 @@ import { createCall } from '../../../src/integrations/calls/call.ts';
 import { createFrameworkEntrance } from '../../../src/integrations/calls/entrances/framework.ts';
 import { claimCall } from '../../../src/integrations/calls/claim.ts';
 import { findCall } from '../../../src/integrations/calls/report.ts';
+import { groupUnknowns } from '../../../src/policy/call/unknown-groups.ts';
 import { ToolCall, type CallAnswer, type CallOutcome, type ToolCallInput } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { findActionReversibility, mayBeIrreversible } from '../../../src/policy/approval/request-undo.ts';
@@ -129,12 +130,12 @@ describeOnSharedDatabases('errors and repeats of calls', (useDatabase) => {
     expect(await world.call(call)).toEqual({ status: 'unknown', id, error: 'not enough balance', message });
     expect(await unknownCalls.listBlocking()).toMatchObject([{ id, tool: 'book', error: 'not enough balance' }]);
     expect((await world.client.unknowns())[0]).toMatchObject({ draftId: id, blockedAt: expect.any(String) });
-    expect(await unknownCalls.listGroups()).toMatchObject([
+    expect(groupUnknowns(await unknownCalls.list())).toMatchObject([
       { error: 'order … not found', advice: expect.stringContaining('nothingHappened') },
       { ids: { length: 1 } },
       { ids: { length: 1 } },
     ]);
-    expect(new Set((await unknownCalls.listGroups())[0]?.ids)).toEqual(new Set(ids));
+    expect(new Set(groupUnknowns(await unknownCalls.list())[0]?.ids)).toEqual(new Set(ids));
 
     await deny(id);
     expect(await world.call(call)).toMatchObject({ status: 'run' });
