@@ -51,6 +51,8 @@ export const PARTS: Readonly<Record<string, Measure>> = {
     ...(await (await import('./measure-plans.ts')).measurePlans(environment, planSteps)),
     ...(await (await import('./measure-run-tools.ts')).measureRunTools(environment, planSteps)),
   ],
+  'step-cost': async (environment, { stepCost }) =>
+    (await import('./measure-step-cost.ts')).measureStepCost(environment, stepCost),
   sessions: async (environment, { planSteps }) =>
     (await import('./measure-sessions.ts')).measureSessions(environment, planSteps),
   recheck: async (environment, size) => (await import('./measure-recheck.ts')).measureRecheck(environment, size),
@@ -68,7 +70,7 @@ export const PARTS: Readonly<Record<string, Measure>> = {
 };
 
 /** The other parts start Mandate as a user would, with a database of its own. */
-export const ON_POSTGRESQL = ['action', 'memory', 'inbox', 'revocation', 'tools', 'load', 'due', 'storage'];
+export const ON_POSTGRESQL = ['action', 'memory', 'inbox', 'revocation', 'tools', 'load', 'due', 'storage', 'step-cost'];
 
 /** Measures one part in this process. */
 export async function measurePart(measure: Measure, size: Size, postgresql: string | undefined): Promise<PartResult> {

@@ -8,10 +8,13 @@ export function oncall(turn: Turn): Promise<unknown> {
   return runToolLoop(turn, [], { startToCloseTimeout: '30 seconds' });
 }
 
-/** Makes all its proposals at once. */
-export async function notifyAll({ inputs: { count, url = '' }, phase, exactPlan }: Turn): Promise<string> {
+/** Makes `perReply` proposals at once, as a tool loop does with the calls of one reply. */
+export async function notifyAll({ inputs, phase, exactPlan }: Turn): Promise<string> {
   if (exactPlan && phase === 'EXECUTE') return 'Every customer was told.';
-  return notify({ first: 0, count: Number(count), url: url as string });
+  const [count, perReply] = [Number(inputs['count']), Number(inputs['perReply'])];
+  for (let first = 0; first < count; first += perReply)
+    await notify({ first, count: Math.min(perReply, count - first), url: inputs['url'] as string });
+  return 'One notice for each customer.';
 }
 
 /** Waits to be told what to plan, so that the benchmark can measure between two plans. */

@@ -8,11 +8,13 @@ import type { AgentSetup } from './setup.ts';
 export const POLL_MS = 50;
 export const MAX_WAIT_MS = 600_000;
 
-/** A run whose agent proposes all its actions at once. */
+/** A run whose agent proposes some actions. */
 interface Batch {
   readonly count: number;
   /** Whether they're approved as one exact plan, instead of one by one. */
   readonly hasPlan: boolean;
+  /** How many it proposes at once. Default: all. */
+  readonly perReply?: number;
 }
 
 interface ActionCost {
@@ -32,7 +34,8 @@ export async function measureBatches(batch: Batch, total: number, setup: AgentSe
   return { elapsedMs, processorMs: ((await measureProcessorMs()) - usedBefore) / made };
 }
 
-export async function runBatch({ count, hasPlan }: Batch, { environment, store, services }: AgentSetup): Promise<void> {
+export async function runBatch(batch: Batch, { environment, store, services }: AgentSetup): Promise<void> {
+  const { count, hasPlan, perReply = count } = batch;
   const { client } = environment;
   const mandate = createMandate(client);
   const before = services.requests;
@@ -42,10 +45,10 @@ export async function runBatch({ count, hasPlan }: Batch, { environment, store, 
   const plan = { agent: true, exact: true, approval } as const;
   const { runId } = await mandate.start({
     requester: 'gus',
-    inputs: { count, url: `${services.url}/status` },
+    inputs: { count, perReply, url: `${services.url}/status` },
     pipeline: {
       name: 'notices',
-      inputs: { count: { type: 'number' }, url: { type: 'string' } },
+      inputs: { count: { type: 'number' }, perReply: { type: 'number' }, url: { type: 'string' } },
       stages: [{ kind: 'agent', name: 'work', agent, actions, ...(hasPlan && { plan }) }],
     },
   });

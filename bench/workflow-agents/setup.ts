@@ -16,6 +16,7 @@ export async function withAgentSetup<T>(
   environment: BenchEnvironment,
   measure: (setup: AgentSetup) => Promise<T>,
   sections?: object,
+  ofWorkers: BenchEnvironment = environment,
 ): Promise<T> {
   const store = await openStore(getStoreLocation(readConfig(environment.settings)));
   const services = new Services();
@@ -23,7 +24,7 @@ export async function withAgentSetup<T>(
   try {
     await store.migrate();
     await services.listen();
-    workers = await prepareWorkers(environment, services, sections);
+    workers = await prepareWorkers(ofWorkers, services, sections);
     return await measure({ environment, store, services, workers });
   } finally {
     await workers?.kill();
