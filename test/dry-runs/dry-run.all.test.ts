@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { OPERATIONS } from '../../src/contract/api.ts';
 import { createMandate, planRun } from '../../src/client.ts';
 import { MAX_OPEN_DRY_RUNS } from '../../src/policy/run/dry-run.ts';
 import { issueStartKey } from '../support/agent-key.ts';
@@ -46,6 +47,7 @@ describe('a dry run', () => {
       tokens: cost?.tokens,
       cost,
     });
+    expect(OPERATIONS.dryRunPlan.answer.parse(planned)).toEqual(planned);
     expect(planned.tokens).toBeGreaterThan(0);
     expect(team.query('select sum(tokens) as tokens from tallies')).toMatchObject([{ tokens: planned.tokens }]);
     const throughTemporal = await createMandate(team.mandate.client).dryRunPlan(runId);

@@ -148,6 +148,7 @@ describe('the API for the owner of a token', () => {
     expect(await call('findIds', {}, { prefix: runId.slice(0, 9) })).toMatchObject([{ kind: 'run', id: runId }]);
     expect(await call('log', { runId, stage: 'work' })).toEqual({ log: '' });
     expect(await call('stageResult', { runId, stage: 'work' })).toEqual({});
+    expect(await call('transcript', { runId }, { limit: 5 })).toMatchObject({ entries: [] });
     const noStage = call('log', { runId, stage: 'gone' });
     await expect(noStage).rejects.toMatchObject({ type: 'InvalidInput' });
     const order = proveOrder(gus.token, runId, { order: 'cancel' });
@@ -249,8 +250,8 @@ describe('the API for the owner of a token', () => {
     const streams = Object.entries(OPERATIONS).flatMap(([name, each]) =>
       'streams' in each || 'agents' in each ? [name] : [],
     );
-    // The tests of named pipelines check the answers of these.
-    const named = ['pipelines', 'startNamed', 'namedRun'];
+    // The tests of named pipelines and dry runs check the answers of these.
+    const named = ['pipelines', 'startNamed', 'namedRun', 'dryRunPlan'];
     expect([...asked, ...streams, ...named].sort()).toEqual(Object.keys(OPERATIONS).sort());
   });
 
