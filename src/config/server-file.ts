@@ -2,6 +2,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
 import { tryParseJson } from '../contract/json.ts';
+import { PROJECT_CONFIG, SERVER_FILE_NAME } from '../files/configuration.ts';
 import { replaceFile } from '../files/replace-file.ts';
 import { BadConfiguration } from './configuration-errors.ts';
 
@@ -26,8 +27,6 @@ const ServerFile = z.object({
   isUpgrading: z.boolean().optional(),
 });
 export type ServerFile = Readonly<z.infer<typeof ServerFile>>;
-
-export const SERVER_FILE_NAME = 'server.json';
 
 /** Returns undefined if the folder doesn't belong to `mandate start`. */
 export function readServerFile(dataFolder: string): ServerFile | undefined {
@@ -70,7 +69,7 @@ export function updateServerFile(dataFolder: string, changes: Omit<ServerFile, '
 }
 
 export function getServerConfigPath(dataFolder: string): string {
-  return path.join(dataFolder, 'mandate.yaml');
+  return path.join(dataFolder, PROJECT_CONFIG);
 }
 
 export function findServerConfig(

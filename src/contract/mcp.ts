@@ -158,6 +158,8 @@ export interface ServerTool {
   readonly variables?: Texts;
   /** Further files of Mandate on that machine, such as its configuration. */
   readonly ownFiles?: readonly string[];
+  /** The pipelines and modules of that configuration. Unlike `ownFiles`, they may be read. */
+  readonly loadedFiles?: readonly string[];
   /** The folders against which the server may resolve a relative path, besides `folder`. */
   readonly roots?: readonly string[];
 }

@@ -44,6 +44,7 @@ const ServerPlace = z.object({
   dataFolder: z.string().exactOptional(),
   variables: z.record(z.string(), z.string()).exactOptional(),
   ownFiles: z.array(z.string()).readonly().exactOptional(),
+  loadedFiles: z.array(z.string()).readonly().exactOptional(),
   roots: z.array(z.string()).readonly().exactOptional(),
 });
 export type ServerPlace = z.infer<typeof ServerPlace>;

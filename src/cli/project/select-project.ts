@@ -5,13 +5,14 @@ import path from 'node:path';
 import { isNoServerConfigured } from '../../config/config.ts';
 import { findDataFolder } from '../../config/data-folder.ts';
 import { findHookedProject } from '../../config/hooked-projects.ts';
-import { findServerConfig, readServerFile, SERVER_FILE_NAME } from '../../config/server-file.ts';
+import { findServerConfig, readServerFile } from '../../config/server-file.ts';
+import { SERVER_FILE_NAME, PROJECT_CONFIG } from '../../files/configuration.ts';
 import { expandHome } from '../../files/home.ts';
 import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import { isSameFile } from '../../files/same-file.ts';
 import { listParents } from '../../judge/project.ts';
 import { readInstallation } from '../agent/setup/installation.ts';
-import { PROJECT_CONFIG, PROJECT_DATA } from './settings.ts';
+import { PROJECT_DATA } from './settings.ts';
 import { isTrustedProject } from './trusted-projects.ts';
 
 // These serve coding agents and applications, or are a deployment's processes. `start` looks for the file itself.

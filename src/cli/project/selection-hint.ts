@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { isNoServerConfigured } from '../../config/config.ts';
 import { findDataFolder } from '../../config/data-folder.ts';
-import { SERVER_FILE_NAME } from '../../config/server-file.ts';
+import { SERVER_FILE_NAME, PROJECT_CONFIG } from '../../files/configuration.ts';
 import { isSameFile } from '../../files/same-file.ts';
 import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
 import {
@@ -13,7 +13,7 @@ import {
   isProjectCommand,
   selectProject,
 } from './select-project.ts';
-import { listOverridingVariables, PROJECT_CONFIG, PROJECT_DATA, UNTRUSTED_PROJECT } from './settings.ts';
+import { listOverridingVariables, PROJECT_DATA, UNTRUSTED_PROJECT } from './settings.ts';
 import { isTrustedProject } from './trusted-projects.ts';
 
 // On the wrong server, these succeed without finding or stopping anything.

@@ -4,10 +4,10 @@ import { fileURLToPath } from 'node:url';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import { removeCredentialsOfOtherRoles, type Config } from '../../config/config.ts';
 import { takeCredentials } from '../../config/kinds.ts';
+import { PROJECT_CONFIG } from '../../files/configuration.ts';
 import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
 import { usageError } from '../errors.ts';
 
-export const PROJECT_CONFIG = 'mandate.yaml';
 export const PROJECT_DATA = '.mandate-data';
 export const PROJECT_CLI = `MANDATE_DATA=${PROJECT_DATA} mandate`;
 export const UNTRUSTED_PROJECT =

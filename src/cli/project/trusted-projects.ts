@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs
 import path from 'node:path';
 import { findDataFolder } from '../../config/data-folder.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
+import { TRUSTED_PROJECTS_FOLDER } from '../../files/configuration.ts';
 import { replaceFile } from '../../files/replace-file.ts';
 
 export function trustProject(folder: string, env: NodeJS.ProcessEnv): void {
@@ -46,5 +47,5 @@ function identifyFolder(folder: string): string[] {
 /** Ignores MANDATE_DATA, which may point into the project. */
 function getMarkPath(folder: string, env: NodeJS.ProcessEnv): string {
   const usual = findDataFolder({ ...env, MANDATE_DATA: undefined });
-  return path.join(usual, 'trusted-projects', sha256Hex(realpathSync(folder)));
+  return path.join(usual, TRUSTED_PROJECTS_FOLDER, sha256Hex(realpathSync(folder)));
 }

@@ -24,7 +24,8 @@ import { listOwnRoles, requireChannelSettings } from '../../worker/required-sett
 import { parseOptionValue } from '../approval/people.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { DATABASE, TEMPORAL_DATABASE } from '../operations/manifest.ts';
-import { PROJECT_CONFIG, UNTRUSTED_PROJECT } from '../project/settings.ts';
+import { UNTRUSTED_PROJECT } from '../project/settings.ts';
+import { PROJECT_CONFIG } from '../../files/configuration.ts';
 import { isTrustedProject } from '../project/trusted-projects.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 import { parseListenOption } from '../setup/serve.ts';

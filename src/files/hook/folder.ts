@@ -1,6 +1,9 @@
 /** The subfolder of the data folder with the files for hooks. */
 export const HOOK_FOLDER = 'judge';
 
+/** The file, in the folder of the hooks, with the part of Mandate's configuration that concerns their calls. */
+export const SETTINGS_FILE = 'settings.json';
+
 /** The settings of Claude Code in a project in which version 0.3 wrote the hook of one user. */
 export const PERSONAL_HOOK = '.claude/settings.local.json';
 

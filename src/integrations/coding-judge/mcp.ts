@@ -3,7 +3,7 @@ import type { Context } from '../../judge/context.ts';
 import { isQuickToRead, listFieldTexts, toToolName } from './arguments.ts';
 import { judgeArguments } from './judge-arguments.ts';
 import { judgeCommand, type JudgedCommand } from './judge.ts';
-import { ruleMatch, type RuleName } from '../../judge/rules.ts';
+import { ruleMatch, type RuleMatch, type RuleName } from '../../judge/rules.ts';
 
 type Input = Readonly<Record<string, unknown>>;
 
@@ -50,14 +50,29 @@ export function judgeMcpCall(tool: string, input: Input, context: Context): read
   const { commands, own } = judgeArguments(tool, name, input, context);
   // Cursor does not name the server.
   const isFile = FILE_SERVERS.test(server) || (server === '' && /\b(?:file|directory)$/.test(words));
-  if (isFile)
-    return [...commands, ...listFileCommands(words, input).flatMap((command) => judgeCommand(command, context)), own];
+  if (isFile) {
+    const changes = listFileCommands(words, input).flatMap((command) => judgeCommand(command, context));
+    return [
+      ...commands,
+      ...changes,
+      { ...own, findings: [...own.findings, ...findMovedGuardrails(words, input, context)] },
+    ];
+  }
 
   const isTelling = parts !== null && !READING.test(words) && !BROWSERS.test(tool);
   const rule = isTelling ? TOOL_WORDS.find(([, pattern]) => pattern.test(words))?.[0] : undefined;
   if (rule === undefined) return [...commands, own];
   const byName = ruleMatch(rule, server === '' ? name.own : `${server}: ${name.own}`);
   return [...commands, { ...own, findings: [...own.findings, byName] }];
+}
+
+/** A move also replaces its destination, and takes along all that is in a folder. */
+function findMovedGuardrails(toolWords: string, input: Input, context: Context): readonly RuleMatch[] {
+  const paths = [/^source$/i, /^destination$/i].flatMap((field) => listFieldTexts(input, field));
+  if (!/\bmove\b/.test(toolWords) || paths.length < 2) return [];
+  return judgeCommand(`mv -- ${paths.map(quoteForShell).join(' ')}`, context)
+    .flatMap(({ findings }) => findings)
+    .filter(({ rule }) => rule === 'change-guardrails');
 }
 
 /** Returns the shell commands with the same effect as a file tool. Tools that only read have none. */

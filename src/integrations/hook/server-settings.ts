@@ -2,14 +2,15 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { listMatchingNames, toToolSubject } from '../../contract/dispatch/tool-subject.ts';
 import { expandHome } from '../../files/home.ts';
+import { SETTINGS_FILE } from '../../files/hook/folder.ts';
 import { readOptionalText } from '../../files/read-file.ts';
-
-/** The file, in the folder of the hooks, with the part of Mandate's configuration that concerns their calls. */
-export const SETTINGS_FILE = 'settings.json';
 
 export interface ServerSettings {
   /** Identifies the version of the configuration file. Missing without one. */
   readonly source?: string | undefined;
+  /** The files of MANDATE_CONFIG and MANDATE_RULES, which agents must not change. */
+  readonly configFile?: string | undefined;
+  readonly rulesFile?: string | undefined;
   /** The names in approval rules and cooldowns. Only the server can decide about the MCP tools that they match. */
   readonly restricted: readonly string[];
   readonly notifiesDenials: boolean;

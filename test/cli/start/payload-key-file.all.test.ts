@@ -4,7 +4,8 @@ import { expect, it } from 'vitest';
 import { checkEncryption } from '../../../src/cli/setup/doctor-encryption.ts';
 import { prepareEncryption } from '../../../src/cli/start/encryption.ts';
 import { PAYLOAD_KEY_FILE, readPayloadKeyFile, savePayloadKeyFile } from '../../../src/config/payload-key-file.ts';
-import { SERVER_FILE_NAME, updateServerFile } from '../../../src/config/server-file.ts';
+import { updateServerFile } from '../../../src/config/server-file.ts';
+import { SERVER_FILE_NAME } from '../../../src/files/configuration.ts';
 import { createServerFolder, PUBLIC_URL } from './server-folder.ts';
 
 async function startOnce() {

@@ -144,6 +144,8 @@ it('starts without the libraries that take long to load', async () => {
     metafile: true,
     platform: 'node',
     format: 'esm',
+    // It's only loaded for a call that may change a configured file.
+    external: ['*/load-yaml.cjs'],
   });
   const packages = Object.keys(metafile.inputs).flatMap((file) => /node_modules\/([^/]+)/.exec(file)?.[1] ?? []);
 

@@ -4,7 +4,7 @@ import { isTrustedNamespace, type Config } from '../../../config/config.ts';
 import type { AccessSettings } from '../../../store/approval/access-settings.ts';
 import { findMissingStorePath, withBareStore } from '../../access/store.ts';
 import { HOOK_FOLDER } from '../../../integrations/hook/hook-server.ts';
-import { SETTINGS_FILE } from '../../../integrations/hook/server-settings.ts';
+import { SETTINGS_FILE } from '../../../files/hook/folder.ts';
 import { saveServerSettings } from './save-settings.ts';
 import { fetchTeamCopy } from './team.ts';
 

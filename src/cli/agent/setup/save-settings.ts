@@ -2,16 +2,19 @@ import { join } from 'node:path';
 import type { Config } from '../../../config/config.ts';
 import { findRequestChannel, LOG_CHANNEL } from '../../../contract/notification.ts';
 import { replaceFile } from '../../../files/replace-file.ts';
-import { identifyFile, SETTINGS_FILE, type ServerSettings } from '../../../integrations/hook/server-settings.ts';
+import { identifyFile, type ServerSettings } from '../../../integrations/hook/server-settings.ts';
+import { SETTINGS_FILE } from '../../../files/hook/folder.ts';
 
 /** Saves the settings for the hooks, which cannot afford to load the configuration's schemas for each call. */
 export function saveServerSettings(hookFolder: string, config: Config, isTrusted: boolean): void {
-  const { approvalRules, hardening, notifications, configFile } = config;
+  const { approvalRules, hardening, notifications, configFile, rulesFile } = config;
   const cooldowns = [hardening, hardening?.perAgent].flatMap((limits) =>
     Object.entries(limits?.cooldown?.byTool ?? {}).filter(([, seconds]) => seconds !== 0),
   );
   const settings: ServerSettings = {
     source: identifyFile(configFile),
+    configFile,
+    rulesFile,
     restricted: [...Object.keys(approvalRules), ...cooldowns.map(([name]) => name)],
     notifiesDenials: (notifications.routes.calls_denied ?? []).length > 0,
     inboxCause: findConfiguredCause(config, isTrusted),

@@ -6,17 +6,19 @@ import { listUsualPaths } from '../hook/moves.ts';
 import { ruleMatch, type RuleMatch } from '../../../judge/rules.ts';
 import { getProgramName } from '../../../judge/shell/arguments.ts';
 import type { Invocation } from '../shell/visitor.ts';
+import { describeConfiguredFile } from './configuration.ts';
 
 const CLIENTS = Object.values(CODING_CLIENTS);
 
 const FILES: readonly (readonly [RegExp, string])[] = [
   [/(?:^|\/)mandate\.rules\.ya?ml$/i, 'the rules for agents'],
+  [/(?:^|\/)mandate\.mcp\.json$/i, 'the pinned tools of MCP servers'],
   ...CLIENTS.flatMap(({ guards }) => guards.files),
   [/\/hooks\/mandate\.json$|\/plugins?\/mandate\.js$/i, "Mandate's hook"],
   [/\/\.claude\/mandate(?:\/.*)?$/i, "the mark that applies Mandate's hook to this project"],
   [/\/\.git\/mandate-wrapped$/i, 'the MCP servers behind Mandate'],
   [
-    /\/mandate\/(?:mandate\.db(?:-\w+)?|draft-key\.json|hook-secret|data-folder|(?:judge|mcp|trusted-projects)(?:\/.*)?)$/i,
+    /\/(?:mandate|\.mandate-data)\/(?:mandate\.db(?:-\w+)?|draft-key\.json|hook-secret|proofs-required|data-folder|(?:judge|mcp|trusted-projects)(?:\/.*)?)$/i,
     "Mandate's own data",
   ],
 ];
@@ -28,7 +30,8 @@ export function findGuardrailFile(path: string, context: Context): RuleMatch | u
   const holds = (name: string, isGuarded: (text: string) => boolean): boolean =>
     path.endsWith(`/${name}`) && isGuarded(context.readFile?.(path) ?? '');
   const paths = listUsualPaths(path, context);
-  const [, what] = FILES.find(([pattern]) => paths.some((each) => pattern.test(each))) ?? [];
+  const [, byName] = FILES.find(([pattern]) => paths.some((each) => pattern.test(each))) ?? [];
+  const what = byName ?? describeConfiguredFile(path, context);
   if (what !== undefined) return ruleMatch('change-guardrails', `changes ${what}`);
   const isReplaced = path.endsWith('/.mcp.json') && hasLocalServers(path.slice(0, -'/.mcp.json'.length), context);
   if (isReplaced || MCP_SETTINGS.some((name) => holds(name, (text) => STARTS_GATEWAY.test(text))))

@@ -2,7 +2,7 @@ import type { Context } from '../../../judge/context.ts';
 import { findRemovedWork } from '../loss/removed-work.ts';
 import type { RuleMatch } from '../../../judge/rules.ts';
 import type { Invocation } from '../shell/visitor.ts';
-import { findRemovedInstallation } from './installed.ts';
+import { findReachedInstallation } from './installed.ts';
 import { judgeFileChange } from './paths.ts';
 import { listMovedFrom, listRemovals, type Removal } from './removals.ts';
 
@@ -18,7 +18,7 @@ export function findLosses(invocation: Invocation, context: Context): readonly R
     if (moved.some(({ path }) => path.startsWith(from))) scope.effects.moved.delete(to);
   return [
     ...moved.flatMap((change) => judgeFileChange(change, scope, context)),
-    ...findRemovedInstallation(removals, scope, context),
+    ...findReachedInstallation(invocation, removals, context),
     ...findRemovedWork([...removals, ...moved], scope, context),
   ];
 }

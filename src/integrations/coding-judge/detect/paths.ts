@@ -19,7 +19,7 @@ const INSTRUCTIONS = new RegExp(
 );
 const PROJECT_FOLDERS = Object.values(CODING_CLIENTS).flatMap(({ projectFolders }) => projectFolders);
 const IN_PROJECT = new RegExp(
-  String.raw`^(.*)/(?:(?:${PROJECT_FOLDERS.join('|').replaceAll('.', '\\.')})(?:/|$)|opencode\.json|mandate\.rules)`,
+  String.raw`^(.*)/(?:(?:${PROJECT_FOLDERS.join('|').replaceAll('.', '\\.')})(?:/|$)|opencode\.json|mandate\.(?:rules|mcp)|\.mandate-data/)`,
 );
 // Settings that people write by hand.
 const SETTINGS =

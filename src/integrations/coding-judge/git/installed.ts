@@ -71,7 +71,7 @@ export function findNamedInstallation(
   const real = (path: string): string => context.resolveLinks?.(path) ?? path;
   // With the whole checkout, a branch's own rules arrive.
   const named = paths.map((path) => real(resolvePath(folder, path))).filter((path) => path !== real(root));
-  return listInstalledFiles(root, context)
+  return listInstalledFiles(root, context, named)
     .filter(({ path }) => named.some((each) => isBelow(path, each)))
     .map(({ what }) => ruleMatch('change-guardrails', `changes ${what}`));
 }

@@ -23,6 +23,11 @@ export function addMoves(context: Context, ...environments: readonly Env[]): Con
   return { ...context, moves };
 }
 
+/** Returns the data folders that {@link addMoves} was given. */
+export function listDataFolders({ moves = [] }: Context): string[] {
+  return [...new Set(moves.flatMap(([path, usual]) => (usual === DATA ? [path] : [])))];
+}
+
 /** Returns what a path would be if no variable had moved it. Several variables can name one folder. */
 export function listUsualPaths(path: string, { home, moves = [] }: Pick<Context, 'home' | 'moves'>): string[] {
   const lower = `${path.toLowerCase()}/`;

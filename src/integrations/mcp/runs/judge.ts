@@ -1,12 +1,17 @@
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { Config } from '../../../config/config.ts';
 import { PINS_FILE, type RunServer } from '../../../contract/dispatch/mcp-server.ts';
 import type { ServerTool } from '../../../contract/mcp.ts';
 import type { ConfiguredKinds, ServerPlace } from '../../../contract/rules.ts';
+import { PROJECT_CONFIG } from '../../../files/configuration.ts';
 import { describeMachine } from '../wrapped-tool.ts';
 import { listRoots } from './launch.ts';
 
-type Settings = Pick<Config, 'mcpServers' | 'dataFolder' | 'ruled' | 'rulesFile' | 'pipelines' | 'events'>;
+type Settings = Pick<
+  Config,
+  'mcpServers' | 'dataFolder' | 'ruled' | 'rulesFile' | 'pipelines' | 'events' | 'kinds' | 'enforcement' | 'models'
+>;
 
 interface Process {
   readonly env: NodeJS.ProcessEnv;
@@ -38,9 +43,16 @@ export function addServerPlaces(
 function describePlace(server: RunServer, config: Settings, { env, privateFiles }: Process): ServerPlace {
   const { folder } = server;
   if (server.command === undefined) return { folder };
-  const beside = ['mandate.yaml', PINS_FILE, '.env'].map((file) => path.join(folder, file));
-  // A pipeline names its own approvers, and a change to it applies at once.
-  const pipelines = [...config.pipelines.map(({ file }) => file), ...config.events.github.map(({ run }) => run)];
-  const ownFiles = [...beside, path.resolve(config.rulesFile ?? config.ruled.file), ...pipelines, ...privateFiles];
-  return { folder, ...describeMachine({ dataFolder: config.dataFolder, env }), ownFiles, roots: listRoots(server) };
+  const beside = [PROJECT_CONFIG, PINS_FILE, '.env'].map((file) => path.join(folder, file));
+  const ownFiles = [...beside, path.resolve(config.rulesFile ?? config.ruled.file), ...privateFiles];
+  const machine = describeMachine({ dataFolder: config.dataFolder, env });
+  return { folder, ...machine, ownFiles, loadedFiles: listLoadedFiles(config), roots: listRoots(server) };
+}
+
+/** A pipeline names its own approvers, and a module runs with Mandate's credentials. */
+function listLoadedFiles({ pipelines, events, kinds, enforcement, models }: Settings): string[] {
+  const modules = [...kinds, ...enforcement.handlers, ...Object.values(models)].flatMap((each) =>
+    'module' in each && each.module?.startsWith('file:') ? [fileURLToPath(each.module)] : [],
+  );
+  return [...pipelines.map(({ file }) => file), ...events.github.map(({ run }) => run), ...modules];
 }

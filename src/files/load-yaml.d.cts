@@ -1,0 +1,3 @@
+import type { parseDocument } from 'yaml';
+
+export function loadYaml(): { readonly parseDocument: typeof parseDocument };
