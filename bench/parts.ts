@@ -70,7 +70,17 @@ export const PARTS: Readonly<Record<string, Measure>> = {
 };
 
 /** The other parts start Mandate as a user would, with a database of its own. */
-export const ON_POSTGRESQL = ['action', 'memory', 'inbox', 'revocation', 'tools', 'load', 'due', 'storage', 'step-cost'];
+export const ON_POSTGRESQL = [
+  'action',
+  'memory',
+  'inbox',
+  'revocation',
+  'tools',
+  'load',
+  'due',
+  'storage',
+  'step-cost',
+];
 
 /** Measures one part in this process. */
 export async function measurePart(measure: Measure, size: Size, postgresql: string | undefined): Promise<PartResult> {

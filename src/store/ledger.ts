@@ -117,8 +117,34 @@ export function createLedger(database: Database) {
       }
     },
     /** Returns the first entry, whose hash identifies a database and its backups. */
-    async getFirstEntry(): Promise<LedgerEntry | undefined> {
-      return (await listEntries({ limit: 1 }))[0];
+    getFirstEntry: (): Promise<Pick<LedgerEntry, 'hash' | 'time'> | undefined> =>
+      database.read((db) =>
+        db.selectFrom('ledger').select(['hash', 'time']).orderBy('position').limit(1).executeTakeFirst(),
+      ),
+    /** Returns the entry `run.started` of a run, with only its metadata. */
+    async findRunStart(run: string): Promise<LedgerEntry | undefined> {
+      // It's one of the run's first entries, so the search ends early.
+      const { rows } = await database.read((db) =>
+        sql<Tables['ledger']>`
+          select * from ledger where run = ${run} and coalesce(type, '') = 'run.started'
+          order by position limit 1`.execute(db),
+      );
+      return rows.map(toLedgerEntry)[0];
+    },
+    /** Returns the entries `run.started` after a position whose run continues another, with only their metadata. */
+    async listContinuingStarts(afterPosition: number, limit: number): Promise<LedgerEntry[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('ledger')
+          .selectAll()
+          .where('type', '=', 'run.started')
+          .where('position', '>', afterPosition)
+          .where('body', 'like', '%"continues":%')
+          .orderBy('position')
+          .limit(limit)
+          .execute(),
+      );
+      return rows.map(toLedgerEntry);
     },
     /** Returns the last entry, or undefined if the ledger is empty. */
     async getLastEntry(): Promise<LedgerEntry | undefined> {

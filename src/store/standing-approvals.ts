@@ -1,4 +1,4 @@
-import type { Kysely, Transaction } from 'kysely';
+import { sql, type Kysely, type RawBuilder, type Transaction } from 'kysely';
 import { canonicalize } from '../contract/canonical.ts';
 import { tryParseJson } from '../contract/json.ts';
 import {
@@ -90,11 +90,7 @@ export function createStandingApprovals(database: Database) {
     async list({ liveAt, limit, after }: ListQuery = {}): Promise<StandingApprovalRecord[]> {
       const found = await database.read((db) => {
         let query = selectStandingApprovals(db).orderBy('expiresAt').orderBy('id');
-        if (liveAt !== undefined)
-          query = query
-            .where('withdrawnAt', 'is', null)
-            .where('expiresAt', '>', liveAt)
-            .whereRef('uses', '<', 'maxUses');
+        if (liveAt !== undefined) query = query.where(isLiveAt(liveAt));
         if (after !== undefined)
           query = query.where((eb) => eb(eb.refTuple('expiresAt', 'id'), '>', eb.tuple(after.expiresAt, after.id)));
         if (limit !== undefined) query = query.limit(limit);
@@ -135,6 +131,15 @@ export function createStandingApprovals(database: Database) {
     recordWithdrawalBeforeGrant: (withdrawal: StandingApprovalWithdrawal): Promise<void> =>
       database.write((tx) => appendFacts(database, tx, [createWithdrawalFact(withdrawal, 'taken-back')])),
 
+    /** Returns whether any is valid at this time, or the draft has used one. Most installations have none. */
+    async hasAnyFor(draftId: string, time: string): Promise<boolean> {
+      const { rows } = await database.read((db) =>
+        sql`select 1 from mandate_uses where draft_id = ${draftId}
+          union all select 1 from mandates where ${isLiveAt(time)} limit 1`.execute(db),
+      );
+      return rows.length > 0;
+    },
+
     async findUsedStandingApprovalId(draftId: string): Promise<string | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('mandate_uses').select('mandate').where('draftId', '=', draftId).executeTakeFirst(),
@@ -142,6 +147,10 @@ export function createStandingApprovals(database: Database) {
       return row?.mandate;
     },
   };
+}
+
+function isLiveAt(time: string): RawBuilder<boolean> {
+  return sql`withdrawn_at is null and expires_at > ${time} and uses < max_uses`;
 }
 
 function selectStandingApprovals(db: Kysely<Tables>) {

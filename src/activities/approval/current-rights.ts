@@ -52,14 +52,13 @@ export async function readActivePeople(
   known?: ActivePeople,
 ): Promise<ActivePeople> {
   const ids = [...new Set(listLevels(terms).flatMap((people) => people.map(({ id }) => id)))];
-  const found = await Promise.all(
-    ids.map(async (id): Promise<RoleHolder[]> => {
-      const person = known?.get(id);
-      if (person !== undefined) return [person];
-      const principal = await principals.get(id);
-      if (principal === undefined) return [toTrustedUnregisteredPerson(id)];
-      return principal.disabledAt === null ? [principal] : [];
-    }),
-  );
-  return new Map(found.flat().map((person) => [person.id, person]));
+  const stored = await principals.getMany(ids.filter((id) => known?.has(id) !== true));
+  const found = ids.flatMap((id): RoleHolder[] => {
+    const person = known?.get(id);
+    if (person !== undefined) return [person];
+    const principal = stored.get(id);
+    if (principal === undefined) return [toTrustedUnregisteredPerson(id)];
+    return principal.disabledAt === null ? [principal] : [];
+  });
+  return new Map(found.map((person) => [person.id, person]));
 }

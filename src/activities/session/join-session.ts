@@ -18,7 +18,6 @@ import { explainLostSession, explainPassedOverStep } from '../../policy/agent/se
 import {
   addSessionCall,
   findSessionNeed,
-  findSessionUse,
   hasOwnSession,
   isPlanStep,
   markSessionless,
@@ -112,17 +111,6 @@ export async function saveSessionLoss(
   await agents.update(id, (changing) => {
     if (changing.agent.workflowTurn?.number === agent.workflowTurn?.number) recordSessionLoss(changing, call, toldAt);
   });
-}
-
-export async function isSessionNeeded(
-  agentId: string,
-  owner: string,
-  { servers, store: { agents } }: SessionDeps,
-): Promise<boolean> {
-  const use = findSessionUse(await agents.get(agentId), owner, servers.executorId);
-  if (use !== 'remaining actions') return use === 'open';
-  const proposals = await agents.listAcceptedProposals(agentId);
-  return proposals.some(({ status }) => status === 'pending' || status === 'approved');
 }
 
 async function readHistoryEnd({ workflowId, runId }: Execution): Promise<HistoryPoint> {

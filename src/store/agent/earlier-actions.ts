@@ -1,4 +1,4 @@
-import type { Kysely } from 'kysely';
+import { sql, type Kysely } from 'kysely';
 import type { Action } from '../../contract/action.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
@@ -23,6 +23,10 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import type { Tables } from '../database/tables.ts';
 import { readLatestGapEnd } from '../gaps.ts';
+
+// These repeat the conditions of two partial indexes, which spare each step a search of its plan's earlier steps.
+const IS_ASKED_ACTION = sql<boolean>`summary is not null and workflow_id like 'action/%'`;
+const HAS_DUPLICATES = sql<boolean>`answer like '%"duplicateOf":["%'`;
 
 export type LostProposal = Pick<Tables['proposals'], 'agentId' | 'name' | 'digest'>;
 
@@ -133,17 +137,19 @@ export async function readIdenticalActions(
   digests: readonly string[],
 ): Promise<EarlierAction[]> {
   if (digests.length === 0) return [];
-  const rows = await selectProposalsOfRun(db, run)
+  const others = selectProposalsOfRun(db, run)
     .select(['proposals.draftId', 'proposals.digest', 'requests.state'])
-    .where('proposals.draftId', '!=', draftId)
-    // Only the state has an edited action's digest. Searching it saves loading every action of the run.
-    .where((eb) =>
-      eb.or([
-        eb('proposals.digest', 'in', digests),
-        ...digests.map((each) => eb('requests.state', 'like', `%${each}%`)),
-      ]),
-    )
-    .execute();
+    .where('proposals.draftId', '!=', draftId);
+  // Only the state has an edited action's digest, and only an action with its own request can be edited.
+  const mayBeEdited = db
+    .selectFrom('requests')
+    .innerJoin('proposals', 'proposals.draftId', 'requests.id')
+    .select(['proposals.draftId', 'proposals.digest', 'requests.state'])
+    .where('requests.run', '=', run)
+    .where(IS_ASKED_ACTION)
+    .where('requests.id', '!=', draftId)
+    .where((eb) => eb.or(digests.map((each) => eb('requests.state', 'like', `%${each}%`))));
+  const rows = await others.where('proposals.digest', 'in', digests).unionAll(mayBeEdited).execute();
   const identical = rows.filter(({ digest, state }) => {
     const edited = state === null ? undefined : (JSON.parse(state) as RequestState).question?.approval.digest;
     return digests.some((each) => each === digest || each === edited);
@@ -173,6 +179,7 @@ export async function readReplacementId(db: Kysely<Tables>, draftId: string): Pr
     .selectFrom('proposals')
     .select('answer')
     .where('agentId', '=', db.selectFrom('proposals').select('agentId').where('draftId', '=', draftId))
+    .where(HAS_DUPLICATES)
     .where('answer', 'like', `%${draftId}%`)
     .execute();
   const duplicateIds = proposals

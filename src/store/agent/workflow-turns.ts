@@ -15,8 +15,11 @@ export interface AcceptedProposal extends AcceptedAnswer {
   readonly status: DraftStatus;
 }
 
-/** Selects these drafts, or the proposals that have either this name or this digest. */
-type ProposalFilter = { readonly draftIds: readonly string[] } | { readonly name: string; readonly digest: string };
+/** Selects these drafts, the proposals that have either this name or this digest, or those that haven't ended. */
+type ProposalFilter =
+  | { readonly draftIds: readonly string[] }
+  | { readonly name: string; readonly digest: string }
+  | { readonly isUnended: true };
 
 /** Queries for agents that are workflows. No process stays with such an agent, so each event reads what it needs. */
 export function createWorkflowTurnQueries(database: Database) {
@@ -32,6 +35,7 @@ export function createWorkflowTurnQueries(database: Database) {
           .where((eb) => {
             if (only === undefined) return eb.and([]);
             if ('draftIds' in only) return eb('proposals.draftId', 'in', only.draftIds);
+            if ('isUnended' in only) return eb(eb.fn.coalesce('requests.ended', eb.lit(0)), '=', 0);
             return eb.or({ 'proposals.name': only.name, 'proposals.digest': only.digest });
           })
           .execute(),
@@ -43,6 +47,14 @@ export function createWorkflowTurnQueries(database: Database) {
         status: DraftStatus.safeParse(status).data ?? 'pending',
         ...(JSON.parse(answer) as AcceptedAnswer),
       }));
+    },
+
+    /** Returns a number that changes with an agent's record. */
+    async getVersion(id: string): Promise<number | undefined> {
+      const row = await database.read((db) =>
+        db.selectFrom('agents').select('version').where('id', '=', id).executeTakeFirst(),
+      );
+      return row?.version;
     },
 
     /** Returns the actions of these agents, oldest first. */

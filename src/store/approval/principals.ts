@@ -113,6 +113,12 @@ export function createPrincipals(database: Database) {
     /** Includes disabled principals. */
     get: (id: string): Promise<Principal | undefined> => database.read((db) => findPrincipal(db, id)),
 
+    /** Returns those that exist, by their IDs. */
+    async getMany(ids: readonly string[]): Promise<Map<string, Principal>> {
+      const found = await database.read((db) => findPrincipals(db, ids));
+      return new Map(found.map((principal) => [principal.id, principal]));
+    },
+
     /** Ordered by id, including disabled principals. */
     list,
 
@@ -183,9 +189,13 @@ export function toEmailDigest(email: string | null): string {
 }
 
 export async function findPrincipal(db: Kysely<Tables>, id: string): Promise<Principal | undefined> {
+  return (await findPrincipals(db, [id]))[0];
+}
+
+async function findPrincipals(db: Kysely<Tables>, ids: readonly string[]): Promise<Principal[]> {
   // Ids from outside may contain NUL characters, which PostgreSQL rejects.
-  if (id.includes('\0')) return undefined;
-  return (await readPrincipals(db, id))[0];
+  const storable = ids.filter((id) => !id.includes('\0'));
+  return storable.length === 0 ? [] : readPrincipals(db, storable);
 }
 
 export async function findActivePersonEmail(
@@ -196,12 +206,12 @@ export async function findActivePersonEmail(
   return found?.kind === 'person' && found.disabledAt === null ? (found.email ?? undefined) : undefined;
 }
 
-async function readPrincipals(db: Kysely<Tables>, id?: string): Promise<Principal[]> {
+async function readPrincipals(db: Kysely<Tables>, ids?: readonly string[]): Promise<Principal[]> {
   const rows = await db
     .selectFrom('principals')
     .leftJoin('principal_groups', 'principal_groups.principal', 'principals.id')
     .select(['id', 'kind', 'email', 'createdAt', 'disabledAt', 'signedUpWith', 'groupName'])
-    .$if(id !== undefined, (query) => query.where('id', '=', id ?? ''))
+    .$if(ids !== undefined, (query) => query.where('id', 'in', ids ?? []))
     .execute();
   const byId = new Map<string, Principal>();
   for (const { groupName, ...row } of rows) {

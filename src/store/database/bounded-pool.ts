@@ -1,5 +1,4 @@
 import type { PostgresPool, PostgresPoolClient } from 'kysely';
-import pTimeout from 'p-timeout';
 import type { Pool, PoolClient } from 'pg';
 import type { PreparedStatements } from './prepared-statements.ts';
 import { getErrorCode, isStaleStatement } from './unavailable.ts';
@@ -23,24 +22,31 @@ function addClientQueryTimeout(
   statements: PreparedStatements,
 ): PostgresPoolClient {
   let lost: Error | undefined;
-  const dropConnection = (): never => {
+  const dropConnection = (): Error => {
     lost = new Error(`Connection terminated: PostgreSQL did not answer a query within ${timeoutMs} ms`);
     // An orderly end would wait for answers, and the server keeps the locks until the socket closes.
     client.connection.stream.destroy();
-    throw lost;
+    return lost;
   };
   const queryWithTimeout = async (text: string, parameters: readonly unknown[]): Promise<unknown> => {
     if (lost !== undefined) throw lost;
+    // `p-timeout` would record a stack trace for each statement.
+    let timer: NodeJS.Timeout | undefined;
     try {
       holdUntilNextTick(client);
       const name = statements.nameOf(client, text, parameters);
       const answer = client.query({ ...(name && { name }), text, values: [...parameters] });
-      return await pTimeout(answer, { milliseconds: timeoutMs, fallback: dropConnection });
+      return await new Promise((resolve, reject) => {
+        timer = setTimeout(() => reject(dropConnection()), timeoutMs);
+        answer.then(resolve, reject);
+      });
     } catch (error) {
       statements.noteError(error);
       // A new connection may reach the new primary, and has no prepared statements.
       if ((getErrorCode(error) === READ_ONLY || isStaleStatement(error)) && error instanceof Error) lost = error;
       throw error;
+    } finally {
+      clearTimeout(timer);
     }
   };
   return {

@@ -35,10 +35,10 @@ export interface IdentifiedAction extends ActionValuesId {
 export function createIdenticalActions(database: Database, ledger: Ledger, jobs: Jobs) {
   /** Returns when a run started, or the first run that it continues. If the ledger has lost that, any time counts. */
   async function readFirstStart(run: string): Promise<string> {
-    // Without the limit, the query would search all of the run's entries.
-    const entries = await ledger.listEntries({ run, type: 'run.started', limit: 1 });
-    const earlier = findContinuation(entries)?.of;
-    return earlier === undefined ? (entries[0]?.time ?? '') : readFirstStart(earlier);
+    const start = await ledger.findRunStart(run);
+    if (start === undefined) return '';
+    const earlier = findContinuation([start])?.of;
+    return earlier === undefined ? start.time : readFirstStart(earlier);
   }
 
   /** Returns the identical actions from elsewhere that overlap with an agent's run, by the ID of each given action. */
@@ -46,7 +46,8 @@ export function createIdenticalActions(database: Database, ledger: Ledger, jobs:
     actions: readonly IdentifiedAction[],
     agent: AgentRecord,
   ): Promise<Map<string, IdenticalAction[]>> {
-    if (actions.length === 0) return new Map();
+    if (actions.length === 0 || !(await database.read((db) => hasAlike(db, actions))))
+      return new Map(actions.map(({ actionId }) => [actionId, []]));
     const since = await readFirstStart(agent.spec.runId);
     const [requests, steps] = await database.read((db) =>
       Promise.all([readRequests(db, actions, since), readSteps(db, actions)]),
@@ -171,6 +172,16 @@ function selectIdentical<Found>(action: IdentifiedAction, matches: readonly Matc
       action.digests.includes(digest) && (inputs === null || action.inputs === null || inputs === action.inputs),
   );
   return [...new Map(identical.map(({ actionId, found }) => [actionId, found])).values()];
+}
+
+/** Most actions are like no other, which one statement can tell. */
+async function hasAlike(db: Kysely<Tables>, actions: readonly IdentifiedAction[]): Promise<boolean> {
+  const ownIds = sql.join(listIds(actions));
+  const { rows } = await sql`
+    select 1 from action_digests where ${isAlike(actions)} and request_id not in (${ownIds})
+    union all select 1 from listed_steps where ${isAlike(actions)} and action_id not in (${ownIds})
+    limit 1`.execute(db);
+  return rows.length > 0;
 }
 
 async function readRequests(

@@ -6,5 +6,6 @@ export async function findContinuedRun(
   run: string,
   { ledger }: { readonly ledger: Ledger },
 ): Promise<string | undefined> {
-  return findContinuation(await ledger.listEntries({ run, type: 'run.started', limit: 1 }))?.of;
+  const start = await ledger.findRunStart(run);
+  return start && findContinuation([start])?.of;
 }

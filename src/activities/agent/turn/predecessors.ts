@@ -71,9 +71,8 @@ function couldSkip(name: string, { request, stages }: RunRecord): boolean {
 
 /** Someone who repeats `mandate run --of A` restarts A again, although the first restart may have had effects too. */
 async function listWithRestarts(first: string, { ledger }: Pick<Store, 'ledger'>): Promise<string[]> {
-  const [started] = await ledger.listEntries({ run: first, type: 'run.started' });
-  const readStarts = (last = started): Promise<LedgerEntry[]> =>
-    ledger.listEntries({ type: 'run.started', afterPosition: last?.position, limit: PAGE });
+  const started = await ledger.findRunStart(first);
+  const readStarts = (last = started): Promise<LedgerEntry[]> => ledger.listContinuingStarts(last?.position ?? 0, PAGE);
   const runs = new Set([first]);
   for await (const page of readPages(readStarts))
     for (const entry of page) if (runs.has(findContinuation([entry])?.of ?? '')) runs.add(entry.run);
