@@ -15,3 +15,14 @@ export function groupByKey<Item, Key>(items: readonly Item[], toKey: (item: Item
 export function groupBy<Item>(items: readonly Item[], toKey: (item: Item) => unknown): Group<Item>[] {
   return [...groupByKey(items, toKey).values()];
 }
+
+/** Joins the neighbours that have the same key. */
+export function splitRuns<Item>(items: readonly Item[], toKey: (item: Item) => unknown): Group<Item>[] {
+  const runs: [Item, ...Item[]][] = [];
+  for (const item of items) {
+    const run = runs.at(-1);
+    if (run !== undefined && toKey(run[0]) === toKey(item)) run.push(item);
+    else runs.push([item]);
+  }
+  return runs;
+}

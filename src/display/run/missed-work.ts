@@ -1,8 +1,10 @@
 import type { AppliedPlan, AppliedStep } from '../../contract/run/applied-plan.ts';
 import type { EffectRecord, RunState, RunWarning, StageResult } from '../../contract/run/run.ts';
-import { groupByKey } from '../../values/group-by.ts';
+import { countText } from '../../values/count-text.ts';
+import { groupBy, groupByKey } from '../../values/group-by.ts';
 import { nameToolInWords } from '../../values/label.ts';
-import { isWithdrawn, namePlan, omitPlanSteps } from '../../policy/run/step-text.ts';
+import { toItemKey } from '../../policy/plan/items.ts';
+import { isWithdrawn, labelStep, namePlan, omitPlanSteps } from '../../policy/run/step-text.ts';
 
 // These fit on a phone's first screen, below the run's outcome.
 const MAX_NAMED = 4;
@@ -15,7 +17,15 @@ interface ShownRun<E> extends Pick<RunState, 'stages' | 'warnings'> {
   readonly plans?: readonly AppliedPlan[];
 }
 
-export type MissedItem<E> = { readonly plan: AppliedPlan; readonly step: AppliedStep } | { readonly effect: E };
+/** A step that wasn't done. With a label, it stands for its whole item, and is the one that went wrong, if any did. */
+export interface MissedStep {
+  readonly plan: AppliedPlan;
+  readonly step: AppliedStep;
+  /** The item's other steps, including those that are done. */
+  readonly others: readonly AppliedStep[];
+}
+
+export type MissedItem<E> = MissedStep | { readonly effect: E };
 
 /** What a run that has ended didn't do. It's empty while the run is open. */
 export interface MissedWork<E> {
@@ -26,6 +36,8 @@ export interface MissedWork<E> {
   readonly counted: readonly MissedItem<E>[];
   /** Counts those by kind: `12 more: Revoke access (10), Delete mailbox (2)`. */
   readonly counts: string;
+  /** The steps that the list names or counts, and whose errors it therefore has. */
+  readonly steps: ReadonlySet<AppliedStep>;
   /** The run's warnings that no step or item already explains. */
   readonly warnings: readonly RunWarning[];
   /** The IDs of the failed actions that no other has made up for. */
@@ -43,29 +55,41 @@ export function findMissedWork<E extends Effect>(run: ShownRun<E>): MissedWork<E
   const warnedIds = new Set(warnings.filter(isAboutMissedAction).map(({ actionId }) => actionId));
   const effects = outside.filter(({ draftId, status }) => hasEnded && status !== 'completed' && warnedIds.has(draftId));
 
+  const warned = new Set(warnings.map(identifySubject));
+  const missed = undone.filter(({ plan, step }) => hasEnded && isMissed(step, plan, run, warned));
+
+  const missedSteps = new Set(missed.map(({ step }) => step));
   const items: MissedItem<E>[] = [
-    ...undone.filter(({ plan, step }) => hasEnded && isMissed(step, plan, run)),
+    ...plans.flatMap((plan) => groupByItem(plan, missedSteps)),
     ...effects.map((effect) => ({ effect })),
   ].toSorted((a, b) => rankItem(a) - rankItem(b));
   const named = items.length <= MAX_NAMED ? items : items.filter(hasGoneWrong).slice(0, MAX_NAMED - 1);
   const counted = items.slice(named.length);
-  const isExplained = (warning: RunWarning): boolean =>
-    undone.some(({ plan, step }) => isAboutStep(warning, step, plan)) ||
-    effects.some(({ draftId }) => draftId === warning.actionId);
+  const effectIds = new Set(effects.map(({ draftId }) => draftId));
+  const explained = new Set([...undone.flatMap(({ plan, step }) => identifyStep(step, plan)), ...effectIds]);
   return {
     heading: chooseHeading(items),
     named,
     counted,
-    counts: `${counted.length} ${named.length === 0 ? 'actions' : 'more'}: ${countByKind(counted)}`,
-    warnings: warnings.filter((warning) => !isExplained(warning)),
+    counts: countMissed(counted, named.length > 0),
+    steps: missedSteps,
+    warnings: warnings.filter((warning) => !explained.has(identifySubject(warning))),
     failedIds: warnings.filter(({ code }) => code === 'action_failed').flatMap(({ actionId }) => actionId ?? []),
-    otherEffects: outside.filter((effect) => !effects.includes(effect)),
+    otherEffects: outside.filter(({ draftId }) => !effectIds.has(draftId)),
   };
 }
 
-/** Returns whether the list names or counts this step, and so has its error. */
-export function includesStep({ named, counted }: MissedWork<unknown>, step: AppliedStep): boolean {
-  return [...named, ...counted].some((item) => 'step' in item && item.step === step);
+function groupByItem(plan: AppliedPlan, missed: ReadonlySet<AppliedStep>): MissedStep[] {
+  return groupBy(plan.steps, (step) => toItemKey(step) ?? step.number).flatMap((own) => {
+    const rank = (step: AppliedStep): number => rankItem({ plan, step, others: [] });
+    const [step] = own.filter((each) => missed.has(each)).toSorted((a, b) => rank(a) - rank(b));
+    return step === undefined ? [] : { plan, step, others: own.filter((other) => other !== step) };
+  });
+}
+
+/** Says how the other steps of an item stand, so that a reader knows which part of it has happened. */
+export function describeOtherSteps({ others }: MissedStep): string[] {
+  return others.map((step) => `Step ${step.number}, “${step.title}”: ${labelStep(step)}`);
 }
 
 /** Returns whether the job has continued with another plan. */
@@ -88,14 +112,15 @@ export function summarizePlanStop(
 function isMissed(
   step: AppliedStep,
   plan: AppliedPlan,
-  { stages, warnings = [], plans = [] }: ShownRun<Effect>,
+  { stages, plans = [] }: ShownRun<Effect>,
+  warned: ReadonlySet<string>,
 ): boolean {
   if (step.status === 'unknown') return true;
   if (step.cause === 'already_done' || step.plannedAgainIn !== undefined) return false;
   if (step.status === 'skipped' || !isSuperseded(plan, plans)) return step.replacedIn === undefined;
   // A completed stage warns of each step that no later one has corrected.
   const isCompleted = stages.some(({ name, status }) => name === plan.stage && status === 'completed');
-  if (isCompleted) return warnings.some((warning) => isAboutStep(warning, step, plan));
+  if (isCompleted) return identifyStep(step, plan).some((name) => warned.has(name));
   // If its new version didn't run either, that one is named.
   return step.replacedIn === undefined;
 }
@@ -111,9 +136,13 @@ function isAboutMissedAction({ code }: RunWarning): boolean {
   return code === 'action_failed' || code === 'action_not_run' || code === 'action_unfinished';
 }
 
-function isAboutStep({ actionId, step: dropped }: RunWarning, step: AppliedStep, plan: AppliedPlan): boolean {
-  if (actionId !== undefined) return actionId === step.action?.draftId;
-  return dropped?.planId === plan.requestId && dropped.number === step.number;
+function identifySubject({ actionId, step }: RunWarning): string {
+  return actionId ?? `${step?.planId} ${step?.number}`;
+}
+
+/** Returns the names under which a warning may refer to a step. */
+function identifyStep({ action, number }: AppliedStep, { requestId }: AppliedPlan): string[] {
+  return [`${requestId} ${number}`, ...(action === undefined ? [] : [action.draftId])];
 }
 
 function rankItem(item: MissedItem<Effect>): number {
@@ -133,7 +162,12 @@ function mayHaveRun(item: MissedItem<Effect>): boolean {
   return item.step.status === 'unknown' || item.step.status === 'running';
 }
 
-function countByKind(items: readonly MissedItem<Effect>[]): string {
-  const kinds = groupByKey(items, (item) => ('effect' in item ? item.effect : item.step).kind ?? 'other');
-  return [...kinds].map(([kind, own]) => `${nameToolInWords(kind)} (${own.length})`).join(', ');
+function countMissed(all: readonly MissedItem<Effect>[], isRest: boolean): string {
+  const single = all.filter((item) => 'effect' in item || item.step.item === undefined);
+  const items = countText(all.length - single.length, isRest ? 'more item' : 'item');
+  if (single.length === 0) return items;
+  const kinds = groupByKey(single, (item) => ('effect' in item ? item.effect : item.step).kind ?? 'other');
+  const byKind = [...kinds].map(([kind, own]) => `${nameToolInWords(kind)} (${own.length})`).join(', ');
+  if (single.length < all.length) return `${items}, and ${byKind}`;
+  return `${single.length} ${isRest ? 'more' : 'actions'}: ${byKind}`;
 }

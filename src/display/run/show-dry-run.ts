@@ -105,13 +105,13 @@ function toUnsentRequest(
 }
 
 function toDryRunStep({ step, verdict }: ListedStep, shown: ShownPlan['steps'][number] | undefined): DryRunStep {
-  const { action, title, asks } = step;
+  const { action, title, item, asks } = step;
   const { facts = [], notes = [] } = shown ?? {};
   return {
     ...action,
     title,
     verdict: verdict ?? null,
-    ...omitUndefined({ asks: asks?.text }),
+    ...omitUndefined({ item, asks: asks?.text }),
     warnings: notes.filter(({ about }) => about === 'warning').map(({ text }) => text),
     facts: facts.filter(({ path }) => path !== undefined).map(toLabelledText),
   };

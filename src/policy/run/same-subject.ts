@@ -34,6 +34,22 @@ export function hasSameSubject(first: Action, later: Action): boolean {
   return isIdentified || all.filter(isText).every(keepsWords);
 }
 
+/** Returns a text that two actions share if they have the same subject, so that long lists needn't compare all pairs. */
+export function toSubjectKey({ kind, target, payload }: Action): string {
+  return canonicalize([kind, target, omitRewordable(payload)]);
+}
+
+/** Returns whether an argument is a text or an amount, which may change while the subject stays the same. */
+export function isRewordable(name: string): boolean {
+  const word = splitWords(name).at(-1) ?? '';
+  return TEXTS.includes(word) || AMOUNTS.includes(word);
+}
+
+function omitRewordable(values: JsonObject): JsonObject {
+  const kept = Object.entries(values).filter(([name, value]) => value !== null && !isRewordable(name));
+  return Object.fromEntries(kept.map(([name, value]) => [name, isRecord(value) ? omitRewordable(value) : value]));
+}
+
 /** Returns whether two payments name different records, such as two invoices of one vendor. */
 export function paysOtherRecord(first: JsonObject, later: JsonObject): boolean {
   const all = pairArguments(first, later);

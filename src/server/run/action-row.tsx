@@ -20,6 +20,8 @@ interface RowProps {
   /** Undefined if the action has no page. */
   readonly requestId: string | undefined;
   readonly result: ActionResult;
+  /** How the other steps of its item stand. */
+  readonly others?: readonly string[];
   /** The agent's words about a step, already marked as such. */
   readonly claim?: string | undefined;
   readonly receipt?: JsonObject | undefined;
@@ -30,7 +32,7 @@ export function toActionResult(outcome: ShownOutcome): ActionResult {
   return { ...outcome, kind: outcome.group, text: outcomeText(outcome) };
 }
 
-export function ActionRow({ title, requestId, result, claim, receipt, viewer }: RowProps): Html {
+export function ActionRow({ title, requestId, result, others = [], claim, receipt, viewer }: RowProps): Html {
   const { kind, text } = result;
   const name = escapeMisleadingCharacters(title);
   return (
@@ -43,6 +45,9 @@ export function ActionRow({ title, requestId, result, claim, receipt, viewer }: 
         <ActionErrorDetail outcome={result} viewer={viewer} />
       </div>
       <ResultSummary result={summarizeResult(receipt ?? {})} />
+      {others.map((line) => (
+        <p class="small">{escapeMisleadingCharacters(line)}</p>
+      ))}
       {claim !== undefined && <p class="small">{escapeMisleadingCharacters(claim)}</p>}
     </li>
   );
