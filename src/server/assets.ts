@@ -15,6 +15,7 @@ const STYLES = [
   'request',
   'review',
   'plan',
+  'plan-table',
   'markdown',
   'run',
   'records',
@@ -23,7 +24,7 @@ const STYLES = [
   'overview',
   'rules',
 ];
-const SCRIPTS = ['drafts', 'page', 'keys', 'decide', 'plan', 'comments', 'live'];
+const SCRIPTS = ['drafts', 'page', 'keys', 'decide', 'plan', 'plan-search', 'comments', 'live'];
 
 // Latin letters of @fontsource-variable/inter and /jetbrains-mono. A name has its version, so browsers can keep the file.
 const FONTS = ['inter-5.3.2.woff2', 'jetbrains-mono-5.3.1.woff2'];

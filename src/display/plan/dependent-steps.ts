@@ -10,11 +10,12 @@ export interface Dependents {
 /** `sessions` has the `session` of each step of a plan. */
 export function findDependents(sessions: readonly (string | undefined)[], skip: readonly number[]): Dependents[] {
   const servers = new Set(sessions.filter((server) => server !== undefined));
+  const skipped = new Set(skip);
   return [...servers].flatMap((server) => {
     const numbers = sessions.flatMap((each, index) => (each === server ? index + 1 : []));
-    const skipped = numbers.filter((number) => skip.includes(number));
-    const later = numbers.filter((number) => !skip.includes(number) && skipped.some((each) => each < number));
-    const unticked = skipped.filter((number) => later.some((each) => each > number));
+    const firstSkipped = numbers.find((number) => skipped.has(number)) ?? Infinity;
+    const later = numbers.filter((number) => number > firstSkipped && !skipped.has(number));
+    const unticked = numbers.filter((number) => skipped.has(number) && number < (later.at(-1) ?? 0));
     return later.length === 0 ? [] : [{ server, unticked, later }];
   });
 }

@@ -28,12 +28,12 @@ export async function displayPlan(
 
 export function displayShownPlan(shown: ShownPlan, item: PlanRequest, audience: Audience): DisplayedPlan {
   const { objective, explanation, steps, shared } = shown;
-  const incomplete = audience.seesFacts ? [] : listStepsWithFacts(item);
+  const incomplete = new Set(audience.seesFacts ? [] : listStepsWithFacts(item));
   return {
     objective,
     explanation: typeof explanation === 'string' ? explanation : valuesText(explanation),
-    steps: steps.map((step) => displayStep(step, incomplete.includes(step.number))),
-    shared: shared.map((each) => ({ heading: each.heading, ...displayDetails(each, incomplete.length > 0) })),
+    steps: steps.map((step) => displayStep(step, incomplete.has(step.number))),
+    shared: shared.map((each) => ({ heading: each.heading, ...displayDetails(each, incomplete.size > 0) })),
     background: displayBackground(shown),
     removed: readExactPlan(item.action)?.removed ?? [],
   };
@@ -59,12 +59,15 @@ function displayStep(step: ShownStep, omitsFacts: boolean): DisplayedStep {
   return { title, marks, traits: { ...traits, flags: [...traits.flags, 'Facts in the web UI'] }, ...details, notes };
 }
 
-function displayDetails({ values, added, facts, previous, notes }: StepDetails, omitsFacts: boolean): DisplayedDetails {
+function displayDetails(details: StepDetails, omitsFacts: boolean): DisplayedDetails {
+  const { values, added, facts, previous, corrected, notes } = details;
   const replaced = values.flatMap(({ was, text: _text, ...row }) => (was && !omitsFacts ? { ...row, ...was } : []));
   const sections = [
     { heading: 'Replaces', values: toTexts(replaced) },
     { heading: 'Filled in automatically', values: toTexts(added) },
     { heading: 'Facts', values: toTexts(facts) },
+    { heading: 'Before the edit', values: toTexts(corrected.filter(({ change }) => change === undefined)) },
+    { heading: 'Edited by an approver', values: corrected.flatMap(displayChange) },
     { heading: 'In the last plan', values: toTexts(previous.filter(({ change }) => change === undefined)) },
     { heading: 'Changes since the last plan', values: previous.flatMap(displayChange) },
   ];

@@ -1,5 +1,5 @@
 import type { AnsweredQuestion } from '../../contract/agent/exact-plan.ts';
-import type { Background, EarlierLine } from '../../policy/plan/earlier-text.ts';
+import { RESTART_HEADING, type Background, type EarlierLine } from '../../policy/plan/earlier-text.ts';
 import { escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import { Fold, FoldIf } from '../frame/fold.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -58,6 +58,18 @@ export function EarlierSteps({ lines }: { lines: readonly EarlierLine[] }): Html
       <h2>Steps and results of earlier plans</h2>
       <FoldIf when={lines.length > MAX_UNFOLDED} label="Show the steps">
         <Lines lines={lines} />
+      </FoldIf>
+    </section>
+  );
+}
+
+/** The summary links to it. */
+export function RestartedActions({ lines }: { lines: readonly string[] }): Html {
+  return (
+    <section id="restarted">
+      <h2>{RESTART_HEADING}</h2>
+      <FoldIf when={lines.length > MAX_UNFOLDED} label="Show the actions">
+        <Lines lines={lines.map((text) => ({ text }))} />
       </FoldIf>
     </section>
   );

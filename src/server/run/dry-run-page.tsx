@@ -75,7 +75,13 @@ function DryRunPage({ viewer, shown, reads, inputs, form }: DryRunProps): Html {
           {cost !== undefined && <p class="byline">Cost: {costText(cost)}</p>}
         </header>
         {list !== undefined && (
-          <PlanSections {...list} {...{ reads, inputs, title, author }} lastPlan={undefined} unticked={undefined} />
+          <PlanSections
+            {...list}
+            {...{ reads, inputs, title, author }}
+            lastPlan={undefined}
+            unticked={undefined}
+            path={dryRunPath(runId)}
+          />
         )}
         {list === undefined && explanation !== '' && (
           <AgentWords who={`${author} planned no actions`} words={explanation} />

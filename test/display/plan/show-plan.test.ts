@@ -1,60 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PlanStep } from '../../../src/contract/agent/exact-plan.ts';
-import type { InboxItem } from '../../../src/contract/approval/request.ts';
-import { digestOf } from '../../../src/contract/canonical.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
-import { listPlanLines } from '../../../src/display/plan/list-text.ts';
-import { displayPlan } from '../../../src/display/plan/display-plan.ts';
-import type { PlanStore } from '../../../src/display/plan/show-plan.ts';
-
-const RULES = `version: 2
-ask:
-  - tool: refund
-    show:
-      Amount: { money: input.amount, currency: input.currency, cents: true }
-      Fee: { money: input.fee, currency: EUR }
-      Paid: { money: context.paid, currency: EUR }
-`;
-const store = {
-  rules: { mapTexts: async () => ({ v1: RULES }) },
-  callLog: { mapFacts: async () => new Map([['facts', { paid: 500 }]]) },
-  agents: { get: async () => undefined },
-  claims: { mapKeyHolders: async () => new Map() },
-} as unknown as PlanStore;
-
-function aStep(title: string, kind: string, payload: JsonObject, more: Partial<PlanStep> = {}): PlanStep {
-  const action = { kind, target: {}, payload };
-  return { title, action, digest: digestOf(action), irreversible: false, warnings: [], ...more };
-}
-
-const ruling = { rulesVersion: 'v1', line: 3, converted: {}, shownFacts: ['paid'], contextDigest: 'facts' };
-const refund = (payload: JsonObject) => aStep('Refund', 'refund', payload, { ruling });
-const remove = (user: string, payload = {}, more = {}) =>
-  aStep(`Delete user ${user}`, 'delete_account', { user, ...payload }, { irreversible: true, ...more });
-const removeMany = (count: number, payload = {}) => Array.from({ length: count }, (_, at) => remove(`u${at}`, payload));
-
-async function print(steps: PlanStep[], skip: number[] = []) {
-  const payload = {
-    exact: true,
-    objective: 'Tidy up',
-    plan: { text: 'Nothing is deleted.' },
-    steps,
-    skip,
-    earlier: [],
-  };
-  const item = {
-    requestId: 'plan',
-    workflowId: 'approval/plan',
-    title: 'Plan: Tidy up',
-    status: 'pending',
-    createdAt: '2020-01-01T00:00:00.000Z',
-    sharesComments: true,
-    action: { kind: 'plan', target: {}, payload },
-  } as unknown as InboxItem;
-  const text = listPlanLines((await displayPlan(item, store, { seesFacts: true, zone: 'UTC' }))!, item).join('\n');
-  const [summary = '', ...rest] = text.split('\n\n');
-  return { text, summary: summary.split('\n'), rows: rest.at(-1)!.split('\n').slice(1) };
-}
+import { aStep, print, refund, remove, removeMany } from './shown-plans.ts';
 
 describe("a plan's summary", () => {
   it('names the ticked steps that come after an unticked one in the same session', async () => {
@@ -226,7 +173,8 @@ describe("a plan's rows", () => {
   it('take one line each if the title has their own value, and the shared ones appear once', async () => {
     const { rows, text } = await print(removeMany(60, { purge: true }).map((step) => ({ ...step, risk: 'All data' })));
 
-    expect(rows).toHaveLength(60);
+    expect(rows.filter((row) => /^\d+\./.test(row))).toHaveLength(60);
+    expect(rows).toHaveLength(61);
     expect(text.match(/Purge: true|All data/g)).toHaveLength(2);
   });
 

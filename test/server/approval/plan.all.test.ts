@@ -161,13 +161,12 @@ describe("a plan's list", () => {
         warnings: [{ code: 'found', text: 'Odd amount.' }],
       },
     );
-    const earlier = ['pay', 'post'].map((kind) => ({ kind, title: `Old ${kind}`, status: 'completed' as const }));
+    const earlier = [{ kind: 'pay', title: 'Old pay', status: 'completed' as const }];
     const { text } = await open(await ask({ steps: [step], earlier }));
 
     expect(text).toMatch(
-      /Warning · May repeat an earlier action: step 1, “Pay”.*Odd amount.*automatically Days 90.*renamed Note.*“Old pay” already ran/,
+      /Warning: step 1, “Pay” 1 action of the same kind ran before the restart.*Odd amount.*automatically Days 90.*renamed Note.*Before the restart “Old pay” already ran/,
     );
-    expect(text).not.toContain('Old post');
   });
 
   it('keeps titles, values and the objective as text', async () => {
