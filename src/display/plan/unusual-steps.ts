@@ -34,7 +34,9 @@ function isRare(count: number, total: number): boolean {
 /** Finds the steps with a value that differs from nearly all others of their kind. A missing field counts too. */
 function findOtherValues(steps: readonly Step[]): Finding[] {
   const cells = steps.flatMap((step) => step.values.map((row) => ({ step, row })));
-  const shapes = new Map(steps.map((step) => [step, JSON.stringify(step.values.map(({ path }) => path).toSorted())]));
+  const shapes = new Map(
+    steps.map((step) => [step, JSON.stringify(step.values.map(({ path = '' }) => path).toSorted())]),
+  );
   const shapeCounts = [...groupByKey(steps, (step) => shapes.get(step)).values()].map(({ length }) => length);
   // If each step updates other fields anyway, one more field is no surprise.
   if (!isRare(steps.length - Math.max(...shapeCounts), steps.length)) return [];

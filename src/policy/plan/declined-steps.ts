@@ -1,11 +1,10 @@
-import type { Action } from '../../contract/action.ts';
 import { readExactPlan, type PlanStep, type Resembles } from '../../contract/agent/exact-plan.ts';
 import { joinRequestedChanges } from '../../contract/agent/rounds.ts';
-import { canonicalize } from '../../contract/canonical.ts';
 import { REDACTED, redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { findLikeness, LIKENESSES, toTraits, type Likeness, type Traits } from '../agent/likeness.ts';
 import type { RequestState } from '../approval/request-state.ts';
+import { createCommonTargetTest, listOwnFields } from './step-subjects.ts';
 
 // A rejection only covers identical actions, so a payment of 900 can come back as one of 900.01.
 
@@ -37,9 +36,12 @@ export function listDeclined({ question, draft }: RequestState): Declined[] {
 /** Returns for each step the declined one that it resembles most. Of equally close ones, it takes the first. */
 export function matchDeclined(steps: readonly PlanStep[], declined: readonly Declined[]): (Resembles | undefined)[] {
   if (declined.length === 0) return [];
-  const candidates = declined.map((each) => ({ declined: each, outline: toOutline(each) }));
-  return steps.map((step) => {
-    const own = toOutline(step);
+  const outlines = toOutlines([...steps, ...declined]);
+  const candidates = declined.flatMap((each, index) => {
+    const outline = outlines[steps.length + index];
+    return outline === undefined ? [] : { declined: each, outline };
+  });
+  return outlines.slice(0, steps.length).map((own) => {
     const matches = candidates.flatMap(({ declined: other, outline }) => {
       const likeness = compareOutlines(own, outline);
       return likeness === undefined ? [] : [{ other, likeness, shared: countSharedFields(own, outline) }];
@@ -55,20 +57,30 @@ export function matchDeclined(steps: readonly PlanStep[], declined: readonly Dec
 
 interface Outline {
   readonly traits: Traits;
+  /** Leaves out what most actions of the kind share, such as the limit that 100 tenants all get. */
   readonly fields: ReadonlySet<string>;
+  readonly hasCommonTarget: boolean;
 }
 
 /** A plan's request only has the redacted values. */
-function toOutline({ action: given, keyDigest }: Pick<Declined, 'action' | 'keyDigest'>): Outline {
-  const action: Action = redactSecretsIn(given);
-  const fields = new Set(Object.entries(action.payload).map((field) => canonicalize(field)));
-  return { traits: toTraits({ action, key: keyDigest === REDACTED ? undefined : keyDigest }), fields };
+function toOutlines(all: readonly Pick<Declined, 'action' | 'keyDigest'>[]): Outline[] {
+  const traits = all.map(({ action, keyDigest }) =>
+    toTraits({ action: redactSecretsIn(action), key: keyDigest === REDACTED ? undefined : keyDigest }),
+  );
+  const fields = listOwnFields(traits.map(({ action }) => action));
+  const hasCommonTarget = createCommonTargetTest(traits);
+  return traits.map((own, index) => ({
+    traits: own,
+    fields: new Set(fields[index]?.map(({ text }) => text)),
+    hasCommonTarget: hasCommonTarget(own),
+  }));
 }
 
 function compareOutlines(one: Outline, other: Outline): Likeness | undefined {
   const likeness = findLikeness(one.traits, other.traits);
-  if (likeness !== undefined || findLikeness(one.traits, other.traits, 'payload') === undefined) return likeness;
-  // Neither has a target or a key, as with most MCP tools, so only their values can tell.
+  if (likeness !== undefined && !(likeness === 'similar' && one.hasCommonTarget)) return likeness;
+  if (findLikeness(one.traits, other.traits, 'payload') === undefined) return undefined;
+  // Neither has a key or a target of its own, as with most MCP tools, so only their values can tell.
   const size = Math.max(one.fields.size, other.fields.size);
   return countSharedFields(one, other) * 2 >= size ? 'similar' : undefined;
 }
