@@ -1,4 +1,4 @@
-import { readExactPlan } from '../../contract/agent/exact-plan.ts';
+import { readExactPlan, readProposedPlan } from '../../contract/agent/exact-plan.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import type { RecoverableOutcome } from '../../contract/dispatch/usage.ts';
 import { agentWorkflowId } from '../../contract/ids.ts';
@@ -31,7 +31,9 @@ export async function rebuildStep(
 
   const { stage } = question.subject;
   const { action, digest, adjustments } = listed;
-  const name = nameStepProposal(listed, steps.slice(0, number - 1), planNumber);
+  // A corrected step keeps the name of the agent's version.
+  const proposed = readProposedPlan(question.approval.action)?.steps ?? [];
+  const name = nameStepProposal(proposed[number - 1] ?? listed, proposed.slice(0, number - 1), planNumber);
   return {
     draft: { step, ...omitUndefined({ adjustments, edited }) },
     input: { action, stage, requester: question.approval.terms.requester },
