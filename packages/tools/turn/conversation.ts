@@ -88,7 +88,7 @@ function toNote(result: ToolResult): ToolResult {
 }
 
 /** An exchange is a reply of the model with the results of its calls, or any other message by itself. */
-function splitExchanges<Kept extends Message>(messages: readonly Kept[]): Kept[][] {
+export function splitExchanges<Kept extends Message>(messages: readonly Kept[]): Kept[][] {
   const exchanges: Kept[][] = [];
   for (const message of messages) {
     const open = exchanges.at(-1);
