@@ -101,11 +101,16 @@ async function findCandidates(
   for (const each of ran.toSorted((a, b) => rank(a) - rank(b))) {
     const { actionId, action, status } = each;
     const place = places.get(actionId);
+    const isResembled = matchedIds.has(actionId);
     if (place === undefined) {
-      candidates.push({ actionId, restarted: { kind: action.kind, title: await nameAction(each), status } });
-    } else if (status === 'completed' && matchedIds.has(actionId) && !shownIds.has(actionId)) {
+      candidates.push({
+        actionId,
+        isResembled,
+        restarted: { kind: action.kind, title: await nameAction(each), status },
+      });
+    } else if (status === 'completed' && isResembled && !shownIds.has(actionId)) {
       // Large results have crowded it out, and a step that resembles it would have to ask. Its title is enough.
-      candidates.push({ actionId, step: { ...place, title: await nameAction(each), outcome: 'done' } });
+      candidates.push({ actionId, isResembled, step: { ...place, title: await nameAction(each), outcome: 'done' } });
     }
   }
   return candidates;

@@ -7,8 +7,8 @@ const MIB = 1_024 * 1_024;
 
 export const MAX_STEPS = 500;
 // A customer's email of 400 words and an update take about 5 KiB together, or 8 KiB in Cyrillic.
-const MAX_STEPS_MIB = 3;
-export const MAX_STEPS_BYTES = MAX_STEPS_MIB * MIB;
+export const MAX_STEPS_MIB = 3;
+const MAX_STEPS_BYTES = MAX_STEPS_MIB * MIB;
 /** The steps with their marks, and the earlier actions that they resemble. */
 export const MAX_LIST_BYTES = MAX_STEPS_BYTES + MIB;
 // Adds the agent's explanation and the approvers' corrections.

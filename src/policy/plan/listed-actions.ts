@@ -2,13 +2,14 @@ import type { EarlierPlans, EarlierStep, ExactPlan } from '../../contract/agent/
 import { groupByKey } from '../../values/group-by.ts';
 import { countJsonBytes } from '../../values/json-bytes.ts';
 
-// Enough for the titles of a full plan, each of which a step may resemble.
-const MAX_EARLIER_BYTES = 128 * 1_024;
+const MAX_EARLIER_BYTES = 24 * 1_024;
+// A step that resembles an unlisted action has to ask, so there's room for the titles of nine full plans.
+const MAX_RESEMBLED_BYTES = 768 * 1_024;
 
 type RestartedAction = ExactPlan['earlier'][number];
 
 /** An action that a plan's request should list: one from before a restart, or a step that `before` has left out. */
-export type EarlierEntry = { readonly actionId: string } & (
+export type EarlierEntry = { readonly actionId: string; readonly isResembled?: boolean } & (
   { readonly restarted: RestartedAction } | { readonly step: EarlierStep }
 );
 
@@ -23,9 +24,10 @@ export function listCandidates(
   before: EarlierPlans | undefined,
   room: number,
 ): ListedActions {
-  const limit = Math.min(room, MAX_EARLIER_BYTES);
+  const findLimit = ({ isResembled }: EarlierEntry): number =>
+    Math.min(room, isResembled ? MAX_RESEMBLED_BYTES : MAX_EARLIER_BYTES);
   let bytes = 0;
-  const listed = candidates.filter((each) => (bytes += countJsonBytes(selectEntry(each)) + 1) <= limit);
+  const listed = candidates.filter((each) => (bytes += countJsonBytes(selectEntry(each)) + 1) <= findLimit(each));
   const unlisted = candidates.slice(listed.length);
 
   const byKind = groupByKey(selectRestarted(unlisted), ({ kind }) => kind);

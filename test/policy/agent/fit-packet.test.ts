@@ -2,7 +2,6 @@ import { expect, it } from 'vitest';
 import type { EarlierAction } from '../../../src/contract/agent/protocol.ts';
 import { countJsonBytes } from '../../../src/values/json-bytes.ts';
 import { fitPacket } from '../../../src/policy/agent/fit-packet.ts';
-import { describeApprovedPlans } from '../../../src/policy/plan/history-prompt.ts';
 
 const sized = (size: number) => ({ text: 'x'.repeat(size) });
 const anAction = (size: number) => ({ kind: 'export', target: {}, payload: sized(size) });
@@ -24,16 +23,18 @@ it.each([
   expect(values.map((value) => 'note' in value)).toEqual(noted);
 });
 
-it('a prompt shortens the oldest of nine full plans, and keeps the latest', () => {
-  const step = { title: 'Export', action: anAction(180_000), irreversible: false, warnings: [] };
-  const stop = { step: 1, cause: 'redirected', reason: 'An operator gave the agent new instructions.' } as const;
-  const plans = Array.from({ length: 9 }, (_, index) => {
-    const steps = [{ ...step, digest: `${index}` }];
-    return { number: index + 1, requestId: `${index}`, steps, skip: [], lastDone: 0, actionIds: [], stop };
-  });
-  const paragraphs = describeApprovedPlans({ plans, actions: [], refusals: [] });
+it.each([
+  ['completed actions go before any value is shortened', 'completed', true],
+  ["the oldest actions go if notes aren't enough", 'cancelled', false],
+] as const)('after 5,000 steps, %s', (_, status, isLastWhole) => {
+  const steps = Array.from({ length: 5_000 }, (__, index) => ({ ...ran(300, 100), actionId: `a${index}`, status }));
+  const failed: EarlierAction = { ...ran(2_000, 0), status: 'completed_with_error' };
+  const earlier = isLastWhole ? [failed, ...steps] : steps;
+  const packet = fitPacket<{ earlier: EarlierAction[]; moreEarlier?: number }>({ earlier }, 2 ** 20);
 
-  expect(countJsonBytes(paragraphs)).toBeLessThan(2 ** 19);
-  expect(paragraphs[0]).toContain(stop.reason);
-  expect(paragraphs[8]).toContain(JSON.stringify(step.action));
+  expect(countJsonBytes(packet)).toBeLessThanOrEqual(2 ** 20);
+  expect(packet.earlier.length + (packet.moreEarlier ?? 0)).toBe(earlier.length);
+  expect(packet.earlier.at(-1)?.actionId).toBe('a4999');
+  expect(packet.earlier.includes(failed)).toBe(isLastWhole);
+  expect('note' in (packet.earlier.at(-1)?.action.payload ?? {})).toBe(!isLastWhole);
 });

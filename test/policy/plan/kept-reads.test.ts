@@ -46,14 +46,14 @@ describe('a plan', () => {
   });
 
   it('drops the longest results first, and keeps their digests', () => {
-    const reads = [400, 1, 300].map((size) => aRead(`r${size}`, { text: 'x'.repeat(size * KIB) }));
+    const reads = [1_600, 1, 1_200].map((size) => aRead(`r${size}`, { text: 'x'.repeat(size * KIB) }));
     const { text: _text, ...longest } = reads[0]!;
 
     expect(fitIntoPlan(reads)).toEqual([{ ...longest, notKept: 'size' }, reads[1], reads[2]]);
   });
 
   it('drops the longest arguments first', () => {
-    const reads = [200, 100].map((size) => aRead('x'.repeat(size * KIB)));
+    const reads = [400, 200].map((size) => aRead('x'.repeat(size * KIB)));
 
     expect(fitIntoPlan(reads).map(({ input }) => input !== undefined)).toEqual([false, true]);
   });
@@ -78,7 +78,7 @@ describe('a plan', () => {
 });
 
 it('a full turn keeps no more results, and only short arguments', () => {
-  const [short, long] = ['a', 'x'.repeat(2 * KIB)].map((name) => fitIntoTurn(aRead(name), 4 * KIB * KIB));
+  const [short, long] = ['a', 'x'.repeat(2 * KIB)].map((name) => fitIntoTurn(aRead(name), 8 * KIB * KIB));
 
   expect(short).toMatchObject({ input: { name: 'a' }, notKept: 'size' });
   expect(short?.text).toBeUndefined();
