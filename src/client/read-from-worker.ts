@@ -2,8 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { ActivityExecutionFailedError, type Client } from '@temporalio/client';
 import { ApplicationFailure, TimeoutFailure } from '@temporalio/common';
 import type { CheckActivities, StartRefusal } from '../activities/check-activities.ts';
-import type { Read, ReadActivities } from '../contract/read-activities.ts';
+import { collectParts, isPackedPart, type PackedPart } from '../contract/parts.ts';
+import type { Read, ReadActivities, ReadPartQuery } from '../contract/read-activities.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
+import { unpackParts } from '../lib/pack-parts.ts';
 import { MandateError } from './error.ts';
 import { readWorkerAnswer } from './worker-answer.ts';
 
@@ -36,7 +38,18 @@ export async function readRecords<Name extends keyof ReadActivities>(
   const direct = localTables.get(client)?.[name] as
     ((...given: typeof args) => ReturnType<ReadActivities[Name]>) | undefined;
   if (direct !== undefined) return await direct(...args);
-  return (await executeTransient(client, name, args, START_TIMEOUT)) as Awaited<ReturnType<ReadActivities[Name]>>;
+  const answer = await executeTransient(client, name, args, START_TIMEOUT);
+  const whole = isPackedPart(answer) ? await readOtherParts(client, { name, input: args[0] }, answer) : answer;
+  return whole as Awaited<ReturnType<ReadActivities[Name]>>;
+}
+
+async function readOtherParts(client: Client, read: Omit<ReadPartQuery, 'index'>, first: PackedPart): Promise<unknown> {
+  const fetchPart = async (index: number): Promise<PackedPart> =>
+    (await executeTransient(client, 'readPart', [{ ...read, index }], START_TIMEOUT)) as PackedPart;
+  const parts = await collectParts(fetchPart, first);
+  if (parts === undefined)
+    throw new MandateError('Unavailable', 'The data kept changing while it was read. Try again.');
+  return unpackParts(parts);
 }
 
 export function readThrough(client: Client): Read {

@@ -123,6 +123,13 @@ export interface ReadActivities {
   readDryRunPlan(input: { readonly runId: string; readonly zone?: string | undefined }): Promise<DryRunPlan | null>;
 }
 
+/** Asks for a later part of an answer that is too large for one payload. */
+export interface ReadPartQuery {
+  readonly name: keyof ReadActivities;
+  readonly input: unknown;
+  readonly index: number;
+}
+
 /** Calls a read activity by its name. */
 export type Read = <Name extends keyof ReadActivities>(
   name: Name,

@@ -1,3 +1,6 @@
+import { Action } from '../contract/action.ts';
+import type { JsonObject } from '../contract/json.ts';
+import { isLongPlan, outlinePlan } from '../policy/plan/long-plan.ts';
 import { parseRetryAfterSeconds } from '../lib/http/retry-after.ts';
 import { sendHttpRequest } from '../lib/http/api.ts';
 import { TryLater, Undeliverable, type Channel, type Message } from './channel.ts';
@@ -67,7 +70,8 @@ function createSignedRequest(message: Message, secret: string): Request {
 
 /** Returns a notification as a CloudEvents 1.0 event in structured JSON. */
 function createCloudEvent({ notification, time }: Message): string {
-  const { id, class: its, run, subject, agent, message, details, severity, priority, to } = notification;
+  const { id, class: its, run, subject, agent, message, severity, priority, to } = notification;
+  const details = outlineLongPlan(notification.details);
   return JSON.stringify({
     specversion: '1.0',
     id,
@@ -78,6 +82,12 @@ function createCloudEvent({ notification, time }: Message): string {
     datacontenttype: 'application/json',
     data: { class: its, run, agent, subject, message, details, severity, priority, to },
   });
+}
+
+/** Many receivers refuse a body of several megabytes. */
+function outlineLongPlan(details: JsonObject): JsonObject {
+  const { data: action } = Action.safeParse(details['action']);
+  return action !== undefined && isLongPlan(action) ? { ...details, action: outlinePlan(action) } : details;
 }
 
 async function sendToChannel(

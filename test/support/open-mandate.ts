@@ -53,6 +53,8 @@ export interface MandateOptions {
   /** Default: the configuration file's rules, or rules that allow everything. */
   readonly approvalRules?: Config['approvalRules'];
   readonly env?: Record<string, string>;
+  /** As on the embedded server of `mandate start`. Needs MANDATE_PAYLOAD_KEYS, and a bundle with the guard. */
+  readonly requiresEncryption?: boolean;
   /** The content of the SQLite file to start with. Default: an empty database. */
   readonly database?: Buffer;
   /** Roles to start immediately. Default: all. */
@@ -71,6 +73,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
   const read = readConfig({ MANDATE_DATA: folder, MANDATE_TRUST_NAMESPACE: 'yes', ...options.env });
   const config = {
     ...read,
+    ...(options.requiresEncryption && { encryptedSinceMs: 0 }),
     approvalRules: options.approvalRules ?? (options.env?.['MANDATE_CONFIG'] ? read.approvalRules : LAX),
   };
   const file = path.join(folder, 'mandate.db');

@@ -3,6 +3,10 @@ import type { RequestProgress, JudgedMessages, JudgeInput } from '../../contract
 import { Reconciliation, type ReconcileAnswer } from '../../contract/dispatch/dispatch.ts';
 import { requestIdOf } from '../../contract/ids.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
+import type { PackedPart } from '../../contract/parts.ts';
+import { packPart } from '../../lib/pack-parts.ts';
+import { isLongPlan } from '../../policy/plan/long-plan.ts';
+import { fillRequest } from './long-plan-request.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createFailure } from '../../failures.ts';
 import { currentAction, currentDigest, draftIdentity, isFinalStatus } from '../../policy/dispatch/draft-state.ts';
@@ -38,6 +42,8 @@ export interface RequestActivities {
   judge(input: JudgeInput): Promise<JudgedMessages>;
   /** Settles an unknown outcome as a person reports it. */
   settle(input: { readonly payload: unknown }): Promise<RequestProgress & { readonly answer: ReconcileAnswer }>;
+  /** Returns a part of a long plan as it was proposed, or null if the database has lost it. */
+  copyPlan(input: { readonly index: number }): Promise<PackedPart | null>;
 }
 
 export function createRequestActivities(deps: RequestDeps): RequestActivities {
@@ -65,6 +71,12 @@ export function createRequestActivities(deps: RequestDeps): RequestActivities {
       return showOnRun(judged, { requestId, mayBeShown: input.shownOn !== undefined, findRun });
     },
 
+    async copyPlan({ index }) {
+      const stored = await deps.store.requests.get(requestIdOf(requireCallFromWorkflow().workflowId));
+      const proposed = stored?.state.question?.approval.terms.action;
+      return proposed !== undefined && isLongPlan(proposed) ? packPart(proposed, index) : null;
+    },
+
     async settle({ payload }) {
       const call = requireCallFromWorkflow();
       const requestId = requestIdOf(call.workflowId);
@@ -87,7 +99,8 @@ async function openRequest(
     return buildRequestUpdate(existing.state, undefined, call.nowMs).createCallerAnswer(existing.version);
   if (existing?.state.draft?.call !== undefined && existing.state.workflowId === call.workflowId)
     return openCallRequest(existing, call, deps);
-  return kind === 'approval' ? openApprovalRequest(given, call, deps) : openActionRequest(given, call, deps);
+  if (kind === 'action') return openActionRequest(given, call, deps);
+  return openApprovalRequest(await fillRequest(given, requestIdOf(call.workflowId), deps.store), call, deps);
 }
 
 async function reconcileAction(

@@ -10,6 +10,7 @@ import { NO_ANSWER } from '../../store/approval/requests.ts';
 import { isRequestClosed } from '../approval/request-change.ts';
 import { describeWorkflow } from '../../lib/read-workflows.ts';
 import { newId } from '../../lib/new-id.ts';
+import { fillFromCopy } from './long-plan-copy.ts';
 import { rebuildQuestion } from './lost-question.ts';
 import { rebuildRun } from './lost-run.ts';
 import { tryRecordingActionEnd } from './record-action.ts';
@@ -41,7 +42,10 @@ export async function tryRecordingWorkflowEnd(
   const beginning = await readWorkflowStart(deps.workflows, workflowId, runId);
   const completed = { ...beginning, workflowId, result, endedMs: closeTime.getTime() };
   if (type === 'governedRun') return tryRecordingRunEnd(completed, deps);
-  if (type !== 'action') return tryRecordingApprovalEnd(completed, deps);
+  if (type !== 'action') {
+    const whole = await fillFromCopy(completed, runId, deps.workflows);
+    return whole !== undefined && tryRecordingApprovalEnd(whole, deps);
+  }
   const isRecorded = await tryRecordingActionEnd(completed, deps);
   await deps.store.corrections.correctRecovered(requestIdOf(workflowId));
   return isRecorded;

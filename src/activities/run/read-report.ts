@@ -4,7 +4,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { AgentResult, RunReport, StageResult } from '../../contract/run/run.ts';
 import { sumCost } from '../../policy/agent/cost.ts';
 import { findContinuation, listCopiedStages } from '../../policy/run/continuation.ts';
-import { buildReport, shortenReport } from '../../policy/run/report.ts';
+import { buildReport, shortenReport, sortByImportance } from '../../policy/run/report.ts';
 import { DAMAGED_RESULT, ERASED_RESULT, mapResultChecksums, omitLargeResult } from '../../policy/run/stage-results.ts';
 import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -17,11 +17,17 @@ type ReportStore = Pick<Store, 'ledger' | 'outputs' | 'requests' | 'runs'>;
 
 // Results are only added while the report stays below the size at which Temporal warns of a payload.
 const MAX_REPORT_BYTES = 500_000;
+// Plans say what wasn't done, so they may fill the payload, apart from what a codec adds.
+const MAX_BYTES_WITH_PLANS = 1_400_000;
 // More actions don't fit into a report.
-const MAX_TITLES = 1_000;
+const MAX_TITLES = 2_000;
 
-/** Returns a report that fits into one of Temporal's payloads. An unknown run has an empty `runId`. */
-export async function readRunReport(runId: string, store: ReportStore): Promise<RunReport> {
+/** An unknown run has an empty `runId`. By default, the report fits into one of Temporal's payloads. */
+export async function readRunReport(
+  runId: string,
+  store: ReportStore,
+  maxBytes = MAX_BYTES_WITH_PLANS,
+): Promise<RunReport> {
   const entries = await store.ledger.listEntries({ run: runId });
   const report = shortenReport(await addLatestUsage(await addTitles(buildReport(entries), store), store));
   const checksums = await readResultChecksums(runId, entries, store);
@@ -34,14 +40,17 @@ export async function readRunReport(runId: string, store: ReportStore): Promise<
     freeBytes -= countJsonBytes(shown);
     stages.push({ ...stage, ...shown });
   }
-  return { ...report, stages, ...omitUndefined({ plans: await readAppliedPlans(runId, store, freeBytes) }) };
+  const plans = await readAppliedPlans(runId, store, maxBytes - countJsonBytes({ ...report, stages }));
+  return { ...report, stages, ...omitUndefined({ plans }) };
 }
 
 /** The ledger has no title of a run, and only the first title of an action. */
 async function addTitles(report: RunReport, store: ReportStore): Promise<RunReport> {
   const run = await store.runs.get(report.runId);
   const { title, objective } = run?.label ?? {};
-  const ids = report.effects.slice(0, MAX_TITLES).map(({ draftId }) => draftId);
+  const ids = sortByImportance(report.effects)
+    .slice(0, MAX_TITLES)
+    .map(({ draftId }) => draftId);
   const titles = await readActionTitles(ids, store);
   const effects = report.effects.map((each) => ({ ...each, ...omitUndefined({ title: titles.get(each.draftId) }) }));
   return { ...report, ...omitUndefined({ title, objective, dryRun: run?.request.dryRun }), effects };

@@ -20,7 +20,8 @@ export interface EffectStep {
 export type NextRequestStep =
   | { readonly do: 'wait'; readonly untilMs?: number; readonly moment?: string }
   | EffectStep
-  | { readonly do: 'end'; readonly result: ApprovalResult | DispatchOutcome };
+  /** `isOutline` is set if the result leaves out the steps of a long plan. */
+  | { readonly do: 'end'; readonly result: ApprovalResult | DispatchOutcome; readonly isOutline?: true };
 
 /** A request that waits for a decision, as the query `openRequests` lists it. */
 export interface OpenRequest {

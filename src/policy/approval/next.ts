@@ -2,6 +2,7 @@ import type { NextRequestStep } from '../../contract/approval/request-progress.t
 import { getClaimSeconds } from '../../contract/dispatch/kinds.ts';
 import { toRecoverableOutcome, hasDraftEnded, type DraftState } from '../dispatch/draft-state.ts';
 import { getExpiryMs } from '../dispatch/ttl.ts';
+import { isLongPlan, outlinePlan } from '../plan/long-plan.ts';
 import { toApprovalResult } from './inbox-item.ts';
 import { ApprovalLifecycle } from './approval-lifecycle.ts';
 import { createEmptyChanges, type RequestState } from './request-state.ts';
@@ -23,9 +24,10 @@ export function nextRequestStep(state: RequestState, nowMs: number): NextRequest
       throw new Error(
         `Request ${state.requestId} cannot continue, because its record in the database has no approvers and no action. Request the decision or the action again.`,
       );
-    return isEnded(question.approval)
-      ? { do: 'end', result: toApprovalResult(state, question) }
-      : createWaitStep(state, Infinity);
+    if (!isEnded(question.approval)) return createWaitStep(state, Infinity);
+    const result = toApprovalResult(state, question);
+    if (!isLongPlan(question.approval.terms.action)) return { do: 'end', result };
+    return { do: 'end', result: { ...result, action: outlinePlan(result.action) }, isOutline: true };
   }
   if (hasDraftEnded(draft)) return { do: 'end', result: toRecoverableOutcome(draft, question !== undefined) };
   // The caller claims and reports a call, and signals its end. The timer makes up for a lost signal.

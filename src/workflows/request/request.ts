@@ -23,7 +23,8 @@ import type {
 import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import type { ReconcileAnswer } from '../../contract/dispatch/dispatch.ts';
 import { requestIdOf } from '../../contract/ids.ts';
-import { judge, open, settle } from '../shared/activities.ts';
+import { collectParts } from '../../contract/parts.ts';
+import { copyPlan, judge, open, settle } from '../shared/activities.ts';
 import { MessageQueue } from '../shared/message-queue.ts';
 import { listIfOpen, ShownRequest } from '../shared/waiting.ts';
 import { dispatchOnce } from './dispatch-once.ts';
@@ -39,6 +40,7 @@ export class Request {
   private progress: RequestProgress = { version: -1, next: { do: 'wait' } };
   private isOpen = false;
   private attempt: Promise<void> | undefined;
+  private copying: Promise<unknown> | undefined;
   private hasLostClaim = false;
   private minTimerMs = 1;
 
@@ -139,9 +141,14 @@ export class Request {
     this.attempt ??= this.runAttempt(next);
   }
 
-  /** Removes the request from its run. Returns false if messages have arrived in the meantime. */
+  /**
+   * Removes the request from its run, and adds a copy of a long plan to the history. Returns false if messages have
+   * arrived in the meantime.
+   */
   async close(): Promise<boolean> {
     await this.shown.remove(this.progress.version);
+    const { next } = this.progress;
+    if (next.do === 'end' && next.isOutline) await (this.copying ??= collectParts((index) => copyPlan({ index })));
     return !this.hasMessages && allHandlersFinished();
   }
 

@@ -28,6 +28,8 @@ const IDS = {
   repeatsFailedRemoval: 'repeats a failed removal',
   /** Listed a closed request again when a late signal about it arrived. */
   ignoresOutdatedRequests: 'ignores outdated requests',
+  /** Kept all steps and turns of a workflow agent in one history. */
+  continuesAgent: 'continues a long agent',
 } as const;
 
 /** Returns false while a history from before the patch is replayed. Call it last in a condition, as it adds an event. */
