@@ -51,10 +51,11 @@ export async function compareWithEarlier(
   // A plan that is made again after a restore finds its own actions, and doesn't repeat them.
   const ownIds = new Set(list.steps.map(({ actionId }) => actionId));
   const others = ran.filter(({ actionId }) => !ownIds.has(actionId));
-  const matches = recorded.map(({ step, key, gists, duplicateOf }) =>
-    listMatches(toTraits({ action: step.action, key, gists }), others).filter(
-      ({ actionId }) => !duplicateOf.includes(actionId),
-    ),
+  const planned = new Set(plans.flatMap(({ actionIds }) => actionIds));
+  const forgotten = new Set(others.map(({ actionId }) => actionId).filter((actionId) => !planned.has(actionId)));
+  const traits = recorded.map(({ step, key, gists }) => toTraits({ action: step.action, key, gists }));
+  const matches = listMatches(traits, others, forgotten).map((own, index) =>
+    own.filter(({ actionId }) => recorded[index]?.duplicateOf.includes(actionId) !== true),
   );
 
   const candidates = await findCandidates(ran, matches.flat(), plans, list.before, nameAction);
