@@ -16,6 +16,7 @@ const STYLES = [
   'review',
   'plan',
   'plan-table',
+  'step-editor',
   'markdown',
   'run',
   'records',
@@ -24,7 +25,7 @@ const STYLES = [
   'overview',
   'rules',
 ];
-const SCRIPTS = ['drafts', 'page', 'keys', 'decide', 'plan', 'plan-search', 'comments', 'live'];
+const SCRIPTS = ['drafts', 'page', 'keys', 'decide', 'plan', 'plan-search', 'step-editor', 'comments', 'live'];
 
 // Latin letters of @fontsource-variable/inter and /jetbrains-mono. A name has its version, so browsers can keep the file.
 const FONTS = ['inter-5.3.2.woff2', 'jetbrains-mono-5.3.1.woff2'];

@@ -63,6 +63,8 @@ export type EditAdmission =
       readonly adjustments?: Adjustments | undefined;
       /** Set if the rules have judged the action. */
       readonly converted?: JsonObject;
+      /** The payload's fields that Mandate changes along with the edit. */
+      readonly derived?: JsonObject;
     }
   | { readonly ok: false; readonly reason: string; readonly cause?: CodedReason };
 

@@ -9,7 +9,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { quoteEach } from '../../values/plain-text.ts';
 import { validateCommentLength } from './comments.ts';
 import { advanceRequest } from './deadline.ts';
-import { expandEdits, isEditableName, readNamedValue, tryExpandEdits } from './edit-paths.ts';
+import { expandPermittedEdits, tryExpandEdits } from './edit-paths.ts';
 import { refuseInvalidDecision, findDecisionRefusal, type RefusedDecision } from './refusal.ts';
 import { quorumGroups, allowsVeto, hasQuorum, canReachQuorum } from './quorum.ts';
 import { isInSet } from './sets.ts';
@@ -35,7 +35,8 @@ export interface Accepted {
 export type DecisionResult = (Accepted | RefusedDecision) & { readonly status: ApprovalStatus };
 
 export type Admission =
-  { readonly ok: true } | { readonly ok: false; readonly reason: string; readonly cause?: CodedReason };
+  | { readonly ok: true; readonly derived?: Edits }
+  | { readonly ok: false; readonly reason: string; readonly cause?: CodedReason };
 
 export interface DecideOptions {
   /** The time at which the decision arrived. */
@@ -129,11 +130,11 @@ function judgeParsedDecision(
   if (tooLong !== undefined) return { state, answer: refuseInvalidDecision(tooLong) };
   const place = findVoteGroup(state, decision);
   if ('outcome' in place) return { state, answer: place };
-  const permitted = expandPermittedEdits(state, decision);
-  if ('outcome' in permitted) return { state, answer: permitted };
+  const permitted = expandPermittedEdits(state.action.payload, state.terms.editable, decision.edits ?? {});
+  if ('problem' in permitted) return { state, answer: refuseInvalidDecision(`edits: ${permitted.problem}`) };
   const edited = applyEdits(state, permitted.expanded, checkEditedAction);
   if ('outcome' in edited) return { state, answer: edited };
-  return { state: applyVote(edited, decision, place.group, permitted.expanded), answer: { outcome: 'accepted' } };
+  return { state: applyVote(edited.state, decision, place.group, edited.applied), answer: { outcome: 'accepted' } };
 }
 
 /** Returns the group that a vote counts for, if any, or a refusal. */
@@ -162,44 +163,24 @@ function findVoteGroup(
   return refuseInvalidDecision(`group: is missing; choose one of the person's groups that are asked: ${listed}`);
 }
 
-function expandPermittedEdits(
-  state: ApprovalState,
-  { edits = {} }: Decision,
-): RefusedDecision | { readonly expanded: Edits } {
-  const { editable } = state.terms;
-  const { payload } = state.action;
-  const fixed = Object.keys(edits).filter((field) => !isEditableName(payload, field, editable));
-  if (fixed.length > 0) {
-    const allowed = quoteEach(editable) || 'none';
-    const given = quoteEach(fixed);
-    return refuseInvalidDecision(`edits: ${given} cannot be edited; editable fields: ${allowed}`);
-  }
-  const result = expandEdits(payload, edits);
-  if ('problem' in result) return refuseInvalidDecision(`edits: ${result.problem}`);
-  // A misspelt path would approve the old value, next to a stray field.
-  const added = Object.keys(edits).find(
-    (name) => !editable.includes(name) && readNamedValue(payload, name) === undefined,
-  );
-  if (added === undefined) return result;
-  return refuseInvalidDecision(`edits: ${JSON.stringify(added)} doesn't exist; to add a field, edit the whole record`);
-}
-
 /** Returns the request with the edited action and without votes. Returns it unchanged if the digest stays the same. */
 function applyEdits(
   state: ApprovalState,
   expanded: Edits,
   checkEditedAction: (action: Action) => Admission,
-): RefusedDecision | ApprovalState {
-  const action = applyEditsToPayload(state.action, expanded);
-  const digest = digestOf(action);
-  if (digest === state.digest) return state;
-  const admission = checkEditedAction(action);
+): RefusedDecision | { readonly state: ApprovalState; readonly applied: Edits } {
+  const edited = applyEditsToPayload(state.action, expanded);
+  if (digestOf(edited) === state.digest) return { state, applied: expanded };
+  const admission = checkEditedAction(edited);
   if (!admission.ok) {
     const refusedEdit = admission.cause ?? { because: admission.reason, grounds: { code: 'other' } };
     return { ...refuseInvalidDecision(`edits: the edited action is not allowed: ${admission.reason}`), refusedEdit };
   }
+  const applied = { ...expanded, ...admission.derived };
+  const action = applyEditsToPayload(state.action, applied);
+  const digest = digestOf(action);
   const digests = [...state.digests, digest];
-  return { ...state, action, digest, digests, approvals: [], rejections: [] };
+  return { state: { ...state, action, digest, digests, approvals: [], rejections: [] }, applied };
 }
 
 /** Returns the action that a decision's edits would create, if they're accepted. */
@@ -224,8 +205,8 @@ function applyVote(
   const { by, decisionId, verdict, reason, despite, edits = {} } = decision;
   const atMs = state.clockMs;
   const vote: Vote = { by, decisionId, ...omitUndefined({ reason, group, despite }), atMs };
-  const hasPaths = Object.keys(edits).some((name) => !Object.hasOwn(expanded, name));
-  const accepted = [...state.accepted, { decision, atMs, ...(hasPaths && { expanded }) }];
+  const isExpanded = canonicalize(Object.keys(edits).toSorted()) !== canonicalize(Object.keys(expanded).toSorted());
+  const accepted = [...state.accepted, { decision, atMs, ...(isExpanded && { expanded }) }];
   if (verdict === 'approve') {
     const approved = { ...state, accepted, approvals: [...state.approvals, vote] };
     return hasQuorum(approved) ? endOpenRequest(approved, 'approved') : approved;

@@ -2,6 +2,7 @@ import type { Edits } from '../../contract/approval/terms.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { coversPath, readAtPath } from '../../contract/value-path.ts';
 import { isRecord } from '../../values/own-value.ts';
+import { quoteEach } from '../../values/plain-text.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 
 /** The names that lead from a payload to one of its values. A name may itself contain dots. */
@@ -60,6 +61,25 @@ export function expandEdits(payload: JsonObject, edits: Edits): { readonly expan
     Object.defineProperty(readAtPath(expanded, path.slice(0, -1)), path.at(-1) ?? '', field);
   }
   return { expanded };
+}
+
+/** Like `expandEdits`, but refuses a name that isn't editable or doesn't exist. */
+export function expandPermittedEdits(
+  payload: JsonObject,
+  editable: readonly string[],
+  edits: Edits,
+): ReturnType<typeof expandEdits> {
+  const fixed = Object.keys(edits).filter((field) => !isEditableName(payload, field, editable));
+  if (fixed.length > 0)
+    return { problem: `${quoteEach(fixed)} cannot be edited; editable fields: ${quoteEach(editable) || 'none'}` };
+  const result = expandEdits(payload, edits);
+  if ('problem' in result) return result;
+  // A misspelt path would approve the old value, next to a stray field.
+  const added = Object.keys(edits).find(
+    (name) => !editable.includes(name) && readNamedValue(payload, name) === undefined,
+  );
+  if (added === undefined) return result;
+  return { problem: `${JSON.stringify(added)} doesn't exist; to add a field, edit the whole record` };
 }
 
 /** Returns invalid edits unchanged, and leaves their refusal to `applyDecision`. */

@@ -1,4 +1,4 @@
-import { readExactPlan } from '../../contract/agent/exact-plan.ts';
+import { readExactPlan, type ExactPlan } from '../../contract/agent/exact-plan.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
@@ -80,20 +80,27 @@ function AttemptError({ error }: { error: string }): Html {
   );
 }
 
-/** Returns ` (Amount from 129.90 EUR to 99.90 EUR)` for the amounts and dates that a decision has changed, or a plan's unticked steps. */
+/** Returns ` (Amount from 129.90 EUR to 99.90 EUR)` for the amounts and dates that a decision has changed, or a plan's steps. */
 function describeNewValues({ question }: RequestState, index: number, setting: EditSetting): string {
   const { accepted = [], terms } = question?.approval ?? {};
   const edits = getAppliedEdits(accepted[index]);
   if (terms === undefined || edits === undefined) return '';
-  const plan = readExactPlan(applyEditsToPayload(terms.action, edits));
-  if (plan !== undefined) return plan.skip.length === 0 ? ' (with every step)' : ` (without ${nameSteps(plan.skip)})`;
   const before = accepted
     .slice(0, index)
     .reduce((action, each) => applyEditsToPayload(action, getAppliedEdits(each) ?? {}), terms.action);
+  const [old, plan] = [before, applyEditsToPayload(before, edits)].map(readExactPlan);
+  if (old !== undefined && plan !== undefined) return describePlanEdit(old, plan);
   const texts = listShownChanges(before, applyEditsToPayload(before, edits), setting).flatMap(
     ({ label, was, willBe, isFormatted }) => (isFormatted ? `${label} from ${was} to ${willBe}` : []),
   );
   return texts.length === 0 ? '' : ` (${texts.join('; ')})`;
+}
+
+function describePlanEdit(before: ExactPlan, { steps, skip }: ExactPlan): string {
+  const edited = steps.flatMap(({ digest }, index) => (digest === before.steps[index]?.digest ? [] : index + 1));
+  const selection = skip.length === 0 ? 'with every step' : `without ${nameSteps(skip)}`;
+  if (edited.length === 0) return ` (${selection})`;
+  return ` (edited ${nameSteps(edited)}${skip.join() === before.skip.join() ? '' : `; ${selection}`})`;
 }
 
 function isEdited(edits: Edits | undefined): boolean {

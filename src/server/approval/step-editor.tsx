@@ -2,11 +2,9 @@ import { createContext, useContext } from 'hono/jsx';
 import type { ShownStep } from '../../display/plan/show-plan.ts';
 import type { Html } from '../frame/icon.tsx';
 import { DECIDE_FORM } from './editable.tsx';
+import { OPEN_STEP } from './step-edits.ts';
 
-/** The field of the button that opens a step's editor. */
-export const OPEN_STEP = 'open';
-
-interface OpenEditors {
+export interface OpenEditors {
   /** The address that shows the page again with what the form contains. */
   readonly previewPath: string;
   /** By the number of their step. The others are only loaded on demand, because a plan can have hundreds. */

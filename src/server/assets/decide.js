@@ -44,9 +44,18 @@ const line = () => document.querySelector('[data-edited]');
 let asShown = line()?.textContent;
 // An amount or a date has one line.
 const SHORT_KINDS = ['money', 'date', 'word'];
-const edited = [...document.querySelectorAll('[data-before]')];
+const edited = [];
+const removers = [];
+attachEditors(document);
 
-for (const field of edited) {
+/** Also called for the editors that a plan loads later. */
+function attachEditors(within) {
+  for (const field of within.querySelectorAll('[data-before]')) attachEditor(field);
+  for (const box of within.querySelectorAll('[data-kind=row]')) attachRemover(box);
+}
+
+function attachEditor(field) {
+  edited.push(field);
   const marks = document.createElement('div');
   marks.className = 'marks';
   marks.ariaHidden = 'true';
@@ -89,8 +98,8 @@ for (const field of edited) {
   });
 }
 
-const removers = [...document.querySelectorAll('[data-kind=row]')];
-for (const box of removers) {
+function attachRemover(box) {
+  removers.push(box);
   box.addEventListener('input', () => {
     showEdits();
     schedulePreview(box);

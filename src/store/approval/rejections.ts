@@ -2,6 +2,7 @@ import type { Transaction } from 'kysely';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { isQuestionAction } from '../../contract/approval/question.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { listReplacedDigests } from '../../policy/plan/corrections.ts';
 import { listUntickedDigests } from '../../policy/plan/unticked.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
@@ -88,7 +89,7 @@ export function createRejectionStore(database: Database) {
 
 /**
  * Saves a rejection in the transaction that closes its request. A request that was rejected because of an earlier
- * rejection adds none. An approved plan rejects its unticked steps.
+ * rejection adds none. An approved plan rejects its unticked steps, and any decided one the old versions of corrected steps.
  */
 export async function saveRejections(
   tx: Transaction<Tables>,
@@ -103,7 +104,7 @@ export async function saveRejections(
   const digests = approval.status === 'rejected' ? [...new Set(approval.digests)] : listUntickedDigests(approval);
   await insertRejections(
     tx,
-    digests.map((digest) => ({ run, digest, requestId })),
+    [...digests, ...listReplacedDigests(approval)].map((digest) => ({ run, digest, requestId })),
   );
 }
 

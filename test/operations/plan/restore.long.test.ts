@@ -1,17 +1,14 @@
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
 import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
 import { actionWorkflowId, approvalWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
-import { openDatabase } from '../../../src/store/open.ts';
-import { holdOpenWork } from '../../../src/store/operations/hold-open-work.ts';
-import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { backUp, type Backup } from '../../support/backup.ts';
-import { closeGap, openGap, resumeEverything } from '../../support/gap.ts';
+import { closeGap } from '../../support/gap.ts';
 import { until } from '../../support/until.ts';
 import { Offboarding, payExpenses, REPLAN, revoke } from '../../workflows/plan/offboarding.ts';
 import { tool } from '../../workflows/workflow-agent/model.ts';
 import { Run } from '../../workflows/workflow-agent/world.ts';
+import { restoreBackup } from './restore-backup.ts';
 import { finish, listRows } from './world.ts';
 
 const world = new Offboarding();
@@ -31,27 +28,8 @@ afterEach(async () => {
 });
 afterAll(() => world.close());
 
-/** Follows the manual's steps. `ended` has the workflows that Temporal must list first. */
-async function restore(backup: Backup, hasGap: boolean, ended: readonly string[] = []): Promise<void> {
-  const { client, store } = world.mandate;
-  for (const id of ended) {
-    const query = `WorkflowId = "${id}" AND ExecutionStatus = "Completed"`;
-    await until(`${id} to be listed`, async () => (await client.workflow.count(query)).count > 0);
-  }
-  const executors = await store.executors.listAlive(new Date().toISOString());
-  backup.restore();
-  const database = await openDatabase({ file: getFile() });
-  await holdOpenWork(database, new Date().toISOString(), 'olga', true);
-  await database.close();
-  // A restore forgets the executors, but this one keeps running. Until its next heartbeat, plans would lack their facts.
-  for (const executor of executors) await store.executors.recordHeartbeat(executor);
-
-  const deps = { workflows: client.workflow, store, limits: { limits: undefined, perAgent: undefined } };
-  await guardAgainstLoss(deps);
-  await acceptLostWorkflows(deps);
-  await closeGap(store);
-  await (hasGap ? openGap(store) : resumeEverything(store));
-}
+const restore = (backup: Backup, hasGap: boolean, ended?: readonly string[]) =>
+  restoreBackup(world, backup, hasGap, ended);
 
 /** Runs a plan up to the agent's last turn, with backups on the way. Two of a group untick Payroll. */
 async function runWithBackups(lastSystem: string) {

@@ -1,0 +1,130 @@
+// Models copy values between steps, as when an email quotes a fee. A correction only changes one of the copies.
+import type { PlanStep, StepWarning } from '../../contract/agent/exact-plan.ts';
+import type { Json } from '../../contract/json.ts';
+import { toItemKey } from '../../policy/plan/items.ts';
+import { shortenValue } from '../call/shown-values.ts';
+
+type Step = Pick<PlanStep, 'action' | 'item' | 'proposed' | 'inCents'>;
+
+/** A ticked step that still has a value which was corrected in another, or in another of its own fields. */
+export interface OldValue {
+  readonly number: number;
+  readonly correctedIn: number;
+  /** As the step has it. */
+  readonly text: string;
+}
+
+interface Leaf {
+  readonly path: string;
+  readonly text: string;
+  /** The numbers that it states, each as it's written. */
+  readonly numbers: ReadonlyMap<number, string>;
+}
+
+// Leaves out the parts of dates, times and IDs.
+const NUMBER = /(?<![\w.,:/-])\d+(?:[.,]\d+)*(?![\d:/]|[.,-]\d)/g;
+// Shorter texts occur by chance.
+const MIN_TEXT = 3;
+
+export function findOldValues(steps: readonly Step[], skip: readonly number[]): OldValue[] {
+  if (steps.every(({ proposed }) => proposed === undefined)) return [];
+  const ticked = steps
+    .map((step, index) => ({
+      step,
+      number: index + 1,
+      leaves: listLeaves({ ...step.action.target, ...step.action.payload }, step),
+    }))
+    .filter(({ number }) => !skip.includes(number));
+  return ticked.flatMap((corrected) => {
+    const gone = listRemovedValues(corrected);
+    if (gone.length === 0) return [];
+    return listRelated(corrected, ticked).flatMap(({ step, number, leaves }): OldValue[] => {
+      // The same field of a similar step is a value of its own, such as the next customer's fee.
+      const isSibling = step.action.kind === corrected.step.action.kind;
+      const texts = gone.flatMap((old) =>
+        leaves.flatMap((leaf) => (isSibling && leaf.path === old.path ? [] : (findQuote(old, leaf) ?? []))),
+      );
+      return texts.slice(0, 1).map((text) => ({ number, correctedIn: corrected.number, text }));
+    });
+  });
+}
+
+export function describeOldValue({ number, correctedIn, text }: OldValue): string {
+  const place = number === correctedIn ? 'another of its fields' : `step ${correctedIn}`;
+  return `still has “${shortenValue(text)}”, which was changed in ${place}.`;
+}
+
+/** Returns the steps with a warning for each old value that they have. */
+export function warnOfOldValues(steps: readonly PlanStep[], skip: readonly number[]): PlanStep[] {
+  const found = findOldValues(steps, skip);
+  return steps.map((step, index) => {
+    const own = found.filter(({ number }) => number === index + 1);
+    const added = own.map((each): StepWarning => ({ code: 'old_value', text: `This step ${describeOldValue(each)}` }));
+    return added.length === 0 ? step : { ...step, warnings: [...added, ...step.warnings] };
+  });
+}
+
+interface ReadStep {
+  readonly step: Step;
+  readonly number: number;
+  readonly leaves: readonly Leaf[];
+}
+
+/** Returns the old values of the corrected fields, each with the numbers that its new value lacks. */
+function listRemovedValues({ step, leaves }: ReadStep): Leaf[] {
+  return listLeaves(step.proposed ?? {}, step).flatMap((old) => {
+    // A list's items move up when one is removed.
+    const column = toColumn(old.path);
+    const current = leaves.filter(({ path }) => toColumn(path) === column);
+    if (current.some(({ text }) => text === old.text)) return [];
+    const numbers = [...old.numbers].filter(([number]) => !current.some((leaf) => leaf.numbers.has(number)));
+    return { ...old, numbers: new Map(numbers) };
+  });
+}
+
+/** Of 250 emails that quote the same fee, only the one to the same customer is wrong now. */
+function listRelated(corrected: ReadStep, all: readonly ReadStep[]): readonly ReadStep[] {
+  const item = toItemKey(corrected.step);
+  if (item !== undefined) return all.filter(({ step }) => [item, undefined].includes(toItemKey(step)));
+
+  const siblings = all.filter((each) => each !== corrected && each.step.action.kind === corrected.step.action.kind);
+  const mentions = ({ leaves }: ReadStep, name: string): boolean => leaves.some(({ text }) => hasWord(text, name));
+  const own = corrected.leaves.filter(({ text }) => !siblings.some((sibling) => mentions(sibling, text)));
+  const named = all.filter((each) => each !== corrected && own.some(({ text }) => mentions(each, text)));
+  return siblings.length > 0 && named.length > 0 ? [corrected, ...named] : all;
+}
+
+function findQuote(old: Leaf, leaf: Leaf): string | undefined {
+  const number = [...old.numbers.keys()].find((each) => leaf.numbers.has(each));
+  if (number !== undefined) return leaf.numbers.get(number);
+  return Number.isNaN(Number(old.text)) && hasWord(leaf.text, old.text) ? old.text : undefined;
+}
+
+function hasWord(text: string, word: string): boolean {
+  if (word.length < MIN_TEXT) return false;
+  for (let at = text.indexOf(word); at !== -1; at = text.indexOf(word, at + 1))
+    if (!/[\p{L}\d]/u.test(text.charAt(at - 1) + text.charAt(at + word.length))) return true;
+  return false;
+}
+
+function listLeaves(value: Json, step: Step, path = ''): Leaf[] {
+  if (value === null || typeof value === 'boolean') return [];
+  if (typeof value === 'object')
+    return Object.entries(value).flatMap(([name, member]) => listLeaves(member, step, path ? `${path}.${name}` : name));
+  const text = String(value);
+  const written = text.match(NUMBER) ?? [];
+  const numbers = new Map(written.map((each) => [parseWritten(each), each]));
+  if (typeof value === 'number') numbers.set(Math.abs(value), text);
+  if (step.inCents?.includes(path)) numbers.set(Math.abs(Number(value)) / 100, (Number(value) / 100).toFixed(2));
+  return [{ path, text, numbers }];
+}
+
+/** Reads `1,250.00` and `1.250,00` alike. */
+function parseWritten(text: string): number {
+  const [, whole = text, decimals = ''] = /^(.*)[.,](\d{1,2}|\d{4,})$/.exec(text) ?? [];
+  return Number(`${whole.replaceAll(/[.,]/g, '')}.${decimals}0`);
+}
+
+function toColumn(path: string): string {
+  return path.replaceAll(/\.\d+(?=\.|$)/g, '');
+}
