@@ -26,13 +26,12 @@ const MEASURES: readonly { field: keyof StepCost; name: string; unit: string; go
 
 /** Compares a step of the longest plan with one of a short plan. */
 export async function measureStepCost(environment: BenchEnvironment, size: Size['stepCost']): Promise<Figure[]> {
-  const { few, many } = size;
+  const { few, many, runs } = size;
   const { settings } = environment;
   const meter = settings['DATABASE_URL'] === undefined ? undefined : await startSqlMeter(settings['DATABASE_URL']);
   const metered = { ...environment, settings: { ...settings, ...(meter && { DATABASE_URL: meter.url }) } };
   const measure = async (setup: AgentSetup): Promise<Figure[]> => {
     await setup.workers.start();
-    const runs = Math.ceil(many / few / 2);
     // Warms the worker up.
     await measurePlans(few, runs, setup, meter);
 
@@ -45,7 +44,8 @@ export async function measureStepCost(environment: BenchEnvironment, size: Size[
       const short = first === undefined || last === undefined ? undefined : (first + last) / 2;
       const note = short === undefined ? 'not measured; name a server with --postgresql URL' : undefined;
       return [
-        { name: `${name} of a step in a plan of ${few}`, unit, bare: undefined, mandate: short },
+        // For `--against`. Up to here, the worker has done the same in a release that allows fewer steps.
+        { name: `${name} of a step in a plan of ${few}`, unit, bare: undefined, mandate: first },
         {
           name: `${name} of a step in a plan of ${many}, against one in a plan of ${few}`,
           unit,

@@ -22,7 +22,7 @@ export const FULL = {
   storage: { few: 2_000, many: 20_000 },
   workflowAgents: { few: 20, many: 200, warmUp: 20, settleMs: 15_000 },
   planSteps: { few: 10, many: 100, replanned: 40 },
-  stepCost: { few: 50, many: 500 },
+  stepCost: { few: 50, many: 500, runs: 5 },
   jobs: { short: { reads: 30, steps: 20 }, long: { reads: 300, steps: 100 } },
 };
 // To see that it runs; its figures say nothing.
@@ -49,7 +49,7 @@ export const QUICK = {
   storage: { few: 20, many: 100 },
   workflowAgents: { few: 2, many: 6, warmUp: 1, settleMs: 1_000 },
   planSteps: { few: 2, many: 4, replanned: 2 },
-  stepCost: { few: 10, many: 20 },
+  stepCost: { few: 10, many: 20, runs: 1 },
   jobs: { short: { reads: 2, steps: 1 }, long: { reads: 4, steps: 2 } },
 };
 export type Size = typeof FULL;
