@@ -68,10 +68,11 @@ function Row(props: RowProps): Html {
         {isFlat && <FlatCells {...props} />}
         {!isFlat && (isOdd ? <OddCell {...props}>{cells}</OddCell> : cells.map((cell) => <td>{cell}</td>))}
       </tr>
-      {isFlat && (hasDetails(first.rest) || (evidence ?? []).length > 0) && (
+      {isFlat && (first.marks.length > 0 || hasDetails(first.rest) || (evidence ?? []).length > 0) && (
         <tr class="step-rest">
           {table.hasItems && <td />}
           <td colspan={width}>
+            <Badges marks={first.marks} flags={first.step.traits.flags} />
             <StepDetailRows details={first.rest} evidence={evidence} />
           </td>
         </tr>
@@ -96,8 +97,8 @@ function FlatCells({ row: { steps }, table, state, hasEditColumn }: RowProps): H
   const [each] = steps;
   return (
     <>
-      <td class="step-cell">
-        <Head each={each} state={state} />
+      <td class={each.showsTitle ? 'step-cell' : 'step-cell is-untitled'}>
+        <Head each={{ ...each, marks: [] }} state={state} />
       </td>
       {table.columns.map(({ label, isNumber }, index) => {
         const cell = each.cells[index];

@@ -5,6 +5,7 @@ import type { ExactPlan } from '../../../src/contract/agent/exact-plan.ts';
 import type { ApprovalRequestInput } from '../../../src/contract/approval/request.ts';
 import { approvalWorkflowId } from '../../../src/contract/ids.ts';
 import { openSharedStore } from '../../support/databases.ts';
+import { listReminders } from '../../support/long-plans.ts';
 import { aPlanStep, preparePlanRequest } from '../../support/page-plan.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { readUnfoldedText } from '../../support/unfolded-text.ts';
@@ -139,6 +140,29 @@ describe("a plan's form", () => {
     expect(text).toContain('Approve the empty plan');
     expect((await approve([], { request: `${id} ${fields['digest']}` }, '/inbox')).status).toBe(400);
     expect((await approve([])).status).toBe(303);
+  });
+});
+
+describe('a plan with items', () => {
+  const steps = listReminders(3);
+
+  it("unticks an item's later steps with the form, and leaves the other items alone", async () => {
+    const id = await ask({ steps });
+
+    expect((await (await open(id)).approve([1, 2, 4, 5])).status).toBe(303);
+    expect(await readOutcome(id)).toEqual({ status: 'approved', skip: [3, 4, 6] });
+  });
+
+  it('can be downloaded, with texts that a spreadsheet leaves alone', async () => {
+    const formula = aPlanStep('=1+1', 'post', { '=cmd': '@SUM(A1)', zip: '01234' });
+    const path = `/requests/${await ask({ steps: [...steps, formula], skip: [2] })}/steps.csv`;
+    const [head, ...rows] = (await (await world.get(path, await world.signIn('ana'))).text()).trimEnd().split('\r\n');
+
+    expect(head).toMatch(/"Step","Item","Ticked",.*"'=cmd"/i);
+    expect(rows).toHaveLength(7);
+    expect(rows[1]).toMatch(/^2,"Birch Dental 1","no"/);
+    expect(rows[6]).toMatch(/"'=1\+1".*"'@SUM\(A1\)","'01234"/);
+    expect((await world.get(path, '')).status).not.toBe(200);
   });
 });
 
