@@ -115,13 +115,15 @@ it('an action whose workflow was deleted ends, and one whose workflow runs is le
   const asked = { approval: { approvers: [{ id: 'ana' }] } };
   const [deleted, running] = [await to('/ok', asked), await to('/ok', asked)];
   for (const each of [deleted, running]) await requestOf(each);
+  const query = `WorkflowId = "${deleted.workflowId}"`;
+  const gone = async (): Promise<boolean> => (await mandate.client.workflow.count(query)).count === 0;
+  // A workflow that isn't listed yet would seem to be gone already.
+  await until('the workflow being listed', async () => !(await gone()));
   const { workflowService, options } = mandate.client;
   await workflowService.deleteWorkflowExecution({
     namespace: options.namespace,
     workflowExecution: { workflowId: deleted.workflowId },
   });
-  const query = `WorkflowId = "${deleted.workflowId}"`;
-  const gone = async (): Promise<boolean> => (await mandate.client.workflow.count(query)).count === 0;
   await until('the workflow being deleted', gone);
   // The server lists a workflow with a short delay, so younger requests are ignored.
   const database = new Sqlite(join(mandate.folder, 'mandate.db'), { timeout: 5_000 });
