@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { readRequestedChanges } from '../agent/rounds.ts';
 import { Action } from '../action.ts';
 import { Digest } from '../canonical.ts';
 import { createSecondsSchema } from '../seconds-schema.ts';
@@ -189,7 +190,7 @@ export const Decision = z
         message: 'a rejection needs a reason',
       });
     }
-    if (decision.edits !== undefined) {
+    if (decision.edits !== undefined && !onlyUnticks(decision.edits, decision.reason)) {
       context.addIssue({
         code: 'custom',
         path: ['edits'],
@@ -198,6 +199,11 @@ export const Decision = z
     }
   });
 export type Decision = z.infer<typeof Decision>;
+
+/** A request for changes may untick a plan's steps, which then stay unticked in its revision. */
+function onlyUnticks(edits: object, reason = ''): boolean {
+  return Object.keys(edits).join() === 'skip' && readRequestedChanges(reason) !== undefined;
+}
 
 function isQuorum(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return isPositiveInteger(value);
