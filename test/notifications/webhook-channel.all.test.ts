@@ -42,6 +42,17 @@ describe('a webhook channel', () => {
     });
   });
 
+  it('leaves out the steps of a plan that is too large for a receiver, and says how many there are', async () => {
+    const steps = Array.from({ length: 500 }, () => ({ title: 'Send', body: 'Dear customer. '.repeat(100) }));
+    const action = { kind: 'plan', target: { run: 'r' }, payload: { exact: true, steps, skip: [2] } };
+    await deliver(aNotification({ details: { requestId: 'p', action } }));
+
+    expect(operator.received.at(-1)?.event.toJSON()).toHaveProperty('data.details', {
+      requestId: 'p',
+      action: { ...action, payload: { exact: true, stepCount: 500, skip: [2] } },
+    });
+  });
+
   it('uses one id for each delivery, also when it is repeated', async () => {
     const raised = aNotification({ id: 'breaker_opened/a.tool/1' });
     const other = createWebhookChannel({ name: 'pager', url: operator.url }, operator.secret);

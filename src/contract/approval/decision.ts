@@ -10,6 +10,9 @@ import { explainExtraArguments } from '../message-arguments.ts';
 // The same limit as for an action. Temporal fails workflow tasks above 2 MiB.
 const MAX_BYTES = 256 * 1024;
 
+/** What a workflow passes on instead of a long message. */
+const TooLong = z.strictObject({ tooLong: z.int() });
+
 /** Prefix of the ids of decisions by e-mail. */
 export const MAIL_ID_PREFIX = 'mail-';
 /** Prefix of the proofs of decisions by e-mail, followed by the decision's id. */
@@ -66,6 +69,13 @@ export function parseDecision(payload: unknown, verdictFromSignal?: Verdict): Re
   // The workflow passes on payloads that it could not decode in this form.
   const unread = Undecoded.safeParse(given);
   if (unread.success) return { ok: false, message: unread.data.undecodable };
+  const replaced = TooLong.safeParse(given);
+  if (replaced.success) {
+    return {
+      ok: false,
+      message: `The decision has ${replaced.data.tooLong} characters, which is more than one decision can carry. Shorten its edits or its reason, or request changes instead.`,
+    };
+  }
   const bytes = countJsonBytes(given);
   if (bytes === undefined)
     return {

@@ -5,14 +5,21 @@ import { escapeControls } from '../../values/plain-text.ts';
 import { readJudgedCall } from '../../policy/approval/agent-call-request.ts';
 import { listFindingLines } from '../../policy/approval/finding-text.ts';
 import { formatAdjustments } from '../request/shown-adjustments.ts';
-import { listPlanLines } from '../plan/list-text.ts';
+import { isLongPlan } from '../../policy/plan/long-plan.ts';
+import { listPlanLines, listSummaryLines } from '../plan/list-text.ts';
 import { readFileEdit } from '../review/file-edit.ts';
 import { quoteLines, valuesText } from '../../policy/review/values-text.ts';
 import type { MessageRequest } from './message-request.ts';
 
-/** Returns the whole action of a request. Lines from its author start with `|`, so they can't pass for Mandate's. */
+const LONG_PLAN = 'The steps are too long for a message. Read them in the web UI or a terminal.';
+
+/** Returns the action of a request. Lines from its author start with `|`, so they can't pass for Mandate's. */
 export function listActionLines(request: MessageRequest): string[] {
-  if (request.shownPlan !== undefined) return listPlanLines(request.shownPlan, request);
+  const { shownPlan, action } = request;
+  if (shownPlan !== undefined)
+    return isLongPlan(action)
+      ? [...listSummaryLines(shownPlan, request), LONG_PLAN]
+      : listPlanLines(shownPlan, request);
   const { added, dropped } = formatAdjustments(request);
   return [
     ...(listFindingLines(request) ?? listValueLines(request)),

@@ -279,12 +279,12 @@ describe('the agent is told of a read', () => {
   });
 
   it("whose arguments didn't fit, which isn't sent", async () => {
-    const told = await recheck('open', () => undefined, { filter: 'x'.repeat(300_000) });
+    const told = await recheck('open', () => undefined, { filter: '語'.repeat(200_000) });
     expect(told).toEqual({ prompt: expect.stringContaining("can't be repeated"), calls: [], paid: [] });
   });
 
   it("whose result wasn't kept, but only if that has changed", async () => {
-    const long = 'x'.repeat(600_000);
+    const long = 'page '.repeat(450_000);
     expect(await recheck(long, () => undefined)).toMatchObject({ prompt: undefined, paid: [1] });
     const { prompt } = await recheck(long, ({ books }) => books.pages.set('acme', `${long}y`));
     expect(prompt).toMatch(/read.* again/i);

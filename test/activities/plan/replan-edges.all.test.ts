@@ -5,7 +5,9 @@ import { invoice, openPaymentRuns } from './payment-run.ts';
 import { startReplanning } from './replan-run.ts';
 
 const SEND_BACK = { verdict: 'reject', reason: 'Request changes: pay less' } as const;
-const LARGE = { memo: 'x'.repeat(50_000) };
+// A list has room for twelve of these.
+const LARGE = { memo: 'due '.repeat(62_500) };
+const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
 type Run = Awaited<ReturnType<typeof startReplanning>>;
 const submitAmounts = async (run: Run) => (await run.submit()).steps.map(({ action }) => action.payload['amount']);
@@ -13,19 +15,19 @@ const submitAmounts = async (run: Run) => (await run.submit()).steps.map(({ acti
 describe('a full list', () => {
   it('keeps the first calls of a reply, however they arrive', async () => {
     const run = await startReplanning();
-    for (const number of [2, 3, 4]) await run.add(invoice(number, { ...LARGE, invoice: `R-${number}` }), {}, number);
+    for (const number of range(2, 13)) await run.add(invoice(number, { ...LARGE, invoice: `R-${number}` }), {}, number);
     const first = invoice(1, LARGE);
     const late = await run.add(first, {}, 1);
 
-    expect(late).toMatchObject({ outcome: 'planned', message: expect.stringMatching(/were removed: .*R-4/) });
+    expect(late).toMatchObject({ outcome: 'planned', message: expect.stringMatching(/were removed: .*R-13/) });
     expect(await run.add(first, {}, 1)).toEqual(late);
     expect(await run.desk.store.ledger.listEntries({ run: run.runId, type: 'proposal.refused' })).toHaveLength(1);
-    expect(await submitAmounts(run)).toEqual([1, 2, 3]);
+    expect(await submitAmounts(run)).toEqual(range(1, 12));
   });
 
   it('has room again once it is cleared', async () => {
     const run = await startReplanning();
-    for (const number of [1, 2, 3, 4]) await run.add(invoice(number, LARGE));
+    for (const number of range(1, 13)) await run.add(invoice(number, LARGE));
     await run.send({ type: 'clear_plan' });
     await run.add(invoice(5));
 
@@ -35,8 +37,8 @@ describe('a full list', () => {
   it("takes nothing more if a call has overtaken the clearing, and an empty list isn't a final answer then", async () => {
     const run = await startReplanning();
     await run.carryOut([invoice(9)]);
-    for (const number of [11, 12, 13, 14, 16]) await run.add(invoice(number, LARGE), {}, number);
-    const answers = [await run.send({ type: 'clear_plan' }, 15), await run.add(invoice(17), {}, 17)];
+    for (const number of [...range(11, 23), 26]) await run.add(invoice(number, LARGE), {}, number);
+    const answers = [await run.send({ type: 'clear_plan' }, 25), await run.add(invoice(27), {}, 27)];
 
     for (const { message } of answers) expect(message).toContain('Call clear_plan again');
     expect((await run.endTurn()).asking).toMatchObject({ about: 'plan' });
@@ -44,19 +46,19 @@ describe('a full list', () => {
 
   it("isn't held against a call that the next plan has run", async () => {
     const run = await startReplanning();
-    const calls = [1, 2, 3, 4].map((number) => invoice(number, LARGE));
-    const prompts = [(await run.carryOut(calls)).prompt, (await run.carryOut(calls.slice(3))).prompt];
+    const calls = range(1, 13).map((number) => invoice(number, LARGE));
+    const prompts = [(await run.carryOut(calls)).prompt, (await run.carryOut(calls.slice(12))).prompt];
 
     expect(prompts.map((prompt) => prompt.includes('were refused'))).toEqual([true, false]);
   });
 
   it('takes no call that comes after one which was left for the next plan', async () => {
     const run = await startReplanning();
-    for (const number of [1, 2, 3]) await run.add(invoice(number, LARGE));
-    expect(await run.add(invoice(4, LARGE))).toMatchObject({ message: expect.stringContaining('next plan') });
-    await run.add(invoice(5));
+    for (const number of range(1, 12)) await run.add(invoice(number, LARGE));
+    expect(await run.add(invoice(13, LARGE))).toMatchObject({ message: expect.stringContaining('next plan') });
+    await run.add(invoice(14));
 
-    expect(await submitAmounts(run)).toEqual([1, 2, 3]);
+    expect(await submitAmounts(run)).toEqual(range(1, 12));
   });
 });
 

@@ -25,6 +25,7 @@ test('the update requires a verdict', () => {
 test.each([
   ['an unknown field', { by: 'ana', approved: true }, 'approved'],
   ['a member named __proto__', JSON.parse('{"by":"ana","__proto__":{"verdict":"approve"}}') as unknown, '__proto__'],
+  ['more edits than its workflow takes', { tooLong: 140_000 }, 'has 140000 characters'],
   ['no name', {}, 'by: is missing'],
   ['a blank name', { by: ' ' }, 'by: the text must not be blank'],
   ['a very long name', { by: 'a'.repeat(201) }, 'by: the text must have at most 200 characters'],

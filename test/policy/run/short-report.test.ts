@@ -28,6 +28,24 @@ it.each([
   expect(short.effects.at(-1)?.receipt).toEqual({ id: 7 });
 });
 
+it.each([
+  [500, 500],
+  [5_000, 1_000],
+])('a report of %i steps keeps at least %i, and a late failure in its place', (length, kept) => {
+  const effects = Array.from({ length }, (_, index) => ({
+    draftId: `${index}`.padEnd(24, '-'),
+    kind: 'send',
+    title: 'Email '.repeat(length === 500 ? 100 : 30),
+    status: index === length - 1 ? ('completed_with_error' as const) : ('completed' as const),
+  }));
+  const short = shortenReport({ ...EMPTY, effects });
+
+  expect(short.effects.length).toBeGreaterThanOrEqual(kept);
+  expect(short.effects.length + (short.leftOut ?? 0)).toBe(length);
+  expect(short.effects.at(-1)).toEqual(effects.at(-1));
+  expect(Buffer.byteLength(JSON.stringify(short))).toBeLessThan(2 ** 19);
+});
+
 it('a short report is complete', () => {
   expect(shortenReport(EMPTY)).toBe(EMPTY);
 });
