@@ -206,7 +206,7 @@ async function validateQuorum(
   all: readonly Approver[],
   { store, trustNamespace }: PeopleDeps,
 ): Promise<Refused | undefined> {
-  const known = new Map(await Promise.all(all.map(async ({ id }) => [id, await store.principals.get(id)] as const)));
+  const known = await store.principals.getMany(all.map(({ id }) => id));
   const agents = all.filter(({ id }) => known.get(id)?.kind === 'agent').map(({ id }) => id);
   if (agents.length > 0) {
     return createRefusedResult(
