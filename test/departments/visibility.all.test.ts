@@ -80,6 +80,7 @@ describeOnSharedDatabases('two departments on one server', (env) => {
         ),
         ...runs.map((run) => `GET /runs/${run}`),
         ...[waitingPlan, unknownStep].map((id) => `GET /requests/${id}`),
+        `GET /requests/${waitingPlan}/steps.csv`,
         `GET /artifacts/${artifact}`,
         ...['/runs', '/requests', '/requests/events', '/ledger/export', `/runs/${runs[1]}/events`].map(
           (path) => `get ${path}? undefined`,

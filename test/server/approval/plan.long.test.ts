@@ -123,15 +123,19 @@ describe.skipIf(inject('chromium') === '')('an exact plan in a browser', () => {
     await page.waitForURL(/decided=/);
     const revising = await run.next();
     expect(revising.turn.prompt).toMatch(
-      /Add the hotel\.\s+Leave out step 1, “Revoke.*Payroll”.*Explain the whole plan/s,
+      /1\. Removed by an approver: .*Payroll.*Add the hotel\..*Explain the whole plan/s,
     );
-    (await revising.step(transfer(), payExpenses(`trip ${width}`, 1200))).finish('I added the hotel.');
+    (await revising.step(transfer(), payExpenses(`trip ${width}`, 1200), revoke('Payroll'))).finish(
+      'I added the hotel.',
+    );
     await page.goto(new URL(`/requests/${await run.request(planId)}`, page.url()).href);
 
     await expectReadable(page);
     expect(await readMain(page)).toMatch(
-      /Mira New.*Changed.*Needs another approval.*1,200\.00 EUR.*last plan Amount 900\.00 EUR.*Account DE02.*sent back Revoke/,
+      /Mira New.*Changed.*Needs another approval.*1,200\.00 EUR.*last plan Amount 900\.00 EUR.*Account DE02.*Payroll Unticked earlier.*ana unticked this step, and wrote: “Add the hotel\.”/,
     );
+    expect(await step(page, 'Payroll').isChecked()).toBe(false);
+    expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
   });
 
   it('places a separate request in its plan, and offers no approval for the rest of the run', async () => {
