@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { findUnusableTools, listToolWarnings } from '../../../src/cli/run/check-tools.ts';
+import { findUnusableTools, listSessionWarnings, listToolWarnings } from '../../../src/cli/run/check-tools.ts';
 import { ModelSettings } from '../../../src/contract/agent/model.ts';
 import { listRunServers, PINS_FILE, RunServers } from '../../../src/contract/dispatch/mcp-server.ts';
 import { Pipeline, type AgentStage } from '../../../src/contract/run/pipeline.ts';
@@ -44,4 +44,21 @@ it.each([
   [{ properties: { id: {}, ID: {} } }, "crm/show can't be used"],
 ])('refuses a tool that can never work: %j', async (settings, problem) => {
   expect((await check(settings)).errors).toEqual([expect.stringContaining(problem)]);
+});
+
+it.each([
+  ['a local server', { command: ['crm'] }, 'customer', /one customer stops the whole plan, because the server crm/],
+  ['a remote server', { url: 'https://crm.example' }, 'customer', /stops the whole plan, if the server crm/],
+  ['a stateless server', { command: ['crm'], stateless: true }, 'customer', undefined],
+  ['a plan without items', { command: ['crm'] }, undefined, undefined],
+])('says whether sessions keep items from continuing: %s', (_, server, item, warning) => {
+  const servers = RunServers.parse({
+    crm: { ...server, actions: ['note'] },
+    docs: { command: ['docs'], read: ['show'] },
+  });
+  const stage = { plan: { item }, actions: [{ kind: 'crm/note' }], reads: ['docs'] } as unknown as AgentStage;
+
+  const warnings = listSessionWarnings(stage, { mcpServers: listRunServers(servers, os.tmpdir()), models: {} });
+
+  expect(warnings).toEqual(warning === undefined ? [] : [expect.stringMatching(warning)]);
 });
