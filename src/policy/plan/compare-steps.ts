@@ -2,6 +2,7 @@ import { diffArrays } from 'diff';
 import type { PlanStep, StepWarning } from '../../contract/agent/exact-plan.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { groupBy, groupByKey } from '../../values/group-by.ts';
 import { ownValue } from '../../values/own-value.ts';
 import { findLikeness, toTraits, type Likeness } from '../agent/likeness.ts';
 import type { RecordedStep } from './state.ts';
@@ -50,11 +51,16 @@ export function compareLists(
   const kept = after.map((step) => take(({ digest }) => digest === step.digest));
   const reordered = kept.filter((old) => old !== undefined);
   // If one step moves to the end, only that one is marked.
-  const moved = diffArrays([...before], reordered).flatMap(({ added, value }) => (added ? value : []));
+  const staying = new Set(reordered);
+  const inOldOrder = before.filter((old) => staying.has(old));
+  const moved = diffArrays(inOldOrder, reordered).flatMap(({ added, value }) => (added ? value : []));
 
   const pairs = pairChangedSteps(
-    unmatched.map((step) => toFingerprint(step, before)),
-    after.filter((_, index) => kept[index] === undefined).map((step) => toFingerprint(step, after)),
+    toFingerprints(unmatched, before),
+    toFingerprints(
+      after.filter((_, index) => kept[index] === undefined),
+      after,
+    ),
   );
   const changes = after.map((step, index): Change => {
     const same = kept[index];
@@ -68,9 +74,10 @@ export function compareLists(
 /** Pairs two steps if each is closer to the other than to any rival. A guess could show the wrong old values. */
 function pairChangedSteps(olds: readonly Fingerprint[], news: readonly Fingerprint[]): Map<PlanStep, PlanStep> {
   const pairs = new Map<PlanStep, PlanStep>();
+  const [findOld, findNew] = [createClosestFinder(olds), createClosestFinder(news)];
   for (const own of news) {
-    const old = findClosest(own, olds);
-    if (old !== undefined && findClosest(old, news) === own && isRelated(own, old)) pairs.set(own.step, old.step);
+    const old = findOld(own);
+    if (old !== undefined && findNew(old) === own && isRelated(own, old)) pairs.set(own.step, old.step);
   }
   return pairs;
 }
@@ -111,23 +118,35 @@ interface Fingerprint {
   readonly fields: ReadonlySet<string>;
 }
 
-function toFingerprint(step: PlanStep, list: readonly PlanStep[]): Fingerprint {
-  const { kind, target, payload } = step.action;
-  const fields = new Set(Object.entries(payload).map((field) => canonicalize(field)));
-  const name = list.some((other) => other !== step && other.title === step.title) ? undefined : step.title;
-  return { step, name, subject: canonicalize([kind, target, step.keyDigest ?? null]), fields };
+function toFingerprints(steps: readonly PlanStep[], list: readonly PlanStep[]): Fingerprint[] {
+  const byTitle = groupByKey(list, ({ title }) => title);
+  return steps.map((step) => {
+    const { kind, target, payload } = step.action;
+    const fields = new Set(Object.entries(payload).map((field) => canonicalize(field)));
+    const name = byTitle.get(step.title)?.length === 1 ? step.title : undefined;
+    return { step, name, subject: canonicalize([kind, target, step.keyDigest ?? null]), fields };
+  });
 }
 
-/** Returns the only step with the same target and key that has the most in common. The same name outweighs any values. */
-function findClosest(own: Fingerprint, others: readonly Fingerprint[]): Fingerprint | undefined {
-  const alike = others.filter(({ subject }) => subject === own.subject);
-  const scores = alike.map(
-    (other) =>
-      countSameFields(own, other) + (own.name !== undefined && other.name === own.name ? own.fields.size + 1 : 0),
+/** Finds the only step with the same target and key that has the most in common. The same name outweighs any values. */
+function createClosestFinder(others: readonly Fingerprint[]): (own: Fingerprint) => Fingerprint | undefined {
+  const bySubject = groupByKey(others, ({ subject }) => subject);
+  const byName = new Map(others.map((other) => [other.name, other]));
+  const byField = groupByKey(
+    others.flatMap((other) => [...other.fields].map((field) => ({ other, field }))),
+    ({ other, field }) => other.subject + field,
   );
-  const best = Math.max(...scores);
-  const closest = alike.filter((_, index) => scores[index] === best);
-  return closest.length === 1 ? closest[0] : undefined;
+  return (own) => {
+    const alike = bySubject.get(own.subject) ?? [];
+    const named = own.name === undefined ? undefined : byName.get(own.name);
+    if (named?.subject === own.subject) return named;
+    if (alike.length === 1) return alike[0];
+    // A value that all of them have can't make one of them closer.
+    const holders = [...own.fields].map((field) => byField.get(own.subject + field) ?? []);
+    const telling = holders.filter(({ length }) => length < alike.length).flat();
+    const [best, rival] = groupBy(telling, ({ other }) => other).toSorted((a, b) => b.length - a.length);
+    return best?.length === rival?.length ? undefined : best?.[0].other;
+  };
 }
 
 function listOldValues({ action: old }: PlanStep, { action: current }: PlanStep): JsonObject {
