@@ -6,7 +6,7 @@ import { startReplanning } from './replan-run.ts';
 
 const SEND_BACK = { verdict: 'reject', reason: 'Request changes: pay less' } as const;
 // A list has room for twelve of these.
-const LARGE = { memo: 'due '.repeat(62_500) };
+const LARGE = { memo: 'due '.repeat(61_250) };
 const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
 type Run = Awaited<ReturnType<typeof startReplanning>>;

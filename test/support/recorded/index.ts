@@ -2,6 +2,7 @@ import { APPROVALS } from './approvals.ts';
 import { BUILT_IN_AGENT } from './built-in-agent.ts';
 import { CALLS } from './calls.ts';
 import { DISPATCHES } from './dispatches.ts';
+import { LONG_PLANS } from './long-plans.ts';
 import { MANDATES } from './mandates.ts';
 import type { Path } from './path.ts';
 import { REPLIES } from './replies.ts';
@@ -15,6 +16,7 @@ export const PATHS: Readonly<Record<string, Path>> = {
   ...BUILT_IN_AGENT,
   ...CALLS,
   ...DISPATCHES,
+  ...LONG_PLANS,
   ...MANDATES,
   ...REPLIES,
   ...RUNS,
