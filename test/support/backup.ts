@@ -1,6 +1,8 @@
 import { renameSync, rmSync } from 'node:fs';
 import Sqlite from 'libsql';
-import { Client } from 'pg';
+import { Client, escapeLiteral } from 'pg';
+import type { StoreLocation } from '../../src/store/open.ts';
+import { onPostgresql } from './reused-databases.ts';
 
 export interface Backup {
   /** Restores the database in one transaction while it is in use. */
@@ -83,4 +85,28 @@ function withDatabase(file: string, work: (database: InstanceType<typeof Sqlite>
   } finally {
     database.close();
   }
+}
+
+/** Copies either kind of database. Restoring it keeps its connections open. */
+export async function backUpInPlace(location: StoreLocation): Promise<{ restore(): Promise<void> }> {
+  if ('file' in location) {
+    const backup = backUp(location.file);
+    return { restore: async () => backup.restore() };
+  }
+  const { url } = location;
+  const tables = (await onPostgresql(
+    url,
+    `select table_name as name, string_agg(quote_ident(column_name), ',') as list from information_schema.columns
+     where table_schema = 'public' and is_generated = 'NEVER'
+       and table_name in (select tablename from pg_tables where schemaname = 'public') group by table_name`,
+  )) as { name: string; list: string }[];
+  const rows = tables.map(({ name }) => `(select coalesce(json_agg(t), '[]')::text from ${name} t) as ${name}`);
+  const [copy] = (await onPostgresql(url, `select ${rows.join()}`)) as Record<string, string>[];
+  const statements = tables.map(
+    ({ name, list }) => `delete from ${name}; insert into ${name} (${list}) overriding system value
+      select ${list} from json_populate_recordset(null::${name}, ${escapeLiteral(copy![name]!)});`,
+  );
+  // A replica runs no triggers, such as those that protect the ledger.
+  const script = `begin; set local session_replication_role = replica; ${statements.join(' ')} commit;`;
+  return { restore: async () => void (await onPostgresql(url, script)) };
 }

@@ -12,6 +12,7 @@ import type { DraftState } from '../dispatch/draft-state.ts';
 import { findCurrentStep } from './progress.ts';
 import { hasRecheck } from './recheck.ts';
 import { countDoneInPlan } from './replan.ts';
+import type { PlanProgress } from './state.ts';
 
 // Its own checks take less. A step that is older has waited, for example for an executor.
 const PROMPT_START_MS = 30_000;
@@ -31,11 +32,14 @@ export const PLAN_WITHDRAWN: ActionError = {
 export function isGuardedStep(agent: AgentRecord, actionId: string): boolean {
   const { spec, planProgress, stepList } = agent;
   if (spec.rechecksByDefault !== true || !hasRecheck(agent) || stepList?.readSet === undefined) return false;
-  const hasBegun = planProgress === undefined || countDoneInPlan(planProgress) > 0;
-  return !hasBegun && findCurrentStep(agent)?.actionId === actionId;
+  return planProgress !== undefined && !hasBegun(planProgress) && findCurrentStep(agent)?.actionId === actionId;
 }
 
-/** A step that was passed over may have done the waiting. */
+function hasBegun(progress: PlanProgress): boolean {
+  return countDoneInPlan(progress) > 0 || (progress.failures ?? []).some(({ cause }) => cause !== 'refused');
+}
+
+/** A step that was passed over or refused may have done the waiting. */
 export function hasStepWaited(
   { question, createdAtMs }: RequestState,
   { deferred, waits }: DraftState,
@@ -43,7 +47,11 @@ export function hasStepWaited(
   nowMs: number,
 ): boolean {
   const wasHeld = question !== undefined || deferred !== undefined || waits > 0;
-  return wasHeld || planProgress?.passedOver !== undefined || nowMs - createdAtMs >= PROMPT_START_MS;
+  return (
+    wasHeld ||
+    (planProgress?.passedOver ?? planProgress?.failures) !== undefined ||
+    nowMs - createdAtMs >= PROMPT_START_MS
+  );
 }
 
 /** Returns the recheck that a step is waiting to see replaced. */

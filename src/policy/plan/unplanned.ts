@@ -26,7 +26,7 @@ export function explainUnplanned(agent: AgentRecord, action: Action): { text: st
 /** A step's own error is among the run's earlier actions, for as long as it matters. */
 function mentionStop(agent: AgentRecord): string | undefined {
   const stop = agent.planProgress?.stop;
-  if (stop === undefined) return undefined;
+  if (stop === undefined) return describeStop(agent);
   return stop.cause === 'lost' || stop.cause === 'redirected' || stop.cause === 'withdrawn'
     ? describeStop(agent)
     : `The plan stopped at step ${stop.step}.`;

@@ -34,6 +34,7 @@ interface Setup {
   readonly plan?: object;
   readonly replan?: boolean;
   readonly runIfAllowed?: boolean;
+  readonly item?: string | undefined;
   /** The stage's terms for `pay_invoice`. Default: the rules. */
   readonly terms?: object;
   readonly stage?: object;
@@ -63,7 +64,7 @@ export async function openPaymentRuns({
     agentWorkflows: [{ name: 'clerk', taskQueue: 'books' }],
   } as unknown as WorkflowAgentDeps;
 
-  async function start({ plan = by('lea'), replan, runIfAllowed, terms, stage, input }: Setup = {}) {
+  async function start({ plan = by('lea'), replan, runIfAllowed, item, terms, stage, input }: Setup = {}) {
     const runId = randomUUID();
     const id = agentWorkflowId(runId, 'pay');
     const spec = AgentRunInput.parse({
@@ -76,7 +77,7 @@ export async function openPaymentRuns({
         kind: 'agent',
         name: 'pay',
         agent: { id: 'clerk', workflow: 'clerk', objective: 'Pay the open invoices.' },
-        plan: { agent: true, exact: true, replan, runIfAllowed, approval: plan },
+        plan: { agent: true, exact: true, replan, runIfAllowed, item, approval: plan },
         actions: [{ kind: 'pay_invoice', approval: 'rules', ...terms }],
         ...stage,
       },

@@ -1,0 +1,55 @@
+import { ApplicationFailure } from '@temporalio/activity';
+import { agentWorkflowId } from '../../contract/ids.ts';
+import type { AgentRecord } from '../../policy/agent/record.ts';
+import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
+import { listSetAside, resolveSetAside } from '../../policy/plan/failed-items.ts';
+import { findCurrentStep } from '../../policy/plan/progress.ts';
+import type { Store } from '../../store/open.ts';
+import { countText } from '../../values/count-text.ts';
+import { signalToContinue } from '../run/continue-run.ts';
+import type { AgentChange } from './await-recheck.ts';
+
+/**
+ * Tells `agentRun` to stop waiting for a step that is set aside. Each lookup of the outcome calls this, so a lost signal
+ * only delays the other items.
+ */
+export async function wakePlan(
+  draftId: string,
+  { agents, requests }: Pick<Store, 'agents' | 'requests'>,
+): Promise<void> {
+  const draft = (await requests.get(draftId))?.state.draft;
+  if (draft?.isSetAside !== true || draft.status !== 'needs_reconciliation') return;
+  const agent = await agents.findProposingAgent(draftId);
+  if (agent === undefined || findCurrentStep(agent)?.actionId !== draftId) return;
+  await signalToContinue(agentWorkflowId(agent.spec.runId, agent.spec.stage.name));
+}
+
+/** Records what became of the steps that a plan has set aside. Fails, and is retried, while an outcome is unknown. */
+export async function awaitSetAside(
+  id: string,
+  agent: AgentRecord,
+  store: Pick<Store, 'agents'>,
+): Promise<AgentRecord> {
+  if (listSetAside(agent).length === 0) return agent;
+  const { unknown, record } = await readSetAside(id, agent, store);
+  if (unknown === 0) return store.agents.update(id, record);
+  const message = `The plan waits for ${countText(unknown, 'unknown outcome')}. List them with: mandate inbox --unknown`;
+  throw ApplicationFailure.create({ message, category: 'BENIGN' });
+}
+
+/** Returns the change that records the known outcomes, and counts the others. */
+export async function readSetAside(
+  id: string,
+  agent: AgentRecord,
+  { agents }: Pick<Store, 'agents'>,
+): Promise<{ readonly unknown: number; readonly record: AgentChange }> {
+  const draftIds = listSetAside(agent).map(({ actionId }) => actionId);
+  const actions = draftIds.length === 0 ? [] : await agents.listAcceptedProposals(id, { draftIds });
+  const known = actions.filter(({ status }) => isFinalStatus(status));
+  return {
+    unknown: draftIds.length - known.length,
+    record(changing) {
+      for (const { draftId, status } of known) resolveSetAside(changing, draftId, status === 'completed');
+    },
+  };
+}
