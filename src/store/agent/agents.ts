@@ -112,7 +112,7 @@ export function createAgents(database: Database) {
             .where('agentId', '=', id)
             .where('name', '=', proposal.id)
             .executeTakeFirst(),
-          countProposals(tx, id),
+          attempt?.isStep ? 0 : countProposals(tx, id, current.agent),
           readTrust(tx, current.agent.spec.stage.agent.id),
         ]);
         if (existing !== undefined) {
@@ -145,8 +145,6 @@ export function createAgents(database: Database) {
         await saveAgent(database, tx, id, current, markAwaitingOutcome(changed, answer));
         return answer;
       }),
-
-    countProposals: (id: string): Promise<number> => database.read((db) => countProposals(db, id)),
 
     listDuplicatedActions: (draftId: string): Promise<EarlierAction[]> =>
       database.read((db) => readDuplicatedActions(db, draftId)),
@@ -238,11 +236,13 @@ function selectProposal(db: Kysely<Tables>, draftId: string) {
     .where('proposals.draftId', '=', draftId);
 }
 
-async function countProposals(db: Kysely<Tables>, id: string): Promise<number> {
+/** Leaves out the steps of exact plans. Only Mandate names the proposals of such a stage. */
+async function countProposals(db: Kysely<Tables>, id: string, { spec }: AgentRecord): Promise<number> {
   const { count } = await db
     .selectFrom('proposals')
     .select(({ fn }) => fn.countAll().as('count'))
     .where('agentId', '=', id)
+    .$if(spec.stage.plan?.exact === true, (query) => query.where('name', 'not like', 'plan%'))
     .executeTakeFirstOrThrow();
   return Number(count);
 }
