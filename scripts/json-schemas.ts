@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { AgentAnswer, AgentEvent, AgentPacket, OutputEvent } from '../src/contract/agent/protocol.ts';
+import { ProposalsAnswer, ProposalsEvent } from '../src/contract/agent/proposals-event.ts';
 import { ReadAnswer, ReadEvent } from '../src/contract/agent/reads.ts';
 import { ClearPlanEvent, EventAnswer, TurnPacket, UsageEvent } from '../src/contract/agent/workflow-protocol.ts';
 import * as terms from '../src/contract/approval/terms.ts';
@@ -40,7 +41,7 @@ export function agentProtocolJsonSchema(): Record<string, unknown> {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
     title: 'Mandate agent protocol',
     description:
-      'JSON Lines between Mandate and an agent. Standard input: one Packet, then Answers. Standard output: Events. A workflow agent takes a Turn instead, and gets an EventAnswer for each Event, ClearPlanEvent or UsageEvent, and a ReadAnswer for each ReadEvent.',
+      'JSON Lines between Mandate and an agent. Standard input: one Packet, then Answers. Standard output: Events. A workflow agent takes a Turn instead, and gets an EventAnswer for each Event, ClearPlanEvent or UsageEvent, a ProposalsAnswer for each ProposalsEvent, and a ReadAnswer for each ReadEvent.',
     $defs: {
       Packet: schemaOf(AgentPacket),
       Event: schemaOf(AgentEvent),
@@ -49,6 +50,8 @@ export function agentProtocolJsonSchema(): Record<string, unknown> {
       ClearPlanEvent: schemaOf(ClearPlanEvent),
       UsageEvent: schemaOf(UsageEvent),
       EventAnswer: schemaOf(EventAnswer),
+      ProposalsEvent: schemaOf(ProposalsEvent),
+      ProposalsAnswer: schemaOf(ProposalsAnswer),
       ReadEvent: schemaOf(ReadEvent),
       ReadAnswer: schemaOf(ReadAnswer),
     },

@@ -9,7 +9,7 @@ import { AGENTS_PATH } from './support/recorded/workflow-agents.ts';
 
 const HISTORIES = path.join(import.meta.dirname, 'histories');
 const USER_HISTORY = path.join(HISTORIES, 'workflow-agent-calls.1-callEverything.json');
-const READER_HISTORY = path.join(HISTORIES, 'workflow-agent-reads.3-readTwice.json');
+const USER_WORKFLOWS = /-(?:callEverything|readTwice|planTogether)\.json$/;
 const files = readdirSync(HISTORIES).map((name) => path.join(HISTORIES, name));
 
 it('replays every history after an operator has turned on encryption and traces', async () => {
@@ -21,9 +21,7 @@ it('replays every history after an operator has turned on encryption and traces'
 
   const replayed = await replayFiles(files, extended);
 
-  expect(replayed.map(({ file }) => file)).toEqual(
-    files.filter((file) => ![USER_HISTORY, READER_HISTORY].includes(file)),
-  );
+  expect(replayed.map(({ file }) => file)).toEqual(files.filter((file) => !USER_WORKFLOWS.test(file)));
 });
 
 // If this fails for the user's history, an upgrade of `mandate/turn` would break users' running workflows.

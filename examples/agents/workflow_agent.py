@@ -18,9 +18,12 @@ It closes the item "example", unless the run has a list in the input `items`. To
 the stage:
 
         plan: { agent: true, exact: true, replan: true, approval: { approvers: [{ id: ana }] } }
+
+With `item: item` in that plan, an item that is refused or fails doesn't stop the others.
 """
 
 import asyncio
+from itertools import batched
 from typing import Any
 
 from temporalio import workflow
@@ -30,6 +33,8 @@ from temporalio.worker import Worker
 
 with workflow.unsafe.imports_passed_through():
     from mandate_tools.encryption import create_data_converter
+
+SUCCESSES = ("planned", "completed")
 
 
 async def send(**event: Any) -> dict[str, Any]:
@@ -49,15 +54,37 @@ async def give_up(turn: dict[str, Any], reason: str) -> str:
     return "\n".join([reply, *(f"Left out: {title}" for title in cleared.get("removed", []))])
 
 
+async def list_steps(proposals: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Adds steps to the plan, with one event for up to 50. If a plan has run a step, its answer is the outcome."""
+    decisions: list[dict[str, Any]] = []
+    for group in batched(proposals, 50, strict=False):
+        answer = await send(type="proposals", proposals=group, lastId=proposals[-1]["id"])
+        decisions += answer.get("answers", [answer] * len(group))
+    return decisions
+
+
+async def propose_each(proposals: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Waits for each action's outcome, and stops at the first that didn't succeed."""
+    decisions: list[dict[str, Any]] = []
+    for proposal in proposals:
+        decisions.append(await send(type="proposal", **proposal))
+        if decisions[-1]["outcome"] not in SUCCESSES:
+            break
+    return decisions
+
+
 @workflow.defn(name="closeItem")
 class CloseItem:
     def __init__(self) -> None:
         self.proposals = 0
 
-    async def propose(self, action: dict[str, Any], title: str) -> dict[str, Any]:
+    def create_proposal(self, turn: dict[str, Any], item: str) -> dict[str, Any]:
         # Unlike a random ID, a number lets Mandate recognize the proposal after the workflow is reset.
         self.proposals += 1
-        return await send(type="proposal", id=str(self.proposals), action=action, title=title)
+        action = {"kind": "ledger_done", "target": {"item": item}, "payload": {}}
+        proposal = {"id": str(self.proposals), "action": action, "title": f"Close the item {item}"}
+        # Give all steps for one item the same name. If your agent has a model, take it from the argument `plan_item`.
+        return proposal | {"item": item} if turn.get("item") else proposal
 
     @workflow.run
     async def run(self, turn: dict[str, Any]) -> str:
@@ -66,16 +93,16 @@ class CloseItem:
         elif not turn.get("listsActions"):
             return "Close the items and write a note."
 
-        outcomes: list[str] = []
-        for item in turn["inputs"].get("items", ["example"]):
-            action = {"kind": "ledger_done", "target": {"item": item}, "payload": {}}
-            # With `listsActions`, this only adds a step to the plan. If a plan has run it, the answer is its outcome.
-            decision = await self.propose(action, f"Close the item {item}")
-            if decision["outcome"] not in ("planned", "completed"):
-                return await give_up(turn, decision.get("reason", decision["outcome"]))
-            outcomes.append(decision["outcome"])
+        proposals = [self.create_proposal(turn, item) for item in turn["inputs"].get("items", ["example"])]
+        decisions = await (list_steps if turn.get("listsTogether") else propose_each)(proposals)
+        problems = [each.get("reason", each["outcome"]) for each in decisions if each["outcome"] not in SUCCESSES]
+        has_steps = any(each["outcome"] == "planned" for each in decisions)
+        if problems and not (has_steps and turn.get("item")):
+            return await give_up(turn, problems[0])
         # After a new step, the reply explains the plan to its approver. Otherwise it's the final answer.
-        return "These items are still open." if "planned" in outcomes else "The items are closed."
+        if not has_steps:
+            return "The items are closed."
+        return "\n".join(["These items are still open.", *(f"Left out: {problem}" for problem in problems)])
 
 
 async def main() -> None:

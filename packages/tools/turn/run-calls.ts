@@ -1,8 +1,9 @@
 // Every call of a reply either runs, or gets a result that says why it didn't.
 import type { ToolCall } from './ask-model.ts';
+import { listsTogether } from './list-together.ts';
 import type { LoopTool } from './loop-tools.ts';
 import { countBytes } from './payload-size.ts';
-import type { ToolDecision } from './types.ts';
+import type { ToolDecision, Turn } from './types.ts';
 
 const ENDINGS = ['finish', 'keep_plan', 'ask_person', 'give_up'];
 const NO_ROOM =
@@ -13,6 +14,7 @@ export async function runCalls(
   calls: readonly ToolCall[],
   tools: readonly LoopTool[],
   room: number,
+  turn: Turn,
 ): Promise<{ readonly results: readonly unknown[] } | { readonly turnResult: string }> {
   const only = calls.length === 1 ? calls[0] : joinQuestions(calls);
   if (only !== undefined) {
@@ -23,14 +25,31 @@ export async function runCalls(
 
   const results: unknown[] = [];
   let [used, largest] = [0, 0];
-  for (const call of calls) {
+  const listed = new Map<ToolCall, unknown>();
+  for (const [index, call] of calls.entries()) {
     // Its result would push out one that the model hasn't seen yet. This also limits the history of one reply.
-    const result = used + largest > room ? refuse(NO_ROOM) : await runCall(call, tools, false);
+    const hasRoom = used + largest <= room;
+    if (hasRoom && !listed.has(call) && isAction(call, turn) && listsTogether(turn)) {
+      const steps = selectSteps(calls.slice(index), turn);
+      const answers = await Promise.all(steps.map((step) => runCall(step, tools, false)));
+      for (const [at, step] of steps.entries()) listed.set(step, answers[at]);
+    }
+    const result = listed.get(call) ?? (hasRoom ? await runCall(call, tools, false) : refuse(NO_ROOM));
     const bytes = countBytes(JSON.stringify(result ?? null));
     [used, largest] = [used + bytes, Math.max(largest, bytes)];
     results.push(result);
   }
   return { results };
+}
+
+function isAction(call: ToolCall, { actions }: Turn): boolean {
+  return actions.some(({ kind, name = kind }) => name === call.name);
+}
+
+/** Listing a step has no effect, so it needn't wait for the reads before it. Only `clear_plan` has to keep its place. */
+function selectSteps(calls: readonly ToolCall[], turn: Turn): ToolCall[] {
+  const end = calls.findIndex(({ name }) => name === 'clear_plan');
+  return (end === -1 ? calls : calls.slice(0, end)).filter((call) => isAction(call, turn));
 }
 
 /** A turn ends with its first question, so several become one. Returns undefined for any other calls. */

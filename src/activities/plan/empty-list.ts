@@ -8,8 +8,8 @@ import { findContinuedRun } from '../../store/run/continued-run.ts';
 /** Returns whether a turn's list goes to the approvers. Otherwise it's empty, and the agent's reply is its answer. */
 export async function needsDecision(agent: AgentRecord, store: Pick<Store, 'ledger'>): Promise<boolean> {
   const { spec, workflowTurn, planFeedback, planProgress } = agent;
-  const { recorded = [], clearings = [], overflow } = workflowTurn ?? {};
-  if (recorded.length > 0 || !hasReplan(agent) || planFeedback !== undefined) return true;
+  const { list, clearings = [], overflow } = workflowTurn ?? {};
+  if ((list?.steps ?? 0) > 0 || !hasReplan(agent) || planFeedback !== undefined) return true;
   // The agent wanted more actions, so its reply isn't a final answer.
   if (overflow?.limit === 'cleared') return true;
   if (planProgress !== undefined) return false;

@@ -2,6 +2,7 @@ import type { EventAnswer } from '../../contract/agent/workflow-protocol.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { claimEvent, isTurnOpen } from '../../policy/agent/workflow-turn.ts';
 import { QUESTION, UNFINISHED } from '../../policy/approval/finding-text.ts';
+import { TOO_LATE } from '../../policy/plan/answers.ts';
 import { isRechecking, withdrawApprovedPlan } from '../../policy/plan/recheck.ts';
 import { keepPlan, NO_PLAN_LEFT } from '../../policy/plan/recheck-turn.ts';
 import { mayReplan } from '../../policy/plan/replan.ts';
@@ -9,7 +10,6 @@ import type { Store } from '../../store/open.ts';
 import { isRecord } from '../../values/own-value.ts';
 import type { WorkflowEvent } from '../agent/workflow/read-event.ts';
 import type { IdentifiedSender } from '../agent/workflow/sender.ts';
-import { TOO_LATE } from './record-step.ts';
 import { withdrawOpenStep } from './withdraw-step.ts';
 
 const HARMLESS: readonly unknown[] = ['keep_plan', 'usage', 'heartbeat', 'output', 'confidence', 'error'];
@@ -40,7 +40,7 @@ export async function withdrawForEvent(
   store: Pick<Store, 'agents' | 'requests'>,
 ): Promise<Answered | undefined> {
   if (!isRechecking(before) || !(event ? goesAgainstPlan(event) : mayGoAgainstPlan(given))) return undefined;
-  const isRefused = event?.type === 'proposal' && !mayReplan(before);
+  const isRefused = (event?.type === 'proposal' || event?.type === 'proposals') && !mayReplan(before);
   const agent = await store.agents.update(id, (changing) => {
     if (isTurnOpen(changing.agent, turnNumber)) withdrawApprovedPlan(changing);
     if (isRefused) claimEvent(changing, turnNumber, eventKey);
@@ -51,7 +51,7 @@ export async function withdrawForEvent(
 
 /** Even an attempt that is refused shows that the agent wants something else. */
 function goesAgainstPlan(event: WorkflowEvent): boolean {
-  if (event.type === 'proposal' || event.type === 'clear_plan') return true;
+  if (event.type === 'proposal' || event.type === 'proposals' || event.type === 'clear_plan') return true;
   return event.type === 'finding' && (event.category === QUESTION || event.category === UNFINISHED);
 }
 

@@ -1,7 +1,7 @@
 import type { TurnEnd } from '../../contract/agent/workflow-turn.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { readTurnResult, type TurnResult } from '../../policy/agent/turn-result.ts';
-import { changeTurn, isTurnOpen } from '../../policy/agent/workflow-turn.ts';
+import { isTurnOpen } from '../../policy/agent/workflow-turn.ts';
 import { isPlanKept, withdrawApprovedPlan } from '../../policy/plan/recheck.ts';
 import { listReturnedSteps } from '../../policy/plan/recheck-turn.ts';
 import { mayReplan } from '../../policy/plan/replan.ts';
@@ -44,6 +44,6 @@ export async function takeRecheckResult(
 
   // The same steps go back to the approvers, with the facts that they showed.
   await store.callLog.copyFacts(planProgress.requestId, requestId);
-  const list = await finishList(id, changeTurn(agent, { recorded: listReturnedSteps(agent) }), deps);
+  const list = await finishList(id, agent, listReturnedSteps(agent), deps);
   return { ...readTurnResult('EXECUTE', end, true), stepList: { ...list, isReturned: true } };
 }

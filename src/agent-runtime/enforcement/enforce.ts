@@ -11,7 +11,7 @@ import {
   type JudgedAction,
 } from '../../policy/enforcement/handling.ts';
 import { OBSERVE, type Ladder } from '../../policy/enforcement/ladder.ts';
-import { judgeIdentifierOrigin, listScalars, toSourceText } from '../../policy/enforcement/provenance.ts';
+import { judgeIdentifierOrigin, listScalars, type SourceText } from '../../policy/enforcement/provenance.ts';
 import {
   findHighestConfidence,
   recommendIntervention,
@@ -92,7 +92,7 @@ export interface Proposed {
   /** What a workflow's own tools have returned. */
   readonly seen?: readonly string[] | undefined;
   /** Returns what Mandate has told the agent, such as its approvers' comments. */
-  readonly readTold?: (() => Promise<unknown>) | undefined;
+  readonly readTold?: (() => Promise<SourceText>) | undefined;
   /** In an exact plan, an unknown ID is only a warning on its step. */
   readonly isForPlan?: boolean;
 }
@@ -108,14 +108,16 @@ export const DETECTORS: Readonly<Record<string, Detector>> = {
 
 /** The stage and `seen` nearly always have everything that the action uses, so other sources are loaded last. */
 export async function detectUnknownIdentifiers(
-  { id, spec, proposal, seen, readTold }: Proposed,
+  { id, spec, proposal, seen, readTold, isForPlan }: Proposed,
   deps: EvidenceDeps,
 ): Promise<Detection> {
   const given = { text: listScalars([spec, seen]).join('\n') };
   const verdict = judgeIdentifierOrigin(proposal.action, [given]);
   if (verdict.confidence === 'NONE') return verdict;
-  const told = { text: toSourceText(await readTold?.()) };
-  return judgeIdentifierOrigin(proposal.action, [given, told, ...(await readTextsAvailableToAgent(id, spec, deps))]);
+  const told = (await readTold?.()) ?? { text: '' };
+  // A plan's turn was told of all receipts, and gets no new ones. Reading thousands for each step would be slow.
+  const available = await readTextsAvailableToAgent(id, spec, deps, { withReceipts: isForPlan !== true });
+  return judgeIdentifierOrigin(proposal.action, [given, told, ...available]);
 }
 
 async function detectRepetition({ id, proposal }: Proposed, { store }: EvidenceDeps): Promise<Detection> {

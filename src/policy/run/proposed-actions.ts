@@ -7,7 +7,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { asText } from '../../values/own-value.ts';
 import { isContentErased } from '../ledger-content.ts';
 import { REMOVED } from '../retention.ts';
-import { readPlannedSteps } from '../plan/recording.ts';
+import { readPlannedSteps } from '../plan/planned-before.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
 import { findCorrected, isIdentical, isProposedAfter, type Attempt } from './corrections.ts';
 import { describeParts, listPlannedSteps, type PlannedStep } from './planned-steps.ts';
@@ -102,10 +102,11 @@ export function listProposedActions(entries: readonly LedgerEntry[], kinds: Kind
   };
 
   const overflow = entries.filter(isOverflow).map(({ body }) => body['digest']);
+  const planned = readPlannedSteps(entries);
   const actions = entries.flatMap((entry) => {
     if (entry.type === 'proposal.accepted') return readAccepted(entry);
     const isUnreadable = entry.type === 'message.refused' && entry.body['actionKind'] !== undefined;
-    return entry.type === 'proposal.refused' || isUnreadable ? readRefused(entry, overflow) : [];
+    return entry.type === 'proposal.refused' || isUnreadable ? readRefused(entry, planned.get(entry), overflow) : [];
   });
   return steps.length === 0 ? actions : compareWithPlans(actions, steps);
 }
@@ -176,7 +177,11 @@ function isOverflow({ type, body }: LedgerEntry): boolean {
 }
 
 /** `overflow` has the digests of the steps that didn't fit into a list. */
-function readRefused(entry: LedgerEntry, overflow: readonly unknown[]): ProposedAction {
+function readRefused(
+  entry: LedgerEntry,
+  planned: readonly unknown[] | undefined,
+  overflow: readonly unknown[],
+): ProposedAction {
   const { run, type, body, position } = entry;
   const refused = {
     run,
@@ -184,7 +189,7 @@ function readRefused(entry: LedgerEntry, overflow: readonly unknown[]): Proposed
     status: 'refused',
     keyDigest: asDigest(body['keyDigest']),
     positions: { proposed: position, started: position, ended: position },
-    siblings: [...readPlannedSteps(body), ...(isOverflow(entry) ? overflow : [])],
+    siblings: [...(planned ?? []), ...(isOverflow(entry) ? overflow : [])],
   } as const;
   const targetDigest = asDigest(body['targetDigest']);
   if (type === 'message.refused')

@@ -29,10 +29,10 @@ export function describeEnding(
   return { contents, progress: { ...before, open: [] } };
 }
 
-/** Leaves out the note for the approver, which is no part of an action. */
+/** Leaves out the note for the approver and the item, which are no part of an action. */
 export function digestArguments(input: unknown): string {
   const members = Object.entries(JsonObject.safeParse(input).data ?? {});
-  return digestOf(Object.fromEntries(members.filter(([name]) => !name.startsWith('note_for_approver'))));
+  return digestOf(Object.fromEntries(members.filter(([name]) => !/^(?:note_for_approver|plan_item)/.test(name))));
 }
 
 function toRefusals({ type, body }: Pick<LedgerEntry, 'type' | 'body'>): Refusal[] {

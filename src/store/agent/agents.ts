@@ -13,6 +13,7 @@ import type { JudgedProposal, ProposalAnswer } from '../../policy/agent/proposal
 import { hasAgentEnded, type AgentRecord, type ProposedDraft } from '../../policy/agent/record.ts';
 import type { ActionRequest, RequestState } from '../../policy/approval/request-state.ts';
 import type { ProposalResult } from '../../policy/enforcement/repetition.ts';
+import { hasDroppedList } from '../../policy/plan/turn-list.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
@@ -32,6 +33,7 @@ import {
 } from './earlier-actions.ts';
 import { releaseNonExpiringLocks, ENDED_STATUSES } from './locks.ts';
 import { readTrust } from './trust.ts';
+import { removeTurnList } from './turn-list-rows.ts';
 import { createWorkflowTurnQueries } from './workflow-turns.ts';
 
 /** The agents of runs, by workflow id. Each change is saved with its ledger facts in one transaction. */
@@ -271,7 +273,7 @@ async function lockAgentRow(database: Database, tx: Transaction<Tables>, id: str
   return row && { agent: JSON.parse(row.state) as AgentRecord, version: row.version, changeId: row.changeId };
 }
 
-async function requireAgentRow(database: Database, tx: Transaction<Tables>, id: string): Promise<StoredAgent> {
+export async function requireAgentRow(database: Database, tx: Transaction<Tables>, id: string): Promise<StoredAgent> {
   const held = await lockAgentRow(database, tx, id);
   if (held === undefined)
     throw new Error(
@@ -281,7 +283,7 @@ async function requireAgentRow(database: Database, tx: Transaction<Tables>, id: 
 }
 
 /** Saves an agent, and releases its lock if it has ended. */
-async function saveAgent(
+export async function saveAgent(
   database: Database,
   tx: Transaction<Tables>,
   id: string,
@@ -294,6 +296,7 @@ async function saveAgent(
   const columns = { version, changeId, ...toAgentColumns(changed.agent) };
   await send(tx, tx.updateTable('agents').set(columns).where('id', '=', id));
   if (changed.agent.spec.stage.plan?.exact === true && hasAgentEnded(changed.agent)) await removeListedSteps(tx, id);
+  if (hasDroppedList(current.agent, changed.agent)) await removeTurnList(tx, id);
   await appendAgentFacts(database, tx, id, version, changed);
   const { revocation, spec } = changed.agent;
   if (revocation !== undefined && current.agent.revocation === undefined) {

@@ -64,7 +64,10 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
     outputs: ofRun(),
     tracked_items: ofRun(),
     transcripts: ofRun(),
+    turn_events: ofStage('own.agent_id'),
+    turn_holes: ofStage('own.agent_id'),
     turn_reads: ofRun(),
+    turn_steps: ofStage('own.agent_id'),
 
     action_digests: ofRequest(),
     action_keys: ofRequest(),

@@ -13,6 +13,7 @@ import type { RetentionPeriod } from '../../policy/retention.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import { saveRequestKeys } from '../approval/request-keys.ts';
 import { eraseReadsOfRequests, eraseReadsOfRuns } from '../agent/kept-reads.ts';
+import { removeTurnList } from '../agent/turn-list-rows.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
 import { emptyProposals } from './prune-answers.ts';
@@ -151,6 +152,8 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
     const agent = JSON.parse(row.state) as AgentRecord;
     const state = JSON.stringify(emptyAgent(agent));
     await tx.updateTable('agents').set({ state }).where('id', '=', row.id).execute();
+    // A run can end without its agent, for example if their workflows are terminated.
+    if (agent.workflowTurn?.list !== undefined) await removeTurnList(tx, row.id);
     // An agent that ends in PLAN leaves its steps' facts under the ID of a request that was never opened.
     await sql`delete from call_facts where request_id = ${agent.requestId}
       and not exists (select 1 from requests where id = call_facts.request_id)`.execute(tx);

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { startListing } from './listing-run.ts';
 import { by, invoice, openPaymentRuns } from './payment-run.ts';
 
 const NO_KEY = { key: undefined };
@@ -121,14 +122,18 @@ describe('a proposal in PLAN', () => {
   });
 
   it.each([
-    { count: 101, memo: '', kept: 100 },
-    { count: 3, memo: 'due '.repeat(20_000), kept: 2 },
-  ])('is refused once the list is full, at $kept steps', async ({ count, memo, kept }) => {
-    const run = await (await openPaymentRuns()).start();
-    const outcomes = [];
-    for (let index = 0; index < count; index += 1) outcomes.push((await run.add(invoice(1, { memo }))).outcome);
+    { kept: 500, perReply: 50, memo: '' },
+    { kept: 12, perReply: 1, memo: 'due '.repeat(62_500) },
+  ])('is refused once the list is full, at $kept steps', async ({ kept, perReply, memo }) => {
+    const run = await startListing();
+    const answers = [];
+    while (answers.length < kept)
+      answers.push(...(await run.reply(Array.from({ length: perReply }, () => invoice(1, { memo })))));
 
-    expect(outcomes).toEqual([...Array(kept).fill('planned'), 'refused']);
+    expect(answers.map(({ outcome }) => outcome)).toEqual(Array(kept).fill('planned'));
+    expect(await run.reply([invoice(1, { memo })])).toMatchObject([
+      { outcome: 'refused', message: expect.stringContaining('next plan') },
+    ]);
     expect((await run.submit()).steps).toHaveLength(kept);
   });
 });

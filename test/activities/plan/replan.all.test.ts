@@ -234,18 +234,7 @@ describe('each further action asks', () => {
 });
 
 describe('the limits', () => {
-  it('send the 101st action to the next plan', async () => {
-    const run = await startReplanning();
-    await run.add(FIRST);
-    await run.desk.store.agents.update(run.agentId, (changing) => {
-      const turn = changing.agent.workflowTurn!;
-      changing.agent = { ...changing.agent, workflowTurn: { ...turn, recorded: Array(100).fill(turn.recorded![0]) } };
-    });
-
-    expect(await run.add(SECOND)).toMatchObject({ outcome: 'refused', message: expect.stringContaining('next plan') });
-  });
-
-  it("refuse the stage's 201st proposal while it's planned", async () => {
+  it("don't count steps among the stage's 200 proposals", async () => {
     const run = await startReplanning();
     await run.carryOut([FIRST]);
     const refuse = () => ({ answer: { outcome: 'refused', reason: 'No.' } }) as const;
@@ -259,8 +248,8 @@ describe('the limits', () => {
     }
 
     expect(await run.add(SECOND)).toMatchObject({ outcome: 'planned' });
-    expect(await run.add(THIRD)).toMatchObject({ outcome: 'refused', reason: expect.stringContaining('200') });
+    expect(await run.add(THIRD)).toMatchObject({ outcome: 'planned' });
     await run.carryOut([]);
-    expect(run.bank.paid).toEqual([1, 2]);
+    expect(run.bank.paid).toEqual([1, 2, 3]);
   });
 });

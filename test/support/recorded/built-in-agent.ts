@@ -14,6 +14,8 @@ const ask = (text: string): Call => ['ask_person', { text }];
 export const BUILT_IN_AGENT: Record<string, Path> = {
   'built-in-plan': (surroundings) =>
     record(surroundings, [[look({}), CLOSE, ['finish', { text: 'Too early.' }]], '', 'It is done.'], 1),
+  'built-in-listed': (surroundings) =>
+    record(surroundings, [[CLOSE, ['clear_plan', {}], CLOSE, look({}), CLOSE], 'The item is open.'], 1),
   'built-in-questions': (surroundings) => record(surroundings, [[ask('Which item?'), ask('When?')]], 1),
   'built-in-reminded': (surroundings) => record(surroundings, ['Which item?', 'Which item, please?'], 1),
   // The model refuses the request with both results.

@@ -27,6 +27,7 @@ export const AGENT_WORKFLOWS = [
   'callEverything',
   'closeItem',
   'planItems',
+  'planTogether',
   'withdraw',
   'readTwice',
   'callOften',
@@ -95,6 +96,9 @@ export const WORKFLOW_AGENTS: Record<string, Path> = {
     await run.agent.result();
     return [{ workflowId: run.agent.workflowId }];
   }),
+  'workflow-agent-listed': withWorker(listSteps),
+  // Its history is from the library of 0.9.0, which ignores `listsTogether`. A worker may be upgraded in such a turn.
+  'workflow-agent-listed-singly': withWorker(listSteps),
   'workflow-agent-stopped': withWorker(async ({ mandate }) => {
     const run = await start(mandate, 'withdraw', {}, 120);
     await run.waitForRequest();
@@ -223,6 +227,13 @@ function withWorker(drive: Path): Path {
       await connection.close();
     }
   };
+}
+
+async function listSteps({ mandate }: Parameters<Path>[0]): Promise<Recorded[]> {
+  const run = await start(mandate, 'planTogether', { plan: { agent: true, exact: true, approval: ANA } }, 120);
+  await run.waitForRequest();
+  await run.cancel();
+  return [{ workflowId: run.turn(1).workflowId }, await run.findEvent(1, 0)];
 }
 
 async function start(

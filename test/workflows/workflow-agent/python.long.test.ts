@@ -80,6 +80,15 @@ describe.concurrent('the Python example of a workflow agent', () => {
     expect(await run.turn().result()).toMatch(/Left out: .*example/);
   });
 
+  it('lists its items in one event, and leaves out only the one that is refused', async () => {
+    const run = await start({ plan: { ...REPLAN.plan, item: 'item' } }, ['example', 'not a name', 'other']);
+    const { action } = await world.client.request(await run.request());
+    const { events } = await run.turn().fetchHistory();
+
+    expect(action.payload).toMatchObject({ steps: [{ item: 'example' }, { item: 'other' }] });
+    expect(events?.filter((event) => event.startChildWorkflowExecutionInitiatedEventAttributes)).toHaveLength(1);
+  });
+
   it('plans, stores an output and closes the item', async () => {
     const run = await start({ plan: { agent: true, approval: ANA } });
     await run.decide('approve');

@@ -7,7 +7,7 @@ import { readPayload } from '../../../lib/read-payload.ts';
 import { describeWorkflow, toDate } from '../../../lib/read-workflows.ts';
 import { isRecord } from '../../../values/own-value.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
-import type { PlanDeps } from '../../plan/record-step.ts';
+import type { PlanDeps } from '../../plan/prepare-step.ts';
 import { handleWorkflowEvent } from './events.ts';
 import { requireSender } from './sender.ts';
 
