@@ -1,12 +1,15 @@
-import type { AgentSpec } from '../run/pipeline.ts';
-
 /** Starts the reason of a rejection that returns the work to the agent. It works in every channel and in signals. */
 export const REQUEST_CHANGES = 'Request changes:';
 
 const CODING_ROUNDS = 3;
 
+interface RoundSettings {
+  readonly adapter?: string | undefined;
+  readonly budget: { readonly maxRounds?: number | undefined };
+}
+
 /** Returns how often an agent may enter EXECUTE, or undefined if failed checks and reviewers do not return its work. */
-export function maxRoundsOf({ adapter, budget }: Pick<AgentSpec, 'adapter' | 'budget'>): number | undefined {
+export function maxRoundsOf({ adapter, budget }: RoundSettings): number | undefined {
   return budget.maxRounds ?? (adapter === 'command' ? undefined : CODING_ROUNDS);
 }
 

@@ -2,10 +2,8 @@ import { toItemKey } from '../../policy/plan/items.ts';
 import { nameSteps } from '../../policy/plan/skip.ts';
 import { groupBy, splitRuns, type Group } from '../../values/group-by.ts';
 import { joinWords } from '../../values/join-words.ts';
-import type { CountedStep } from './summary.ts';
+import { LONG_PLAN, type CountedStep } from './summary.ts';
 
-/** A shorter plan is read from top to bottom. */
-export const LONG_PLAN = 12;
 export const MIN_TABLE_ROWS = 8;
 // Without labels, a row can still be a few steps that repeat, such as "archive, delete".
 const MAX_PERIOD = 4;

@@ -41,9 +41,12 @@ function listTableLines(block: StepBlock<Step>, unticked: ReadonlySet<number>): 
   const rows = block.groups.filter(({ isOdd }) => !isOdd);
   const steps = rows.flatMap((row) => row.steps);
   const common = steps[0]?.marks.filter((mark) => steps.every(({ marks }) => marks.includes(mark))) ?? [];
+  // A heading for each single step would double the lines.
+  const isItemInLine = rows[0]?.item !== undefined && rows[0].steps.length === 1;
   const toCells = (step: Step): string[] => {
     const marks = [...new Set([...step.marks, ...step.traits.flags])].filter((mark) => !common.includes(mark));
-    return [formatHead(step, marks, unticked), ...step.values.filter(fitsLine).map(formatValue)];
+    const item = isItemInLine ? [formatValue({ label: 'For', text: `“${step.traits.item}”` })] : [];
+    return [formatHead(step, marks, unticked), ...item, ...step.values.filter(fitsLine).map(formatValue)];
   };
   const widths = (rows[0]?.steps ?? []).map((_, place) =>
     measureColumns(rows.flatMap(({ steps: own }) => own.slice(place, place + 1).map(toCells))),
@@ -56,9 +59,15 @@ function listTableLines(block: StepBlock<Step>, unticked: ReadonlySet<number>): 
   return [
     `${escapeControls([nameTable(block), ...common.map(formatMark)].join(' '))}:`,
     ...block.groups.flatMap((group) =>
-      listGroupLines(group, group.isOdd ? (step) => listFullLines(step, unticked) : toLines),
+      group.isOdd || group.steps.some(hasSeparator)
+        ? listGroupLines(group, (step) => listFullLines(step, unticked))
+        : listGroupLines(isItemInLine ? { ...group, item: undefined } : group, toLines),
     ),
   ];
+}
+
+function hasSeparator({ title, traits: { item = '' } }: Step): boolean {
+  return (title + item).includes('|');
 }
 
 /** A value with the separator could pass for two. */

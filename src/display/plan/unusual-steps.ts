@@ -3,9 +3,9 @@ import { AMOUNTS, splitWords } from '../../policy/call/remarks.ts';
 import { groupBy, groupByKey } from '../../values/group-by.ts';
 import { joinWords } from '../../values/join-words.ts';
 import { identifyDetail, RARE_SHARE } from './shared-details.ts';
-import { groupSteps, LONG_PLAN, MIN_TABLE_ROWS, toShape } from './step-blocks.ts';
+import { groupSteps, MIN_TABLE_ROWS, toShape } from './step-blocks.ts';
 import type { StepDetails, StepRow } from './step-details.ts';
-import type { CountedStep } from './summary.ts';
+import { LONG_PLAN, type CountedStep } from './summary.ts';
 
 /** A longer reason is only in the step's row. */
 export const MAX_FLAG = 50;

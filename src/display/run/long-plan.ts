@@ -6,7 +6,7 @@ import { splitRuns, type Group } from '../../values/group-by.ts';
 const MAX_IN_FULL = 30;
 const MIN_JOINED = 4;
 
-export function isLongPlan({ steps }: AppliedPlan): boolean {
+export function hasManySteps({ steps }: AppliedPlan): boolean {
   return steps.length > MAX_IN_FULL;
 }
 
@@ -18,6 +18,6 @@ export function isNotable({ number, status, cause }: AppliedStep, { stop }: Appl
 
 /** Joins the ordinary neighbours of a long plan that stand the same way. Any other step is alone in its group. */
 export function joinOrdinarySteps(plan: AppliedPlan): Group<AppliedStep>[] {
-  const runs = splitRuns(plan.steps, (step) => (isLongPlan(plan) && !isNotable(step, plan) ? labelStep(step) : step));
+  const runs = splitRuns(plan.steps, (step) => (hasManySteps(plan) && !isNotable(step, plan) ? labelStep(step) : step));
   return runs.flatMap((run) => (run.length >= MIN_JOINED ? [run] : run.map((step): Group<AppliedStep> => [step])));
 }

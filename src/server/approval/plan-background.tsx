@@ -28,7 +28,7 @@ export function GivenUp({ groups }: { groups: Background['givenUp'] }): Html {
 }
 
 /** Each text is in a box with its author's name, so that a question can't pass for an answer. */
-export function Answers({ answers, author }: { answers: readonly AnsweredQuestion[]; author: string }): Html {
+export function PlanAnswers({ answers, author }: { answers: readonly AnsweredQuestion[]; author: string }): Html {
   if (answers.length === 0) return <></>;
   return (
     <section>

@@ -153,7 +153,7 @@ describe("a long plan's text", () => {
   it("doesn't let a value pass for two", async () => {
     const { text } = await print(times(12, (at) => mail(at, { body: `${at} | Amount: 1` })));
 
-    expect(text).toMatch(/1\. Send mail: c0\n +\| Body: 0 \| Amount: 1\n/);
+    expect(text).toMatch(/1\. Send mail: c0 +\| For: “C0”\n +\| Body: 0 \| Amount: 1\n/);
   });
 });
 
