@@ -32,8 +32,14 @@ export function StepFields({ edits, previewPath, error }: FieldsProps): Html {
   );
 }
 
+interface ChangesProps {
+  readonly steps: readonly StepEdits[];
+  /** Those of all steps, with the edits. */
+  readonly titles: readonly string[];
+}
+
 /** Shows what the viewer's edits change, and carries them to the decision. */
-export function StepChanges({ steps }: { steps: readonly StepEdits[] }): Html {
+export function StepChanges({ steps, titles }: ChangesProps): Html {
   const changed = steps.filter(({ edits }) => Object.keys(edits).length > 0);
   if (changed.length === 0) return <></>;
   return (
@@ -44,7 +50,7 @@ export function StepChanges({ steps }: { steps: readonly StepEdits[] }): Html {
         return (
           <>
             <h3>
-              {number}. {escapeMisleadingCharacters(step.title)}
+              {number}. {escapeMisleadingCharacters(titles[number - 1] ?? step.title)}
             </h3>
             <PayloadChanges before={step.action} after={correctAction(step, edits)} by="you" setting={setting} />
             <EditorVersion edits={each} />

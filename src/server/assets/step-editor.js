@@ -1,5 +1,7 @@
 // The editors of a plan's steps. Each is loaded when it's opened, or when the viewer's draft has something for it.
 
+// Adding up a long plan takes the server too long to do it for each key.
+const TOTALS_DELAY_MS = 500;
 const editorSlots = new Map([...document.querySelectorAll('[data-editor]')].map((slot) => [slot.dataset.editor, slot]));
 
 if (editorSlots.size > 0) {
@@ -9,10 +11,13 @@ if (editorSlots.size > 0) {
     event.preventDefault();
     void openEditor(button);
   });
-  for (const type of ['change', 'click'])
+  let totalsTimer;
+  for (const type of ['input', 'click'])
     document.addEventListener(type, ({ target }) => {
-      const isEdit = type === 'change' || target.type === 'reset';
-      if (isEdit && target.closest('[data-editor]')) document.dispatchEvent(new Event('step-edited'));
+      const isEdit = type === 'input' || target.type === 'reset';
+      if (!isEdit || !target.closest('[data-editor]')) return;
+      clearTimeout(totalsTimer);
+      totalsTimer = setTimeout(() => document.dispatchEvent(new Event('step-edited')), TOTALS_DELAY_MS);
     });
   // A form that the server has returned already has what was typed.
   if (document.querySelector('.step-editor')) document.dispatchEvent(new Event('step-edited'));
