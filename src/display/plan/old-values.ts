@@ -7,7 +7,7 @@ import { shortenValue } from '../call/shown-values.ts';
 type Step = Pick<PlanStep, 'action' | 'item' | 'proposed' | 'inCents'>;
 
 /** A ticked step that still has a value which was corrected in another, or in another of its own fields. */
-export interface OldValue {
+export interface QuotedValue {
   readonly number: number;
   readonly correctedIn: number;
   /** As the step has it. */
@@ -26,7 +26,7 @@ const NUMBER = /(?<![\w.,:/-])\d+(?:[.,]\d+)*(?![\d:/]|[.,-]\d)/g;
 // Shorter texts occur by chance.
 const MIN_TEXT = 3;
 
-export function findOldValues(steps: readonly Step[], skip: readonly number[]): OldValue[] {
+export function findOldValues(steps: readonly Step[], skip: readonly number[]): QuotedValue[] {
   if (steps.every(({ proposed }) => proposed === undefined)) return [];
   const ticked = steps
     .map((step, index) => ({
@@ -38,7 +38,7 @@ export function findOldValues(steps: readonly Step[], skip: readonly number[]): 
   return ticked.flatMap((corrected) => {
     const gone = listRemovedValues(corrected);
     if (gone.length === 0) return [];
-    return listRelated(corrected, ticked).flatMap(({ step, number, leaves }): OldValue[] => {
+    return listRelated(corrected, ticked).flatMap(({ step, number, leaves }): QuotedValue[] => {
       // The same field of a similar step is a value of its own, such as the next customer's fee.
       const isSibling = step.action.kind === corrected.step.action.kind;
       const texts = gone.flatMap((old) =>
@@ -49,7 +49,7 @@ export function findOldValues(steps: readonly Step[], skip: readonly number[]): 
   });
 }
 
-export function describeOldValue({ number, correctedIn, text }: OldValue): string {
+export function describeOldValue({ number, correctedIn, text }: QuotedValue): string {
   const place = number === correctedIn ? 'another of its fields' : `step ${correctedIn}`;
   return `still has “${shortenValue(text)}”, which was changed in ${place}.`;
 }
