@@ -1,5 +1,6 @@
 import { CompiledQuery, type KyselyPlugin } from 'kysely';
 import { expect, it, onTestFinished } from 'vitest';
+import { createAgents } from '../../../src/store/agent/agents.ts';
 import { createRequestEvidence } from '../../../src/store/approval/request-evidence.ts';
 import { createRequestTable } from '../../../src/store/approval/request-table.ts';
 import { createToolCalls } from '../../../src/store/call/tool-calls.ts';
@@ -77,6 +78,11 @@ describeOnSqlite('the time that a list takes', (fresh) => {
       'ledger_clarified_plans',
       (database) => createLedger(database).listEntries({ run: 'one', type: 'plan.clarified' }),
     ],
+    ['proposals_by_digest', (database) => createAgents(database).listIdenticalActions('one', 'own', ['digest'])],
+    ['requests_of_asked_actions', (database) => createAgents(database).listIdenticalActions('one', 'own', ['digest'])],
+    ['proposals_with_duplicates', (database) => createAgents(database).findReplacementId('own')],
+    ['ledger_by_run', (database) => createLedger(database).findRunStart('one')],
+    ['ledger_by_type', (database) => createLedger(database).listContinuingStarts(0, 1)],
     ['tool_calls_by_call', (database) => createToolCalls(database).listDuplicates('identity', 'call-1')],
     ['requests_by_run', (database) => createToolCalls(database).listDuplicates('identity', 'call-1', '', 'one')],
     ['effect_claims_by_run', (database) => createToolCalls(database).listStartedSince('one', ['seat'], 0)],
