@@ -14,7 +14,7 @@ import { needsSession } from '../../policy/agent/sessions.ts';
 import { findScopeViolation, pickLowerTier } from '../../policy/agent/tier.ts';
 import { DONE_IN_OTHER_SESSION } from '../../policy/plan/answers.ts';
 import { toItemLabel } from '../../policy/plan/items.ts';
-import type { CheckedProposal, Refusal } from '../../policy/plan/list-proposal.ts';
+import type { CheckedProposal, StepRefusal } from '../../policy/plan/list-proposal.ts';
 import type { RecordedStep } from '../../policy/plan/state.ts';
 import { followListedKind } from '../../policy/run/listed-kinds.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -41,7 +41,7 @@ export interface SentEvent extends Pick<SentProposal, 'sender' | 'agent' | 'turn
 
 interface PreparedStep {
   readonly checks: CheckResults;
-  readonly prepared?: RecordedStep | Refusal;
+  readonly prepared?: RecordedStep | StepRefusal;
 }
 
 /** Checks a proposal for a turn's list, without reading that list. Nothing executable is stored. */

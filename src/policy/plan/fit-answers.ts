@@ -10,7 +10,7 @@ const MAX_CHARACTERS = 2_000;
 const SHORTENED = "The rest of this answer is left out, because it's too large.";
 
 /** Shortens the largest answers to an event's proposals, such as those with a receipt, until all of them fit. */
-export function fitAnswers(answers: readonly EventAnswer[]): EventAnswer[] {
+export function fitStepAnswers(answers: readonly EventAnswer[]): EventAnswer[] {
   const shorten = ({ outcome, reason, message = '' }: EventAnswer): EventAnswer => ({
     outcome,
     ...(reason !== undefined && { reason: truncateWithEllipsis(reason, MAX_CHARACTERS) }),

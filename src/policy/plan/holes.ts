@@ -4,10 +4,10 @@
 import type { StepWarning } from '../../contract/agent/exact-plan.ts';
 import { groupByKey } from '../../values/group-by.ts';
 import { toItemKey } from './items.ts';
-import { isProposedBefore, isSamePosition, type Position } from './proposal-order.ts';
+import { isProposedBefore, isSamePosition, type ProposalPosition } from './proposal-order.ts';
 import type { RecordedStep } from './state.ts';
 
-export interface ItemCall extends Position {
+export interface ItemCall extends ProposalPosition {
   /** Missing if the call was malformed. */
   readonly kind?: string | undefined;
   readonly historyEventId: number;
@@ -15,10 +15,10 @@ export interface ItemCall extends Position {
   readonly lastId?: string | undefined;
 }
 
-export interface Hole extends Position {
+export interface Hole extends ProposalPosition {
   /** The refused call, or the latest attempt to correct it. */
   readonly refused: ItemCall;
-  readonly filledBy?: Position;
+  readonly filledBy?: ProposalPosition;
 }
 
 const INCOMPLETE: StepWarning = {
@@ -48,7 +48,7 @@ export function fillHoles(holes: readonly Hole[], call: ItemCall): readonly Hole
 }
 
 /** A filled hole still covers the calls in between, whose events may be late or repeated. */
-function isInside(call: Position, hole: Hole): boolean {
+function isInside(call: ProposalPosition, hole: Hole): boolean {
   return !isProposedBefore(call, hole) && (hole.filledBy === undefined || isProposedBefore(call, hole.filledBy));
 }
 

@@ -33,7 +33,7 @@ import { mayPlanAfterList } from './replan.ts';
 import type { RecordedStep } from './state.ts';
 import type { TurnList } from './turn-list.ts';
 
-export interface Refusal {
+export interface StepRefusal {
   /** Recorded in the ledger. */
   readonly outcome: string;
   readonly reason: string;
@@ -55,7 +55,7 @@ interface WellFormed {
   readonly event: WorkflowProposalEvent;
   readonly checks: CheckResults;
   /** Missing if the stage or a detector refuses the proposal. */
-  readonly prepared?: RecordedStep | Refusal;
+  readonly prepared?: RecordedStep | StepRefusal;
 }
 
 /** One event, while it changes a turn's list. */
@@ -84,7 +84,7 @@ export function listProposal(listing: Listing, proposal: CheckedProposal): Event
   const digest = digestOf(event.action);
   const stored = list.steps.find((each) => isSamePosition(each, call) && each.step.digest === digest);
   if (stored !== undefined) return { outcome: 'planned', message: confirmStep(stored) };
-  const refuse = (refusal: Refusal): EventAnswer => {
+  const refuse = (refusal: StepRefusal): EventAnswer => {
     recordRefusal(judging, call.proposalId, { action: event.action, keyDigest: checks.keyDigest }, refusal);
     const answer = toRefusalAnswer(refusal.reason);
     return refusal.isAlreadyDone === true ? answer : leaveHole(listing, proposal, answer);
@@ -203,7 +203,7 @@ function recordRefusal(
   judging: AgentLifecycle,
   proposalId: string,
   { action, keyDigest }: { readonly action: Action; readonly keyDigest?: string | undefined },
-  { outcome, reason, isOverLimit }: Refusal,
+  { outcome, reason, isOverLimit }: StepRefusal,
 ): void {
   const subject = isOverLimit === true ? citeLargeProposal(action) : { action };
   judging.addFact('proposal.refused', { proposalId, ...subject, ...omitUndefined({ keyDigest }), outcome, reason });

@@ -1,7 +1,7 @@
 import type { Transaction } from 'kysely';
 import type { Hole } from '../../policy/plan/holes.ts';
 import { toItemKey } from '../../policy/plan/items.ts';
-import { toProposalNumber, type Position } from '../../policy/plan/proposal-order.ts';
+import { toProposalNumber, type ProposalPosition } from '../../policy/plan/proposal-order.ts';
 import type { ListTotals, RecordedStep } from '../../policy/plan/state.ts';
 import { identifyStep, TurnList, type ArrivedStep } from '../../policy/plan/turn-list.ts';
 import { send } from '../database/pipeline.ts';
@@ -18,7 +18,7 @@ export interface ListEvent {
 
 /** Selects what an event's proposals can concern. `first` is the earliest of them. */
 export interface Related {
-  readonly first: Position;
+  readonly first: ProposalPosition;
   readonly identities: readonly string[];
   readonly keys: readonly string[];
   readonly items: readonly string[];
@@ -58,7 +58,7 @@ export class TurnListRows {
   }
 
   /** Returns whether a step is in the list that was proposed after this position. */
-  async hasLaterStep({ sender, proposalId }: Position): Promise<boolean> {
+  async hasLaterStep({ sender, proposalId }: ProposalPosition): Promise<boolean> {
     const row = await this.#tx
       .selectFrom('turn_steps')
       .select('arrival')
@@ -100,7 +100,7 @@ export class TurnListRows {
   }
 
   /** Returns the digests of the steps that come before a position, unless it has returned them earlier. */
-  async takeUncited({ sender, proposalId }: Position): Promise<string[]> {
+  async takeUncited({ sender, proposalId }: ProposalPosition): Promise<string[]> {
     const rows = await this.#tx
       .updateTable('turn_steps')
       .set({ isCited: 1 })

@@ -5,7 +5,7 @@ import type { LedgerEntryType } from '../../../src/contract/ledger.ts';
 import { changeTurn } from '../../../src/policy/agent/workflow-turn.ts';
 import { MAX_STEPS } from '../../../src/policy/plan/limits.ts';
 import { EMPTY_LIST } from '../../../src/policy/plan/turn-list.ts';
-import { by, openPaymentRuns } from './payment-run.ts';
+import { openPaymentRuns } from './payment-run.ts';
 
 export type Call = Action | readonly [action: Action, item: string];
 
@@ -24,7 +24,7 @@ export async function startListing(
 ) {
   const runs = await openPaymentRuns(options);
   const { store } = runs.desk;
-  const run = await runs.start({ stage: { plan: { agent: true, exact: true, replan, item, approval: by('lea') } } });
+  const run = await runs.start({ replan, item });
   let [proposals, history] = [0, 0];
 
   function prepareEvent(event: object, { sender: numbering = 'turn', isParallel }: Sending = {}) {
@@ -39,7 +39,12 @@ export async function startListing(
   function prepare(calls: readonly Call[], sending: Sending = {}) {
     const listed = calls.map((call) => {
       const [action, item] = 'kind' in call ? [call] : call;
-      return { id: String((proposals += 1)), action, seen: [JSON.stringify(action)], ...(item && { item }) };
+      return {
+        id: String((proposals += 1)),
+        action,
+        seen: [JSON.stringify(action).slice(0, 1_000)],
+        ...(item && { item }),
+      };
     });
     const event = sending.isSingle ? { type: 'proposal', ...listed[0] } : { type: 'proposals', proposals: listed };
     const send = prepareEvent(event, sending);

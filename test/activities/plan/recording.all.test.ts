@@ -77,7 +77,7 @@ describe('a proposal in PLAN', () => {
     await run.add(invoice(1, { vendor: 'vendor-4711', invoice: 'first' }), { seen: [] });
 
     expect((await run.submit()).steps[0]?.warnings).toEqual([
-      { code: 'unseen_id', text: expect.stringContaining('vendor-4711') },
+      { code: 'unseen_id', text: expect.stringContaining('vendor-4711'), ids: ['vendor-4711'] },
     ]);
     await run.vote('lea');
     await run.apply();
