@@ -5,7 +5,7 @@ import { requestIdOf } from '../../contract/ids.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import type { PackedPart } from '../../contract/parts.ts';
 import { packPart } from '../../lib/pack-parts.ts';
-import { isLongPlan } from '../../policy/plan/long-plan.ts';
+import { isLongPlan, toPlanCopy } from '../../policy/plan/long-plan.ts';
 import { fillRequest } from './long-plan-request.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createFailure } from '../../failures.ts';
@@ -42,7 +42,7 @@ export interface RequestActivities {
   judge(input: JudgeInput): Promise<JudgedMessages>;
   /** Settles an unknown outcome as a person reports it. */
   settle(input: { readonly payload: unknown }): Promise<RequestProgress & { readonly answer: ReconcileAnswer }>;
-  /** Returns a part of a long plan as it was proposed, or null if the database has lost it. */
+  /** Returns a part of the copy of a long plan, or null if the database has lost it. */
   copyPlan(input: { readonly index: number }): Promise<PackedPart | null>;
 }
 
@@ -73,8 +73,9 @@ export function createRequestActivities(deps: RequestDeps): RequestActivities {
 
     async copyPlan({ index }) {
       const stored = await deps.store.requests.get(requestIdOf(requireCallFromWorkflow().workflowId));
-      const proposed = stored?.state.question?.approval.terms.action;
-      return proposed !== undefined && isLongPlan(proposed) ? packPart(proposed, index) : null;
+      const approval = stored?.state.question?.approval;
+      if (approval === undefined || !isLongPlan(approval.terms.action)) return null;
+      return packPart(toPlanCopy(approval.terms.action, approval.action), index);
     },
 
     async settle({ payload }) {

@@ -1,11 +1,10 @@
 import type { WorkflowClient } from '@temporalio/client';
-import { Action } from '../../contract/action.ts';
 import { ApprovalResult } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { isPackedPart, type PackedPart } from '../../contract/parts.ts';
 import { unpackParts } from '../../lib/pack-parts.ts';
 import { readPayload } from '../../lib/read-payload.ts';
-import { fillOutline } from '../../policy/plan/long-plan.ts';
+import { PlanCopy, readDecidedPlan } from '../../policy/plan/long-plan.ts';
 import { hasFields } from '../../values/omit-null-fields.ts';
 import type { CompletedWorkflow } from './recovery-deps.ts';
 
@@ -20,11 +19,11 @@ export async function fillFromCopy(
   const parts = await readCopy(workflow.workflowId, runId, workflows);
   if (parts.length !== parts[0]?.count) return undefined;
 
-  const proposed = Action.parse(await unpackParts(parts));
+  const copy = PlanCopy.parse(await unpackParts(parts));
   const result = ApprovalResult.parse(workflow.result);
-  const action = fillOutline(result.action, proposed);
+  const action = readDecidedPlan(copy);
   if (digestOf(action) !== result.digest) return undefined;
-  return { ...workflow, input: { ...request, action: proposed }, result: { ...result, action } };
+  return { ...workflow, input: { ...request, action: copy.proposed }, result: { ...result, action } };
 }
 
 async function readCopy(workflowId: string, runId: string, workflows: WorkflowClient): Promise<PackedPart[]> {

@@ -9,7 +9,9 @@ it('each prompt says how much room is left, and offers no plan after the tenth',
   for (let amount = 1; amount <= 10; amount++) prompts.push((await run.carryOut([invoice(amount)])).prompt);
 
   expect(prompts.map((prompt) => prompt.includes('room for 500 actions'))).toEqual([...Array(9).fill(true), false]);
-  expect(prompts.slice(0, 8).map((prompt) => /can make (\d) more/.exec(prompt)?.[1])).toEqual([...'87654321']);
+  expect(prompts.slice(0, 8).map((prompt) => /can make (\d) more/.exec(prompt)?.[1])).toEqual(
+    '8 7 6 5 4 3 2 1'.split(' '),
+  );
   expect(prompts[8]).toContain('This is the last plan');
   expect(prompts[8]).not.toContain('can make another');
   expect(prompts[9]).toContain('allows 200 actions');

@@ -11,7 +11,7 @@ import { backUp } from '../../support/backup.ts';
 import { startServerWith } from '../../support/impatient-server.ts';
 import { until } from '../../support/until.ts';
 import { startChatModel, type Call, type Step } from '../built-in-agent/chat-model.ts';
-import type { Run } from '../workflow-agent/world.ts';
+import { ANA, type Run, type Setup } from '../workflow-agent/world.ts';
 import { Offboarding } from './offboarding.ts';
 
 // A step adds 15 events to its agent's history. The default is 4,096.
@@ -48,9 +48,9 @@ const revoke = (system: string, reason = ''): Call => [
 const nameSystems = (count: number) => Array.from({ length: count }, (_, index) => `System ${index + 1}`);
 const toEffect = (system: string) => `Revoke Jonas's access to ${system}`;
 
-async function start(steps: Step[]) {
+async function start(steps: Step[], setup: Setup = {}) {
   const job = model.addJob([...steps, 'He is leaving.', [['finish', { text: 'Done.' }]]]);
-  const run = await world.start({ agent: { workflow: 'built-in', objective: `Do ${job.name}.` } });
+  const run = await world.start({ ...setup, agent: { workflow: 'built-in', objective: `Do ${job.name}.` } });
   await until('the explanation', () => job.steps.length === 1, 240);
   return { run, job, planId: await run.request() };
 }
@@ -92,14 +92,17 @@ it('decides, runs and recovers a plan that is larger than a payload, even when c
   const file = path.join(world.mandate.folder, 'mandate.db');
   const backup = backUp(file);
   const systems = nameSystems(18).map((name) => name.replace('System', 'Archive'));
-  const { run, job, planId } = await start(systems.map((system) => [revoke(system, words())]));
+  const { run, job, planId } = await start(
+    systems.map((system) => [revoke(system, words())]),
+    { approval: { ...ANA, editable: ['reason'] } },
+  );
   const { action, digest } = await world.client.request(planId);
   expect(Buffer.byteLength(JSON.stringify(action))).toBeGreaterThan(2 * 2 ** 20);
   expect(readExactPlan(action)?.steps).toHaveLength(18);
   expect(JSON.stringify(job.requests.at(-1))).toContain('Archive 1\\"');
 
   const skip = Array.from({ length: 16 }, (_, index) => index + 2);
-  await run.decide('approve', { edits: { skip }, digest });
+  await run.decide('approve', { edits: { skip, corrections: { 1: { reason: 'He has left.' } } }, digest });
   expect(await run.result()).toMatchObject({ status: 'completed' });
   expect(await run.effects()).toEqual(['Archive 1', 'Archive 18'].map(toEffect));
   expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
@@ -113,4 +116,5 @@ it('decides, runs and recovers a plan that is larger than a payload, even when c
   const recovered = (await run.state(planId))?.question?.approval;
   expect(recovered).toMatchObject({ status: 'approved', digests: decided?.digests });
   expect(recovered?.action).toEqual(decided?.action);
+  expect(readExactPlan(recovered?.action)?.steps[0]?.action.payload).toEqual({ reason: 'He has left.' });
 });
