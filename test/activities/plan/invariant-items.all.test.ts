@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { StoreLocation } from '../../../src/store/open.ts';
+import { withClockAhead } from '../../support/clock-ahead.ts';
 import { describeOnEachDatabase } from '../../support/databases.ts';
 import { injectCrashes } from './invariant-crashes.ts';
 import { openItemRuns, type Fault } from './item-run.ts';
@@ -56,9 +57,10 @@ const FULL_JOB: Job = {
 };
 
 async function openJobs(location: StoreLocation) {
-  const { list, faults, calls, backUp, store } = await openItemRuns({ location });
+  const { list, faults, calls, backUp, store, desk, proceed } = await openItemRuns({ location });
   const crashes = injectCrashes(store);
   const seen = new Set<string>();
+  let jobCount = 0;
   type Run = Awaited<ReturnType<typeof list>>;
 
   async function answerOpen(run: Run, mayAnswer: (number: number) => boolean) {
@@ -71,6 +73,12 @@ async function openJobs(location: StoreLocation) {
       count += 1;
     }
     return count;
+  }
+
+  /** A crash around the claim delays the next attempt, or the lookup. */
+  async function awaitAttempt(draftId: string) {
+    for (let minutes = 2; ['approved', 'executing'].includes((await desk.outcome(draftId)).status); minutes += 2)
+      await withClockAhead(minutes * 60_000, () => crashes.retry(() => proceed({ draftId })));
   }
 
   /** Returns the steps whose error the database has lost, before anybody had answered it. */
@@ -90,8 +98,10 @@ async function openJobs(location: StoreLocation) {
       }
       const next = await run.step(crashes.retry);
       if (typeof next === 'object') return forgotten;
+      if (typeof next === 'number') await awaitAttempt(run.actionIds.get(next)!);
       if (typeof next === 'number') await answerOpen(run, (number) => steps[number - 1]!.isAnsweredEarly);
-      else expect(await answerOpen(run, () => true), 'A plan only waits for an outcome').toBeGreaterThan(0);
+      else
+        expect(await answerOpen(run, () => true), `The plan waits with ${await run.readStatuses()}`).toBeGreaterThan(0);
     }
   }
 
@@ -111,7 +121,10 @@ async function openJobs(location: StoreLocation) {
     });
     const ticked = steps.filter(({ isUnticked }) => !isUnticked);
     if (ticked.length === 0) return;
-    const run = await list(steps.map(({ item }) => item).join(' '));
+    // A payment that repeats one of an earlier job would need its own request.
+    const vendor = `vendor ${(jobCount += 1)}`;
+    const vendors = Object.fromEntries(steps.map(({ number }) => [number, { vendor }]));
+    const run = await list(steps.map(({ item }) => item).join(' '), {}, vendors);
     const skip = steps.filter(({ isUnticked }) => isUnticked).map(({ number }) => number);
     const corrected = ticked.filter(({ isCorrected }) => isCorrected);
     const corrections = Object.fromEntries(corrected.map(({ number, amount }) => [number, { amount }]));
@@ -154,7 +167,7 @@ describeOnEachDatabase('with any items, errors, corrections, crashes and restore
   it('no step runs twice, after a missed step of its own item, or with a value that nobody approved', async () => {
     const { runJob, seen, crashes } = await openJobs((await fresh()).location);
 
-    await fc.assert(fc.asyncProperty(arbitraryJob, runJob), { numRuns: 8, examples: [[FULL_JOB]] });
+    await fc.assert(fc.asyncProperty(arbitraryJob, runJob), { numRuns: 10, examples: [[FULL_JOB]] });
 
     expect([...seen].sort()).toEqual(['confirmed', 'continued', 'corrected', 'restored']);
     expect(crashes.count()).toBeGreaterThan(0);
