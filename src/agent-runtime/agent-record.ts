@@ -104,7 +104,7 @@ export async function applyTrust(
 export async function getNextAgentStep(id: string, agent: AgentRecord, store: AgentStore): Promise<NextAgentStep> {
   return hasAgentEnded(agent)
     ? { do: 'end', outcome: await buildAgentOutcome(id, agent, store) }
-    : nextAgentStep(agent);
+    : nextAgentStep(agent, await store.agents.getUnapprovedList(agent));
 }
 
 export async function buildAgentOutcome(id: string, agent: AgentRecord, store: AgentStore): Promise<AgentOutcome> {

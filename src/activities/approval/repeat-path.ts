@@ -80,7 +80,7 @@ async function listNamedIds(
   deps: RequestDeps,
 ): Promise<string[]> {
   const inPlan = listNamedInPlan(step);
-  const earlierIds = (stepList?.steps ?? []).slice(0, step.number - 1).map(({ actionId }) => actionId);
+  const earlierIds = (await deps.store.agents.listStepIds(stepList?.id ?? '')).slice(0, step.number - 1);
   const asked = (await deps.store.identicalActions.listDecided(earlierIds)).filter(hasAcceptedLaterSteps);
   if (asked.length === 0) return inPlan;
 
@@ -95,7 +95,8 @@ function hasAcceptedLaterSteps(request: ActionRequest): boolean {
   return request.question?.approval.status === 'approved' && listLaterRepeatIds(request).length > 0;
 }
 
-async function listLater(agent: AgentRecord, { store }: RequestDeps): Promise<Repeats['later']> {
+async function listLater(record: AgentRecord, { store }: RequestDeps): Promise<Repeats['later']> {
+  const agent = await store.agents.withSteps(record);
   const [, ...steps] = listRemainingSteps(agent);
   const identical = await store.identicalActions.map(identifySteps(steps), agent);
   return steps.flatMap((listed) => {

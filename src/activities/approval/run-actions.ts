@@ -86,7 +86,7 @@ export async function listRunActions(
     return isTold(each) && described.problem !== 'unknown' ? [] : { ...described, isUrgent };
   });
   return [
-    ...(agent === undefined || own.draft === undefined ? [] : listUnticked(agent, own.draft)),
+    ...(agent === undefined || own.draft === undefined ? [] : await listUnticked(agent, own.draft, store)),
     ...(await Promise.all(runs.map((each) => listUntickedElsewhere(each, own, store)))).flat(),
     ...actions,
     ...listRefused(refusals, uncorrected),
@@ -182,10 +182,15 @@ function identifySubject({ kind, target, payload }: Action, keyDigest = ''): str
 }
 
 /** The step's approvers may not have seen the plan, and the step may depend on one that was left out. */
-function listUnticked({ stepList, planProgress }: AgentRecord, { step }: DraftState): RunAction[] {
+async function listUnticked(
+  { stepList, planProgress }: AgentRecord,
+  { step }: DraftState,
+  { agents }: ActionStore,
+): Promise<RunAction[]> {
   // The record only has the list of the latest plan.
   if (step === undefined || step.planId !== planProgress?.requestId) return [];
-  const before = stepList?.steps.slice(0, step.number) ?? [];
+  if (stepList === undefined || planProgress.skip.length === 0) return [];
+  const before = (await agents.listSteps(stepList.id)).slice(0, step.number);
   return before
     .filter((_, index) => planProgress.skip.includes(index + 1))
     .map((each) => ({ title: redactSecrets(each.step.title), label: 'Unticked in the plan', isUnticked: true }));

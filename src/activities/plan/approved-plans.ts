@@ -1,32 +1,25 @@
-import { readExactPlan } from '../../contract/agent/exact-plan.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
-import type { ApprovedPlan, EarlierPlan } from '../../policy/plan/state.ts';
+import type { ApprovedPlan, PlanProgress } from '../../policy/plan/state.ts';
 import { explainFailure } from '../../policy/plan/step-end.ts';
 import type { Store } from '../../store/open.ts';
 
-/** Returns a stage's approved plans, oldest first. Retention keeps their requests as long as the agent's record. */
+/** Returns a stage's approved plans, oldest first. Their steps aren't redacted. */
 export async function readApprovedPlans(
-  agent: AgentRecord,
-  { requests }: Pick<Store, 'requests'>,
+  { earlierPlans = [], stepList, planProgress }: AgentRecord,
+  store: Pick<Store, 'agents' | 'requests'>,
 ): Promise<ApprovedPlan[]> {
-  const { earlierPlans = [], stepList, planProgress } = agent;
   if (stepList === undefined || planProgress === undefined) return [];
-
   const plans: ApprovedPlan[] = [];
-  for (const plan of earlierPlans) {
-    const action = (await requests.get(plan.requestId))?.state.question?.approval.action;
-    const listed = readExactPlan(action)?.steps ?? [];
-    const steps = listed.map((step, index) => ({ ...step, action: plan.unredacted?.[index + 1] ?? step.action }));
-    plans.push({ ...(await addReasons(plan, { requests })), number: plans.length + 1, steps });
+  for (const { listId, ...progress } of [...earlierPlans, { ...planProgress, listId: stepList.id }]) {
+    const listed = await store.agents.listSteps(listId);
+    const plan = await addReasons({ ...progress, actionIds: listed.map(({ actionId }) => actionId) }, store);
+    plans.push({ ...plan, number: plans.length + 1, steps: listed.map(({ step }) => step) });
   }
-  const steps = stepList.steps.map(({ step }) => step);
-  const actionIds = stepList.steps.map(({ actionId }) => actionId);
-  const latest = await addReasons({ ...planProgress, actionIds }, { requests });
-  return [...plans, { ...latest, number: plans.length + 1, steps }];
+  return plans;
 }
 
 async function addReasons(
-  { failures, ...plan }: EarlierPlan,
+  { failures, ...plan }: PlanProgress & Pick<ApprovedPlan, 'actionIds'>,
   { requests }: Pick<Store, 'requests'>,
 ): Promise<Omit<ApprovedPlan, 'number' | 'steps'>> {
   if (failures === undefined) return plan;

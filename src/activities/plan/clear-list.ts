@@ -14,9 +14,9 @@ import type { IdentifiedSender } from '../agent/workflow/sender.ts';
 export async function recordClearing(
   { id, turnNumber, eventKey, numbering: sender, historyEventId }: IdentifiedSender,
   before: AgentRecord,
-  store: Pick<Store, 'turnLists'>,
+  store: Pick<Store, 'agents' | 'turnLists'>,
 ): Promise<{ readonly answer: EventAnswer; readonly agent: AgentRecord }> {
-  const approved = isRechecking(before) ? listRemainingSteps(before) : [];
+  const approved = isRechecking(before) ? listRemainingSteps(await store.agents.withSteps(before)) : [];
   const { result: removed, agent } = await store.turnLists.use(id, async (changing, rows) => {
     if (!isTurnOpen(changing.agent, turnNumber)) return undefined;
     if (!mayClearList(changing.agent)) return void claimEvent(changing, turnNumber, eventKey);

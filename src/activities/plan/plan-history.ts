@@ -13,7 +13,7 @@ import { findShownChanges } from './plan-reads.ts';
 export async function readPlanHistory(
   agent: AgentRecord,
   actions: readonly EarlierAction[],
-  store: Pick<Store, 'keptReads' | 'ledger' | 'requests'>,
+  store: Pick<Store, 'agents' | 'keptReads' | 'ledger' | 'requests'>,
 ): Promise<PlanHistory> {
   const plans = await readApprovedPlans(agent, store);
   if (plans.length === 0) return { plans, actions, refusals: [] };

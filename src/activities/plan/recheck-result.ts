@@ -44,6 +44,6 @@ export async function takeRecheckResult(
 
   // The same steps go back to the approvers, with the facts that they showed.
   await store.callLog.copyFacts(planProgress.requestId, requestId);
-  const list = await finishList(id, agent, listReturnedSteps(agent), deps);
+  const list = await finishList(id, agent, listReturnedSteps(await store.agents.withSteps(agent)), deps);
   return { ...readTurnResult('EXECUTE', end, true), stepList: { ...list, isReturned: true } };
 }

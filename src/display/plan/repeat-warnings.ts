@@ -2,7 +2,6 @@ import type { PlanStep } from '../../contract/agent/exact-plan.ts';
 import { agentWorkflowId } from '../../contract/ids.ts';
 import { warnOfUnlisted } from '../../policy/dispatch/identical-text.ts';
 import { listNamedInPlan } from '../../policy/dispatch/identical.ts';
-import { findUnapprovedList } from '../../policy/plan/replan.ts';
 import type { PlanRequest } from '../../policy/plan/requested-plan.ts';
 import type { Store } from '../../store/open.ts';
 
@@ -18,7 +17,7 @@ export async function warnOfRepeats(
   if (agent?.requestId !== requestId || agent.spec.dryRun) return undefined;
 
   const identical = await identicalActions.mapForList(agentId, agent);
-  return findUnapprovedList(agent)?.steps.map((listed) => {
+  return (await agents.getUnapprovedList(agent))?.steps.map((listed) => {
     const named = listNamedInPlan(listed);
     return warnOfUnlisted((identical.get(listed.actionId) ?? []).filter(({ actionId }) => !named.includes(actionId)));
   });

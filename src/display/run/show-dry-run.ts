@@ -4,7 +4,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { DryRunRefusal, type DryRunPlan, type DryRunStep } from '../../contract/run/dry-run.ts';
 import type { RunWait } from '../../contract/run/run.ts';
 import { formatRunName, nameRun } from '../../policy/display-names.ts';
-import type { AgentRecord } from '../../policy/agent/record.ts';
+import type { AgentRecord, PlannedAgent } from '../../policy/agent/record.ts';
 import { describeExactPlan } from '../../policy/plan/request.ts';
 import type { PlanRequest } from '../../policy/plan/requested-plan.ts';
 import type { ListedStep } from '../../policy/plan/state.ts';
@@ -38,7 +38,8 @@ export async function showDryRun(runId: string, store: Store, audience: Audience
   const state = await store.runs.getState(runId);
   const run = await store.runs.get(runId);
   if (state === undefined || run?.request.dryRun !== true) return undefined;
-  const agent = await store.agents.get(agentWorkflowId(runId, run.stages[0]?.name ?? ''));
+  const record = await store.agents.get(agentWorkflowId(runId, run.stages[0]?.name ?? ''));
+  const agent = record && (await store.agents.withSteps(record));
   const { status, cost } = state;
   // No action runs, and `refused` says which were refused.
   const warnings = state.warnings?.filter(({ code }) => code !== 'action_not_run');
@@ -87,7 +88,7 @@ function explainMissingPlan(run: RunRecord, agent: AgentRecord | undefined): str
 
 function toUnsentRequest(
   { runId, endedAt = '' }: RunRecord,
-  agent: AgentRecord | undefined,
+  agent: PlannedAgent | undefined,
 ): UnsentRequest | undefined {
   if (agent?.stepList === undefined || agent.plan === undefined) return undefined;
   const { requestId, spec } = agent;

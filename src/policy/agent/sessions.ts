@@ -42,10 +42,9 @@ export function findSessionNeed(agent: AgentRecord, call: AgentCall): SessionNee
     return { is: 'session', owner, executor, after: firstCalls?.[server]?.find((each) => each !== callId) };
   }
 
-  const earlier = listEarlierSteps(agent, step, server);
-  const passed = earlier.find(({ number }) => agent.planProgress?.passedOver?.includes(number));
-  if (passed !== undefined) return { is: 'passed_over', step: passed.number };
-  return { is: 'session', owner, executor, after: earlier.at(-1)?.actionId };
+  const earlier = agent.planProgress?.servers?.[server];
+  if (earlier?.passedOver !== undefined) return { is: 'passed_over', step: earlier.passedOver };
+  return { is: 'session', owner, executor, after: earlier?.lastCall };
 }
 
 export function isPlanStep(agent: AgentRecord, callId: string): boolean {
@@ -158,16 +157,4 @@ function nameOwner({ workflowTurn }: AgentRecord, step: CurrentStep | undefined)
 
 function selectSessions({ sessions }: AgentRecord, owner: string): AgentSessions | undefined {
   return sessions?.owner === owner ? sessions : undefined;
-}
-
-function listEarlierSteps(
-  { stepList, planProgress }: AgentRecord,
-  current: CurrentStep,
-  server: string,
-): { readonly number: number; readonly actionId: string }[] {
-  return (stepList?.steps ?? []).slice(0, current.number - 1).flatMap(({ step, actionId }, index) => {
-    const number = index + 1;
-    const isTicked = planProgress?.skip.includes(number) !== true;
-    return isTicked && step.action.kind.startsWith(`${server}/`) ? [{ number, actionId }] : [];
-  });
 }

@@ -6,7 +6,7 @@ import type { AgentLifecycle } from '../agent/agent-lifecycle.ts';
 import { markOutcomeReceived } from '../agent/program.ts';
 import type { AgentRecord } from '../agent/record.ts';
 import { hasFailedInARow, listMissedSteps, MAX_FAILED_IN_A_ROW } from './items.ts';
-import { findCurrentStep, stopPlan, type CurrentStep } from './progress.ts';
+import { findCurrentStep, findDueNumber, stopAtStep, type CurrentStep } from './progress.ts';
 import type { ItemFailure, PlanProgress } from './state.ts';
 import { toStoredStop, type StopCause } from './step-end.ts';
 
@@ -42,11 +42,15 @@ export function failItem(
   ].join(' ');
   changing.addFact('agent.event', { phase: agent.phase, event: 'item_failed', planId, step, cause, leftOut, message });
 
-  const next = findCurrentStep(changing.agent);
+  const next = findDueNumber(changing.agent);
   if (next === undefined || !hasFailedInARow(steps, planProgress)) return;
   const row = `${MAX_FAILED_IN_A_ROW} items in a row didn't complete, the last at step ${step}.`;
   const plain = plainReason !== undefined && { plainReason: `${row} ${plainReason}` };
-  stopPlan(changing, next, { cause: 'items_failed', reason: `${row} ${reason}`, ...plain });
+  stopAtStep(changing, next, steps[next - 1]?.title ?? '', {
+    cause: 'items_failed',
+    reason: `${row} ${reason}`,
+    ...plain,
+  });
 }
 
 /** Returns the steps whose outcome the plan has yet to record. */

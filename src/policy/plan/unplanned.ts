@@ -1,7 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import { redactSecrets } from '../../values/secrets.ts';
-import type { AgentRecord } from '../agent/record.ts';
+import type { AgentRecord, PlannedAgent } from '../agent/record.ts';
 import { describeStop, listRemainingSteps } from './progress.ts';
 import type { ListedStep } from './state.ts';
 
@@ -11,7 +11,7 @@ const MAX_NAMED = 3;
  * Says why an action outside the plan needs approval. That's routine, unless it may be an unticked step in other words,
  * or a restore has left it open whether a step ran.
  */
-export function explainUnplanned(agent: AgentRecord, action: Action): { text: string; isRoutine: boolean } {
+export function explainUnplanned(agent: PlannedAgent, action: Action): { text: string; isRoutine: boolean } {
   const unticked = listSimilarUnticked(agent, action).map(({ step }) => `“${redactSecrets(step.title)}”`);
   const more = unticked.length > MAX_NAMED ? ` and ${unticked.length - MAX_NAMED} more` : '';
   const sentences = [
@@ -33,7 +33,7 @@ function mentionStop(agent: AgentRecord): string | undefined {
 }
 
 /** An action that takes up an approved step is no attempt at an unticked one. */
-function listSimilarUnticked(agent: AgentRecord, action: Action): ListedStep[] {
+function listSimilarUnticked(agent: PlannedAgent, action: Action): ListedStep[] {
   const { stepList, planProgress } = agent;
   const unticked = (stepList?.steps ?? []).filter(
     ({ step }, index) => planProgress?.skip.includes(index + 1) && step.action.kind === action.kind,

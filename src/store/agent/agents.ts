@@ -35,6 +35,7 @@ import { releaseNonExpiringLocks, ENDED_STATUSES } from './locks.ts';
 import { readTrust } from './trust.ts';
 import { removeTurnList } from './turn-list-rows.ts';
 import { createWorkflowTurnQueries } from './workflow-turns.ts';
+import { createPlanStepQueries, saveSteps } from './plan-steps.ts';
 
 /** The agents of runs, by workflow id. Each change is saved with its ledger facts in one transaction. */
 export type Agents = ReturnType<typeof createAgents>;
@@ -42,6 +43,7 @@ export type Agents = ReturnType<typeof createAgents>;
 export function createAgents(database: Database) {
   return {
     ...createAgentActionQueries(database),
+    ...createPlanStepQueries(database),
     ...createWorkflowTurnQueries(database),
 
     /**
@@ -292,6 +294,7 @@ export async function saveAgent(
   changeId = '',
 ): Promise<AgentRecord> {
   if (changed.agent === current.agent && changed.facts.length === 0) return current.agent;
+  changed.agent = await saveSteps(tx, changed);
   const version = current.version + 1;
   const columns = { version, changeId, ...toAgentColumns(changed.agent) };
   await send(tx, tx.updateTable('agents').set(columns).where('id', '=', id));

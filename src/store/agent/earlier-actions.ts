@@ -23,6 +23,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import type { Tables } from '../database/tables.ts';
 import { readLatestGapEnd } from '../gaps.ts';
+import { readStepIds } from './plan-steps.ts';
 
 // These repeat the conditions of two partial indexes, which spare each step a search of its plan's earlier steps.
 const IS_ASKED_ACTION = sql<boolean>`summary is not null and workflow_id like 'action/%'`;
@@ -100,7 +101,7 @@ export async function markPossibleDuplicate(
 ): Promise<ProposalAnswer> {
   if (answer.outcome !== 'accepted' || attempt === undefined) return answer;
   const { agent } = changed;
-  const { agentIds, knownIds } = planSearch(id, agent, attempt);
+  const { agentIds, knownIds, knownList } = planSearch(id, agent, attempt);
   if (agentIds.length === 0) return answer;
   const rows = await db
     .selectFrom('proposals')
@@ -115,7 +116,8 @@ export async function markPossibleDuplicate(
     return other !== undefined && isSurelySameAttempt(sender, other, agent.workflowTurn?.handled ?? []);
   };
   const draftIds = rows.filter((row) => !isKnown(row)).flatMap(({ draftId }) => draftId ?? []);
-  const unknownIds = draftIds.filter((draftId) => !knownIds.has(draftId));
+  const listedIds = new Set(knownList === undefined ? [] : await readStepIds(db, knownList));
+  const unknownIds = draftIds.filter((draftId) => !knownIds.has(draftId) && !listedIds.has(draftId));
   const duplicates = selectDuplicates(action, await readPastActions(db, unknownIds), id, agent, attempt);
   recordRepeat(changed, id, duplicates);
   const duplicateOf = duplicates.map(({ actionId }) => actionId);

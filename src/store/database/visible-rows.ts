@@ -62,6 +62,7 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
     github_runs: ofRun(),
     objections: ofRun(),
     outputs: ofRun(),
+    plan_steps: ofRun(),
     tracked_items: ofRun(),
     transcripts: ofRun(),
     turn_events: ofStage('own.agent_id'),
@@ -71,6 +72,7 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
 
     action_digests: ofRequest(),
     action_keys: ofRequest(),
+    plan_approvals: ofRequest(),
     // With `is true`, PostgreSQL keeps the order of urgency instead of joining and sorting.
     asked: `(own.request_id in (select request_id from open_watchers where who in (${keys}) and ${IS_STILL_MEMBER})) is true`,
     awaited_requests: ofRequest(),

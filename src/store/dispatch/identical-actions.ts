@@ -15,7 +15,8 @@ import {
   type ActionValuesId,
   type IdenticalAction,
 } from '../../policy/dispatch/identical.ts';
-import { listRemainingSteps, listStepIds } from '../../policy/plan/progress.ts';
+import { isUnfinished } from '../../policy/plan/items.ts';
+import { readPlaces, type StepPlace } from '../agent/plan-steps.ts';
 import { findContinuation } from '../../policy/run/continuation.ts';
 import { citeOtherAction } from '../../policy/run/same-job.ts';
 import type { Database } from '../database/database.ts';
@@ -213,24 +214,27 @@ async function readSteps(db: Kysely<Tables>, actions: readonly IdentifiedAction[
     .select(['id', 'state'])
     .where('id', 'in', [...new Set(rows.map(({ agentId }) => agentId))])
     .execute();
-  return agents.flatMap(({ id, state }) => {
+  const matches: Match<IdenticalAction>[] = [];
+  for (const { id, state } of agents) {
     const agent = JSON.parse(state) as AgentRecord;
-    return rows
-      .filter(({ agentId }) => agentId === id)
-      .flatMap((row) => {
-        const found = describeStep(row.actionId, agent);
-        return found === undefined ? [] : { found, ...row };
-      });
-  });
+    const own = rows.filter(({ agentId }) => agentId === id);
+    const places = new Map((await readPlaces(db, agent, listIds(own))).map((place) => [place.actionId, place]));
+    for (const row of own) {
+      const found = describeStep(row.actionId, places.get(row.actionId), agent);
+      if (found !== undefined) matches.push({ found, ...row });
+    }
+  }
+  return matches;
 }
 
 /** Returns undefined for a step that can no longer run. A list that the record lacks is about to be saved there. */
-function describeStep(actionId: string, agent: AgentRecord): IdenticalAction | undefined {
-  const { spec, planProgress } = agent;
+function describeStep(actionId: string, place: StepPlace | undefined, agent: AgentRecord): IdenticalAction | undefined {
+  const { spec, stepList, planProgress } = agent;
   if (isAgentClosed(agent)) return undefined;
   const step = { actionId, run: spec.runId, stage: spec.stage.name };
-  if (planProgress === undefined || !listStepIds(agent).includes(actionId)) return { ...step, status: 'pending' };
-  const isDue = planProgress.stop === undefined && listRemainingSteps(agent).some((it) => it.actionId === actionId);
+  if (planProgress === undefined || place === undefined) return { ...step, status: 'pending' };
+  const isDue =
+    planProgress.stop === undefined && place.listId === stepList?.id && isUnfinished(planProgress, place.number);
   return isDue ? { ...step, status: 'approved' } : undefined;
 }
 

@@ -130,6 +130,7 @@ export async function emptyRequests(tx: Transaction<Tables>, ids: readonly strin
   }
   await eraseCopies(tx, ids);
   await eraseReadsOfRequests(tx, ids);
+  await tx.deleteFrom('plan_approvals').where('requestId', 'in', ids).execute();
   await tx.deleteFrom('ledger_contents').where('requestId', 'in', ids).execute();
   const messages = tx.selectFrom('mails').select('messageId').where('requestId', 'in', ids);
   await tx.deleteFrom('mail_answers').where('messageId', 'in', messages).execute();
@@ -160,6 +161,7 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
   }
   await emptyProposals(tx, ids);
   await eraseReadsOfRuns(tx, ids);
+  await tx.deleteFrom('plan_steps').where('run', 'in', ids).execute();
   const agents = tx.selectFrom('agents').select('id').where('run', 'in', ids);
   // A lock on a lost machine expires, but keeps the name of its task.
   await tx.deleteFrom('locks').where('holder', 'in', agents).where('until', '<', prunedAt).execute();

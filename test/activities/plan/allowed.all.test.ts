@@ -355,7 +355,8 @@ describe("a client's imitation of an allowed plan is asked as usual", () => {
     const run = await startReplanning(ON);
     await run.add(invoice(amount));
     await run.asActivity(() => checkWorkflowTurn(run.agentId, 1, { outcome: 'It is due.' }, run.deps));
-    const own = nextAgentStep(await run.readAgent()) as { requestId: string; request: ApprovalRequestInput };
+    const agent = await run.readAgent();
+    const own = nextAgentStep(agent, agent.stepList) as { requestId: string; request: ApprovalRequestInput };
     const { action } = own.request;
     const request = { ...own.request, action: { ...action, payload: { ...action.payload, ...more } } };
     const id = hasSameId ? own.requestId : randomUUID();

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import { by, invoice, openPaymentRuns } from './payment-run.ts';
+import { saveList } from '../../../src/policy/plan/replan.ts';
 
 const promptWith = (text: RegExp) => ({ packet: { prompt: expect.stringMatching(text) } });
 const SEND_BACK = { verdict: 'reject', reason: 'Request changes: Correct step 2.' } as const;
@@ -59,9 +60,13 @@ it.each(['before', 'after'])("doesn't run a stored list that was replaced %s the
   const run = await plan([invoice(1), invoice(2)]);
   await run.vote('lea');
   if (when === 'after') await proceed((await run.openStep())!);
+  const own = (await run.readAgent()).stepList!;
   await desk.store.agents.update(agentWorkflowId(run.runId, 'pay'), (changing) => {
-    const own = changing.agent.stepList!;
-    changing.agent = { ...changing.agent, stepList: { ...own, steps: own.steps.with(1, stepList!.steps[1]!) } };
+    const replaced = saveList(changing, `${own.id}/replaced`, {
+      ...own,
+      steps: own.steps.with(1, stepList!.steps[1]!),
+    });
+    changing.agent = { ...changing.agent, stepList: replaced };
   });
   await run.apply();
 

@@ -18,13 +18,13 @@ import type { EventAnswer } from '../../../src/contract/agent/workflow-protocol.
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { agentWorkflowId, approvalWorkflowId } from '../../../src/contract/ids.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
-import { nextAgentStep } from '../../../src/policy/agent/next.ts';
 import type { AgentRecord } from '../../../src/policy/agent/record.ts';
 import { EnforcementSettings } from '../../../src/policy/enforcement/settings.ts';
 import { redactSecretsIn } from '../../../src/values/secrets.ts';
 import { createActivityEnvironment } from '../../support/activity-environment.ts';
 import { BUILT_IN_HANDLERS } from '../../support/enforcement.ts';
 import { anInvoice, openPayables } from '../../support/payables.ts';
+import { getNextAgentStep } from '../../../src/agent-runtime/agent-record.ts';
 
 export const by = (...ids: string[]) => ({ approvers: ids.map((id) => ({ id })) });
 export const invoice = (amount: number, more: JsonObject = {}): Action => anInvoice({ amount, ...more }).action;
@@ -96,7 +96,7 @@ export async function openPaymentRuns({
   /** Continues a run that is in the database. */
   async function resume(runId: string) {
     const id = agentWorkflowId(runId, 'pay');
-    const readAgent = async () => (await store.agents.get(id))!;
+    const readAgent = async () => store.agents.withSteps((await store.agents.get(id))!);
     const { spec, requestId } = await readAgent();
     let planId = requestId;
     const openTurn = (phase: 'PLAN' | 'EXECUTE') =>
@@ -144,7 +144,7 @@ export async function openPaymentRuns({
         await asActivity(async () =>
           checkWorkflowTurn(id, await readTurnNumber(), { outcome: 'These are due.' }, deps),
         );
-        const next = redactSecretsIn(nextAgentStep(await readAgent()));
+        const next = redactSecretsIn(await getNextAgentStep(id, await readAgent(), store));
         if (next.do !== 'ask') throw new Error((await readAgent()).error);
         planId = next.requestId;
         await openApprovalRequest(next.request, { ...call(), execution: planId, isNew: true }, workerDeps);

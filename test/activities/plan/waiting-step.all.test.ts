@@ -183,8 +183,8 @@ describe.each(['this version', '0.7.0'])('in a list of %s, a failed lookup', (ve
     await run.openTurn('EXECUTE');
     if (version === '0.7.0')
       await desk.store.agents.update(run.agentId, (changing) => {
-        const stepList = JSON.parse(JSON.stringify(changing.agent.stepList).replaceAll(/,"cause":"\w+"/g, ''));
-        changing.agent = { ...changing.agent, stepList };
+        const planProgress = JSON.parse(JSON.stringify(changing.agent.planProgress).replaceAll(/,"cause":"\w+"/g, ''));
+        changing.agent = { ...changing.agent, planProgress };
       });
     setDown('context');
 

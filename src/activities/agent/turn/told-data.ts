@@ -2,7 +2,6 @@ import { readClarifiedPlans } from '../../../agent-runtime/clarified-plans.ts';
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import { selectTicked } from '../../../contract/agent/exact-plan.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
-import { findUnapprovedList } from '../../../policy/plan/replan.ts';
 import type { Store } from '../../../store/open.ts';
 import { readApprovedPlans } from '../../plan/approved-plans.ts';
 import { findInheritedReads, findShownChanges } from '../../plan/plan-reads.ts';
@@ -31,7 +30,7 @@ export async function listToldData(id: string, spec: AgentRunInput, store: Store
 /** A revision copies its IDs from a list that never ran. One that was made up there must stay marked. */
 async function listBehindLastList(agent: AgentRecord, store: Store): Promise<unknown[]> {
   const { reads = [] } = (await findInheritedReads(agent, store)) ?? {};
-  const steps = findUnapprovedList(agent)?.steps.map(({ step }) => step) ?? [];
+  const steps = (await store.agents.getUnapprovedList(agent))?.steps.map(({ step }) => step) ?? [];
   const supported = steps.filter(({ warnings }) => warnings.every(({ code }) => code !== 'unseen_id'));
   return [
     reads.filter(({ outcome }) => outcome === 'read').map(({ text }) => text),
