@@ -1,4 +1,7 @@
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
+import { DESK, PHONE, startPageInBrowser } from '../../../support/page-browser.ts';
+import { findPageFaults } from '../../../support/page-faults.ts';
+import { PageWorld } from '../../../support/page-world.ts';
 import { startChildWorker } from '../../../support/start-child-worker.ts';
 import { until } from '../../../support/until.ts';
 import { bounce, startShop } from './shop.ts';
@@ -49,4 +52,28 @@ it(
     expect(prompt.match(/550 Mailbox/g)).toHaveLength(3);
   },
   2 * PATIENCE_SECONDS * 1_000,
+);
+
+it.skipIf(inject('chromium') === '')(
+  'the form for items that were set aside is accessible, and fits a phone',
+  async () => {
+    const { mandate } = shop.world;
+    await mandate.work(['worker']);
+    await new PageWorld(mandate.store).people('ana');
+    const long = 'Birch Dental Practice and Orthodontic Laboratory of Northumberland';
+    shop.hooks.set('email Ash', bounce).set(`mark ${long}`, bounce);
+    const { run } = await shop.plan(['Ash', long]);
+    await run.decide('approve');
+    await until('both errors', async () => Object.keys(await shop.mapUnknown(run.id)).length === 2);
+    const browser = await startPageInBrowser([], { running: mandate });
+    onTestFinished(() => browser.stop());
+
+    for (const how of [PHONE, DESK]) {
+      const page = await browser.signIn('ana', how);
+      await page.goto(`${browser.url}/unknown`);
+
+      expect(await findPageFaults(page)).toEqual([]);
+      expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0);
+    }
+  },
 );
