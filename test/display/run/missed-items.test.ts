@@ -9,7 +9,11 @@ import type { AgentRecord } from '../../../src/policy/agent/record.ts';
 import type { ActionRequest } from '../../../src/policy/approval/request-state.ts';
 import type { ApprovedPlan } from '../../../src/policy/plan/state.ts';
 import { viewAppliedPlans } from '../../../src/policy/run/applied-plan.ts';
+import type { Viewer } from '../../../src/server/frame/frame.tsx';
+import { AppliedPlans } from '../../../src/server/run/plan-progress.tsx';
+import { MissedActions } from '../../../src/server/run/run-actions.tsx';
 import { listReminders } from '../../support/long-plans.ts';
+import { readUnfoldedText } from '../../support/unfolded-text.ts';
 
 const agent = { spec: { stage: { name: 'work' } } } as AgentRecord;
 
@@ -70,6 +74,27 @@ describe("what a plan with items didn't do", () => {
       missed: 'Not done: “Cedar Labs 2”, “Birch Dental 21”.',
       lists: { 0: { lines: [expect.stringMatching(/Mailbox full.*Step 4/), expect.stringContaining('rules deny')] } },
     });
+  });
+
+  it("is listed by item on the run's page, which folds the steps that are done", () => {
+    const { plans, ...run } = aReport('completed_with_error');
+    const viewer = { isOperator: true } as Viewer;
+    const render = (endedAt: string) => {
+      const props = { missed: findMissedWork({ ...run, plans, effects: [], endedAt }), plans, viewer };
+      const parts = [
+        MissedActions({ ...props, titles: new Map() }),
+        AppliedPlans({ ...props, rechecks: new Map(), effects: [] }),
+      ];
+      return readUnfoldedText(`<main>${parts.join('')}</main>`);
+    };
+    const [ended, open] = [render(run.endedAt), render('')];
+
+    expect(ended).toMatch(
+      /Not done “Cedar Labs 2”, step 3.*Step 4.*Left out.*“Birch Dental 21”, step 42.*deny.*Step 41/,
+    );
+    expect(open).toMatch(/248 of 250 items\) 3\. Send mail.* 42\. Update customer/);
+    for (const text of [ended, open])
+      expect(text.split('All 500 steps').map((part) => part.includes('billing9@'))).toEqual([false, true]);
   });
 
   it("doesn't claim that a step with an unknown outcome wasn't done", () => {
