@@ -29,7 +29,7 @@ it('asks for a revision with the numbers that the approvers saw', async () => {
 
   expect(await run.openTurn('PLAN')).toMatchObject(promptWith(/^1\. Removed.*\n2\. .*"amount":22/m));
   for (const action of actions) await run.add(action);
-  expect((await run.submit()).steps.map(({ change }) => change)).toEqual(['added', undefined]);
+  expect(await run.submit()).toMatchObject({ skip: [1], steps: [{ unticked: { by: 'lea' } }, {}] });
 });
 
 it("leaves out a revision's old values if they don't fit", async () => {
