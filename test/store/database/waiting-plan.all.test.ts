@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
 import { readAppliedPlans } from '../../../src/activities/run/read-plans.ts';
 import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
+import { findCurrentStep } from '../../../src/policy/plan/progress.ts';
 import { auditDatabase } from '../../../src/server/record/audit.ts';
+import { invoice } from '../../activities/plan/payment-run.ts';
 import { describeOnSqlite } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { readUnfoldedText } from '../../support/unfolded-text.ts';
@@ -143,5 +145,36 @@ describeOnSqlite('the MCP steps of version 0.8.0', (fresh) => {
     expect(await readAppliedPlans('tool-paid', desk.store, Infinity)).toMatchObject([{ steps: [{ status: 'done' }] }]);
     expect(repeat.errorCause?.code).toBe('key_used');
     expect(listCalls()).toEqual(['pay acme 601']);
+  });
+});
+
+// Plan 1 of the run `halfway` has paid 600, failed to pay 700 and never started on 800. Plan 2 lists 700, 750, 800 and
+// 900, and Lea has unticked 750. It has paid 700, and the action for 800 is open. The kind has no key.
+describeOnSqlite('a plan of version 0.9.0 that is halfway through', (fresh) => {
+  async function finishPlan() {
+    const runs = await openRecorded(fresh, '11-halfway', { kind: { key: undefined } });
+    const run = await runs.resume('halfway');
+    await runs.proceed({ draftId: findCurrentStep(await run.readAgent())!.actionId });
+    await run.apply();
+    return { ...runs, run };
+  }
+
+  it('runs each remaining step once, and reports both plans', async () => {
+    const { run, bank, desk } = await finishPlan();
+
+    expect(bank.paid).toEqual([800, 900]);
+    const plans = await readAppliedPlans(run.runId, desk.store, Infinity);
+    expect(plans?.map(({ steps }) => steps.map(({ status }) => status))).toEqual([
+      ['done', 'failed', 'not_started'],
+      ['done', 'skipped', 'done', 'done'],
+    ]);
+    expect(await auditDatabase(desk.store)).toMatchObject({ ok: true });
+  });
+
+  it("returns the receipt of the first plan's payment instead of listing it again", async () => {
+    const { run } = await finishPlan();
+    const paid = invoice(600, { invoice: '4ef2ddf2-2815-4671-9506-7c8d3d42bdde' });
+
+    expect(await run.add(paid)).toMatchObject({ outcome: 'completed', receipt: { transfer: 'T-77' } });
   });
 });
