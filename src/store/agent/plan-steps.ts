@@ -9,7 +9,7 @@ import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import { findUnapprovedList } from '../../policy/plan/replan.ts';
 
-export interface StepPlace {
+export interface StepRowId {
   readonly listId: string;
   readonly number: number;
   readonly actionId: string;
@@ -31,7 +31,7 @@ export function createPlanStepQueries(database: Database) {
     },
 
     /** Returns those of these actions that are steps of the stage's latest plan, or of an earlier one. */
-    async findSteps(agent: AgentRecord, actionIds: readonly string[]): Promise<StepPlace[]> {
+    async findSteps(agent: AgentRecord, actionIds: readonly string[]): Promise<StepRowId[]> {
       return actionIds.length === 0 ? [] : database.read((db) => readPlaces(db, agent, actionIds));
     },
 
@@ -53,7 +53,7 @@ export async function readPlaces(
   db: Kysely<Tables>,
   { earlierPlans = [], stepList }: AgentRecord,
   actionIds: readonly string[],
-): Promise<StepPlace[]> {
+): Promise<StepRowId[]> {
   if (stepList === undefined) return [];
   return db
     .selectFrom('plan_steps')

@@ -16,7 +16,7 @@ import {
   type IdenticalAction,
 } from '../../policy/dispatch/identical.ts';
 import { isUnfinished } from '../../policy/plan/items.ts';
-import { readPlaces, type StepPlace } from '../agent/plan-steps.ts';
+import { readPlaces, type StepRowId } from '../agent/plan-steps.ts';
 import { findContinuation } from '../../policy/run/continuation.ts';
 import { citeOtherAction } from '../../policy/run/same-job.ts';
 import type { Database } from '../database/database.ts';
@@ -228,7 +228,7 @@ async function readSteps(db: Kysely<Tables>, actions: readonly IdentifiedAction[
 }
 
 /** Returns undefined for a step that can no longer run. A list that the record lacks is about to be saved there. */
-function describeStep(actionId: string, place: StepPlace | undefined, agent: AgentRecord): IdenticalAction | undefined {
+function describeStep(actionId: string, place: StepRowId | undefined, agent: AgentRecord): IdenticalAction | undefined {
   const { spec, stepList, planProgress } = agent;
   if (isAgentClosed(agent)) return undefined;
   const step = { actionId, run: spec.runId, stage: spec.stage.name };
