@@ -159,6 +159,18 @@ describe('an exact plan', () => {
     expect(await (await read('email', item)).decide()).toBe('accepted');
   });
 
+  it('is only summarized in a message if it has over 256 KiB, and needs the web UI or a terminal', async () => {
+    const { item } = await plan(['VPN', 'AWS'].map((system) => revoke(system, { reason: 'LONG_TEXT' })));
+
+    for (const way of MESSAGES) {
+      const view = await read(way, item);
+      expect(view.text).toContain('2 × Re');
+      expect(view.text.length).toBeLessThan(10_000);
+      expect(await view.decide()).toMatch(/^not[_ ](shown|offered)$/);
+    }
+    expect(await (await read('web', item)).decide()).toBe('accepted');
+  });
+
   it('makes three messages for 14 steps, and says how many were approved', async () => {
     const { run, item } = await plan([TRANSFER, ...revokeEach('ABCDEFGHIJKL'), DELETE]);
     await read('slack', item);
