@@ -72,6 +72,25 @@ describe.concurrent('the loop', () => {
     expect(await run.result()).toMatchObject({ status: 'completed', summary: 'Paid.' });
   });
 
+  it("lists a reply's steps in one event, and leaves out the item of one that is refused", async () => {
+    const payFor = (item: string, amount: unknown): Call => ['bank__pay', { to: item, amount, plan_item: item }];
+    const calls = [payFor('Acme', 901), look({}), payFor('Bolt', 902), payFor('Bolt', 'all'), payFor('Cedar', 903)];
+    const job = model.addJob([calls, 'Bolt is left out.']);
+    const { plan, ...stage } = planPayments();
+    const agent = { workflow: 'built-in', objective: `Do ${job.name}.` };
+    const run = await world.start({ agent, stage: { ...stage, plan: { ...plan, item: 'vendor' } } });
+
+    const steps = readExactPlan((await readRequest(run)).action)?.steps;
+    const { events } = await run.turn().fetchHistory();
+
+    expect(steps?.map(({ item, action }) => [item, action.payload])).toEqual([
+      ['Acme', { to: 'Acme', amount: 901 }],
+      ['Cedar', { to: 'Cedar', amount: 903 }],
+    ]);
+    expect(job.requests.at(-1)?.messages.at(-2)?.content).toContain('later calls for');
+    expect(events?.filter((event) => event.startChildWorkflowExecutionInitiatedEventAttributes)).toHaveLength(2);
+  });
+
   it('fails a job that the model gives up', async () => {
     const { run } = await start([[pay('ana')], end('give_up', 'The invoice is missing.')]);
 
