@@ -75,13 +75,13 @@ function addRepeatWarning(path: ApprovalPath, { identical, acceptedIds, unaccept
 async function listNamedIds(
   proposed: NewAction,
   step: CurrentStep,
-  { stepList }: AgentRecord,
+  { spec, stepList }: AgentRecord,
   nowMs: number,
   deps: RequestDeps,
 ): Promise<string[]> {
   const inPlan = listNamedInPlan(step);
-  const earlierIds = (await deps.store.agents.listStepIds(stepList?.id ?? '')).slice(0, step.number - 1);
-  const asked = (await deps.store.identicalActions.listDecided(earlierIds)).filter(hasAcceptedLaterSteps);
+  const decided = await deps.store.identicalActions.listDecidedSteps(spec.runId, stepList?.id ?? '', step.number);
+  const asked = decided.filter(hasAcceptedLaterSteps);
   if (asked.length === 0) return inPlan;
 
   const own = await choosePath({ ...proposed, mustAsk: true, checked: {} }, nowMs, deps);

@@ -1,4 +1,4 @@
-import { sql, type Kysely } from 'kysely';
+import { sql, type Kysely, type RawBuilder } from 'kysely';
 import type { Action } from '../../contract/action.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
@@ -26,7 +26,7 @@ import { readLatestGapEnd } from '../gaps.ts';
 import { readStepIds } from './plan-steps.ts';
 
 // These repeat the conditions of two partial indexes, which spare each step a search of its plan's earlier steps.
-const IS_ASKED_ACTION = sql<boolean>`summary is not null and workflow_id like 'action/%'`;
+export const IS_ASKED_ACTION: RawBuilder<boolean> = sql<boolean>`summary is not null and workflow_id like 'action/%'`;
 const HAS_DUPLICATES = sql<boolean>`answer like '%"duplicateOf":["%'`;
 
 export type LostProposal = Pick<Tables['proposals'], 'agentId' | 'name' | 'digest'>;

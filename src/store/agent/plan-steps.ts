@@ -34,8 +34,6 @@ export function createPlanStepQueries(database: Database) {
     async findSteps(agent: AgentRecord, actionIds: readonly string[]): Promise<StepRowId[]> {
       return actionIds.length === 0 ? [] : database.read((db) => readPlaces(db, agent, actionIds));
     },
-
-    listStepIds: (listId: string): Promise<string[]> => database.read((db) => readStepIds(db, listId)),
   };
 }
 

@@ -19,6 +19,7 @@ import { isUnfinished } from '../../policy/plan/items.ts';
 import { readPlaces, type StepRowId } from '../agent/plan-steps.ts';
 import { findContinuation } from '../../policy/run/continuation.ts';
 import { citeOtherAction } from '../../policy/run/same-job.ts';
+import { IS_ASKED_ACTION } from '../agent/earlier-actions.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
@@ -86,12 +87,22 @@ export function createIdenticalActions(database: Database, ledger: Ledger, jobs:
       return map([...steps.values()], agent);
     },
 
-    /** Returns those of these actions on which approvers have decided. */
-    async listDecided(ids: readonly string[]): Promise<ActionRequest[]> {
-      if (ids.length === 0) return [];
-      const rows = await database.read((db) =>
-        db.selectFrom('requests').select('state').where('id', 'in', ids).where('decidedAt', 'is not', null).execute(),
-      );
+    /** Returns the steps of a list before a number on whose own requests approvers have decided. */
+    async listDecidedSteps(run: string, listId: string, before: number): Promise<ActionRequest[]> {
+      const rows = await database.read((db) => {
+        const step = db
+          .selectFrom('plan_steps')
+          .select('number')
+          .where(sql<boolean>`action_id = requests.id`);
+        return db
+          .selectFrom('requests')
+          .select('state')
+          .where('run', '=', run)
+          .where(IS_ASKED_ACTION)
+          .where('decidedAt', 'is not', null)
+          .where(({ exists }) => exists(step.where('listId', '=', listId).where('number', '<', before)))
+          .execute();
+      });
       return rows.map(({ state }) => JSON.parse(state) as ActionRequest);
     },
 
