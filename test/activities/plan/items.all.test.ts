@@ -137,7 +137,9 @@ it("after a failure, a step without an item doesn't run, and no item with a step
   await run.readPrompt();
 
   expect(listCalled()).toEqual([1, 2]);
-  expect(await run.finish()).toMatch(/^1 of 3 items is done\. Not done: “Ash”, “Cedar” and 1 step without an item\./);
+  expect(await run.finish()).toMatch(
+    /^The labelled steps of 1 of 3 items are done\. Not done: “Ash”, “Cedar” and 1 step without an item\./,
+  );
 });
 
 it('the stage completes once a later plan has done what was left out', async () => {

@@ -110,7 +110,9 @@ describe('a step that turns out to have happened', () => {
     expect(await run.readStatuses()).toBe('done done not_started done not_started not_started');
     expect(prompt).toMatch(/1\. Done: .*"N1".*\n +.*\(olga\) has confirmed that it took effect/);
     expect(prompt).toMatch(/3\. Left out .*"N3"/);
-    expect(await run.finish()).toMatch(/^2 of 4 items are done\. Not done: “Ash”, “Dogwood” and 1 step/);
+    expect(await run.finish()).toMatch(
+      /^The labelled steps of 2 of 4 items are done\. Not done: “Ash”, “Dogwood” and 1 step/,
+    );
   });
 
   it('completes its item and the stage if it was the last step of that item', async () => {
