@@ -34,14 +34,15 @@ it('asks for a revision with the numbers that the approvers saw', async () => {
 
 it("leaves out a revision's old values if they don't fit", async () => {
   const { plan } = await openPaymentRuns();
+  const vendors = Array.from({ length: 7 }, (_, index) => `vendor-${index}`);
   const list = (word: string) =>
-    ['acme', 'globex'].map((vendor) => invoice(1, { vendor, invoice: vendor, memo: word.repeat(18_000) }));
+    vendors.map((vendor) => invoice(1, { vendor, invoice: vendor, memo: word.repeat(60_000) }));
   const run = await plan(list('due '));
   await run.vote('lea', SEND_BACK);
   await run.openTurn('PLAN');
   for (const action of list('pay ')) await run.add(action);
 
-  expect((await run.submit()).steps.map(({ change, was }) => was ?? change)).toEqual(['changed', 'changed']);
+  expect((await run.submit()).steps.map(({ change, was }) => was ?? change)).toEqual(vendors.map(() => 'changed'));
 });
 
 it('quotes the remaining steps of a stopped plan in full', async () => {
