@@ -23,7 +23,6 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import type { Tables } from '../database/tables.ts';
 import { readLatestGapEnd } from '../gaps.ts';
-import { readStepIds } from './plan-steps.ts';
 
 // These repeat the conditions of two partial indexes, which spare each step a search of its plan's earlier steps.
 export const IS_ASKED_ACTION: RawBuilder<boolean> = sql<boolean>`summary is not null and workflow_id like 'action/%'`;
@@ -101,12 +100,15 @@ export async function markPossibleDuplicate(
 ): Promise<ProposalAnswer> {
   if (answer.outcome !== 'accepted' || attempt === undefined) return answer;
   const { agent } = changed;
-  const { agentIds, knownIds, knownList } = planSearch(id, agent, attempt);
+  const { agentIds, knownSet = '', knownList = '' } = planSearch(id, agent, attempt);
   if (agentIds.length === 0) return answer;
   const rows = await db
     .selectFrom('proposals')
     .select(['agentId', 'name', 'digest', 'draftId', 'answer'])
     .where('agentId', 'in', agentIds)
+    .where('draftId', 'is not', null)
+    .where('draftId', 'not in', db.selectFrom('known_actions').select('actionId').where('listId', '=', knownSet))
+    .where('draftId', 'not in', db.selectFrom('plan_steps').select('actionId').where('listId', '=', knownList))
     .execute();
   const { sender, proposed } = attempt;
   const isKnown = (row: (typeof rows)[number]): boolean => {
@@ -116,9 +118,7 @@ export async function markPossibleDuplicate(
     return other !== undefined && isSurelySameAttempt(sender, other, agent.workflowTurn?.handled ?? []);
   };
   const draftIds = rows.filter((row) => !isKnown(row)).flatMap(({ draftId }) => draftId ?? []);
-  const listedIds = new Set(knownList === undefined ? [] : await readStepIds(db, knownList));
-  const unknownIds = draftIds.filter((draftId) => !knownIds.has(draftId) && !listedIds.has(draftId));
-  const duplicates = selectDuplicates(action, await readPastActions(db, unknownIds), id, agent, attempt);
+  const duplicates = selectDuplicates(action, await readPastActions(db, draftIds), id, agent, attempt);
   recordRepeat(changed, id, duplicates);
   const duplicateOf = duplicates.map(({ actionId }) => actionId);
   return { ...answer, ...omitUndefined({ sender }), ...(duplicateOf.length > 0 && { duplicateOf }) };

@@ -8,6 +8,7 @@ import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import { findUnapprovedList } from '../../policy/plan/replan.ts';
+import { PAGE } from '../operations/pages.ts';
 
 export interface StepRowId {
   readonly listId: string;
@@ -42,11 +43,6 @@ async function readSteps(db: Kysely<Tables>, listId: string): Promise<ListedStep
   return rows.map(({ content }) => JSON.parse(content) as ListedStep);
 }
 
-export async function readStepIds(db: Kysely<Tables>, listId: string): Promise<string[]> {
-  const rows = await selectList(db, listId).select('actionId').orderBy('number').execute();
-  return rows.map(({ actionId }) => actionId);
-}
-
 export async function readPlaces(
   db: Kysely<Tables>,
   { earlierPlans = [], stepList }: AgentRecord,
@@ -67,7 +63,7 @@ function selectList(db: Kysely<Tables>, listId: string) {
 
 /** Writes the lists that a change has made. Returns its record with a copy of the step that is due now. */
 export async function saveSteps(tx: Transaction<Tables>, { agent, lists }: AgentLifecycle): Promise<AgentRecord> {
-  for (const { id: listId, steps } of lists) {
+  for (const { id: listId, steps, knownIds = [] } of lists) {
     const rows = steps.map((listed, index) => ({
       listId,
       number: index + 1,
@@ -76,6 +72,13 @@ export async function saveSteps(tx: Transaction<Tables>, { agent, lists }: Agent
       content: JSON.stringify(listed),
     }));
     if (rows.length > 0) await send(tx, tx.insertInto('plan_steps').values(rows));
+    // A statement has a limit of parameters, and a run may continue many long ones.
+    for (let start = 0; start < knownIds.length; start += PAGE) {
+      const known = knownIds
+        .slice(start, start + PAGE)
+        .map((actionId) => ({ listId, actionId, run: agent.spec.runId }));
+      await send(tx, tx.insertInto('known_actions').values(known));
+    }
   }
 
   const { stepList, planProgress } = agent;

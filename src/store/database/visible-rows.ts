@@ -62,6 +62,7 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
     github_runs: ofRun(),
     objections: ofRun(),
     outputs: ofRun(),
+    known_actions: ofRun(),
     plan_steps: ofRun(),
     tracked_items: ofRun(),
     transcripts: ofRun(),

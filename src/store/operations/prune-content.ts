@@ -161,7 +161,8 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
   }
   await emptyProposals(tx, ids);
   await eraseReadsOfRuns(tx, ids);
-  await tx.deleteFrom('plan_steps').where('run', 'in', ids).execute();
+  for (const table of ['plan_steps', 'known_actions'] as const)
+    await tx.deleteFrom(table).where('run', 'in', ids).execute();
   const agents = tx.selectFrom('agents').select('id').where('run', 'in', ids);
   // A lock on a lost machine expires, but keeps the name of its task.
   await tx.deleteFrom('locks').where('holder', 'in', agents).where('until', '<', prunedAt).execute();

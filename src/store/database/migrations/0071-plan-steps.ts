@@ -31,9 +31,14 @@ interface EarlierPlan extends Progress {
   readonly unredacted?: Readonly<Record<number, Step['action']>>;
 }
 
+interface StoredList {
+  readonly steps: readonly Listed[];
+  readonly knownIds?: readonly string[];
+}
+
 const LISTS = ['stepList', 'nextList', 'revisedList'] as const;
 
-interface StoredAgent extends Partial<Record<(typeof LISTS)[number], { readonly steps: readonly Listed[] }>> {
+interface StoredAgent extends Partial<Record<(typeof LISTS)[number], StoredList>> {
   readonly planProgress?: Progress;
   readonly earlierPlans?: readonly EarlierPlan[];
 }
@@ -49,6 +54,10 @@ const SCHEMA = [
   )`,
   sql`create index plan_steps_by_action on plan_steps (action_id)`,
   sql`create index plan_steps_by_run on plan_steps (run)`,
+  sql`create table known_actions (
+    list_id text not null, action_id text not null, run text not null, primary key (list_id, action_id)
+  )`,
+  sql`create index known_actions_by_run on known_actions (run)`,
   sql`create table plan_approvals (
     request_id text not null, number bigint not null, content text not null, primary key (request_id, number)
   )`,
@@ -81,9 +90,14 @@ async function moveSteps(db: Kysely<unknown>, { id, run, state }: Row): Promise<
   const moved: Record<string, unknown> = { ...agent };
   for (const name of LISTS) {
     if (agent[name] === undefined) continue;
-    const { steps, ...head } = agent[name];
-    await insert(`${id}/${name}`, steps);
-    moved[name] = { ...head, id: `${id}/${name}`, count: steps.length };
+    const { steps, knownIds, ...head } = agent[name];
+    const listId = `${id}/${name}`;
+    await insert(listId, steps);
+    for (const actionId of new Set(knownIds))
+      await sql`insert into known_actions (list_id, action_id, run) values (${listId}, ${actionId}, ${run})`.execute(
+        db,
+      );
+    moved[name] = { ...head, id: listId, count: steps.length, ...(knownIds && { knownSet: listId }) };
   }
   const earlierPlans: unknown[] = [];
   for (const plan of agent.earlierPlans ?? []) {
