@@ -26,7 +26,7 @@ export function explainUnplanned(agent: PlannedAgent, action: Action): { text: s
 /** A step's own error is among the run's earlier actions, for as long as it matters. */
 function mentionStop(agent: AgentRecord): string | undefined {
   const stop = agent.planProgress?.stop;
-  if (stop === undefined) return describeStop(agent);
+  if (stop === undefined) return agent.planProgress?.missed && 'The plan left some of its items unfinished.';
   return stop.cause === 'lost' || stop.cause === 'redirected' || stop.cause === 'withdrawn'
     ? describeStop(agent)
     : `The plan stopped at step ${stop.step}.`;

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { endAgent } from '../../../src/activities/agent/end-agent.ts';
 import type { ClarifiedPlan } from '../../../src/contract/agent/plan.ts';
 import { isOutdated } from '../../../src/notifications/outdated.ts';
+import { describeIncompletePlan } from '../../../src/policy/plan/progress.ts';
 import { describeOnEachDatabase } from '../../support/databases.ts';
 import { openItemRuns, payment } from './item-run.ts';
 
@@ -215,7 +216,7 @@ it.each([
   expect(await run.readStatuses()).toBe(statuses);
 });
 
-it('a revoked agent no longer waits for the outcome, and its stop names the item as unknown', async () => {
+it('a revoked agent no longer waits for the outcome, and its item counts as unknown', async () => {
   const { approveList, store, client, asActivity, listCalled } = await openItemRuns();
   const run = await approveList(THREE, { 1: 'error' });
   await run.step();
@@ -225,11 +226,10 @@ it('a revoked agent no longer waits for the outcome, and its stop names the item
   expect(await run.advance()).toBe('ended');
   await asActivity(() => endAgent(run.agentId, { error: '' }, store, 0, client.workflow));
 
-  const [stopped] = await store.notifications
-    .listAbout(run.planId)
-    .then((all) => all.filter((each) => each.class === 'plan_stopped'));
   expect(listCalled()).toEqual([1, 3]);
-  expect(stopped?.message).toMatch(/^0 of 3 items are done\. Unknown outcome: “Ash”\. Not done: “Birch” and “Cedar”\./);
+  expect(describeIncompletePlan(await store.agents.withSteps(await run.readAgent()))).toMatch(
+    /^0 of 3 items are done\. Unknown outcome: “Ash”\. Not done: “Birch” and “Cedar”\./,
+  );
 });
 
 describe('alerts about many items', () => {
