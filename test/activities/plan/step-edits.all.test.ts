@@ -1,8 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { judgeMessages } from '../../../src/activities/approval/judge-messages.ts';
 import { buildRequestUpdate } from '../../../src/activities/approval/request-change.ts';
 import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
+import { approvalWorkflowId } from '../../../src/contract/ids.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { showPlan } from '../../../src/display/plan/show-plan.ts';
 import { applyDecision } from '../../../src/policy/approval/decide.ts';
@@ -37,6 +39,27 @@ describeOnEachDatabase('a corrected step', (fresh) => {
     expect(step?.keyDigest).not.toBe(run.steps[1]?.keyDigest);
     expect(await auditDatabase(desk.store)).toMatchObject({ ok: true, report: { differingRows: 0 } });
   });
+});
+
+it("a retry doesn't check a refused correction again, which could time out for ever", async () => {
+  let checks = 0;
+  const check = ({ payload }: { payload: JsonObject }) => {
+    if (payload['invoice'] !== 'closed') return undefined;
+    checks += 1;
+    return 'that invoice is closed';
+  };
+  const runs = await openPaymentRuns({ kind: { check } });
+  const run = await runs.plan([pay(900)]);
+  const payload = { by: 'lea', digest: (await run.readPlan()).digest, ...correct(1, { invoice: 'closed' }) };
+  const seen = (await runs.desk.store.requests.get(run.planId))!.version;
+  const input = { seen, messages: [{ kind: 'approve' as const, payload, atMs: Date.now() }], untilMs: Date.now() };
+  const call = { workflowId: approvalWorkflowId(run.planId), call: 'judge', nowMs: Date.now() };
+  const attempt = () => runs.asActivity(() => judgeMessages(input, call, run.planId, runs.desk.workerDeps));
+
+  const first = await attempt();
+
+  expect(await attempt()).toEqual(first);
+  expect(checks).toBe(1);
 });
 
 describe('a correction is refused', () => {
