@@ -187,6 +187,40 @@ it('errors count toward three in a row, whatever an operator has answered', asyn
   expect(await run.readStatuses()).toBe('done failed failed not_started');
 });
 
+it('a later step needs its own approval if it repeats an edit of the step that was set aside', async () => {
+  const rules = `
+    version: 2
+    ask:
+      - { tool: pay_invoice, approvers: [lea], editable: [amount] }
+      - { tool: pay_invoice, when: input.amount > 1000, approvers: [fay], editable: [amount] }`;
+  const { approveList, approve, calls, readRequest } = await openItemRuns({ rules });
+  const values = { 1: { amount: 9000 }, 2: { amount: 900, invoice: 'N1' } };
+  const run = await approveList('Ash Birch', { 1: PAID_ANYWAY }, {}, values);
+  await run.step();
+  const first = { draftId: run.actionIds.get(1)! };
+  await approve(first, 'fay', { amount: 900 });
+  await approve(first, 'lea');
+
+  await run.advance();
+
+  expect(calls).toEqual([{ number: 1, amount: 900, isPaid: true }]);
+  expect(await readRequest({ draftId: run.actionIds.get(2)! })).toMatchObject({ status: 'pending' });
+});
+
+it('a late attempt records no failure again once the plan has moved on', async () => {
+  const { approveList, listCalled } = await openItemRuns();
+  const run = await approveList(THREE, { 1: 'error' });
+  await run.step();
+  const outdated = await run.readAgent();
+  await run.step();
+  await run.step();
+
+  await run.advanceFrom(outdated);
+
+  expect(await run.readProgress()).toMatchObject({ lastDone: 4, failures: [{ step: 1 }] });
+  expect(listCalled()).toEqual([1, 3, 4]);
+});
+
 it('a redirect stops the other items, but the agent only gets it once the outcome is known', async () => {
   const { approveList, listCalled } = await openItemRuns();
   const run = await approveList(THREE, { 1: 'error' });
