@@ -46,11 +46,8 @@ export function failItem(
   if (next === undefined || !hasFailedInARow(steps, planProgress)) return;
   const row = `${MAX_FAILED_IN_A_ROW} items in a row didn't complete, the last at step ${step}.`;
   const plain = plainReason !== undefined && { plainReason: `${row} ${plainReason}` };
-  stopAtStep(changing, next, steps[next - 1]?.title ?? '', {
-    cause: 'items_failed',
-    reason: `${row} ${reason}`,
-    ...plain,
-  });
+  const stop = { cause: 'items_failed', reason: `${row} ${reason}`, ...plain } as const;
+  stopAtStep(changing, next, steps[next - 1]?.title ?? '', stop, steps);
 }
 
 /** Returns the steps whose outcome the plan has yet to record. */
