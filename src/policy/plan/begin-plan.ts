@@ -7,7 +7,8 @@ import type { ApprovalState } from '../approval/state.ts';
 import { correctSteps, explainUnchecked } from './correct-list.ts';
 import { listUncheckedSteps } from './corrections.ts';
 import { findItemSession } from './items.ts';
-import { findUnapprovedList, retirePlan, saveList, setUnapprovedList } from './replan.ts';
+import { findUnapprovedList, retirePlan, setUnapprovedList } from './replan.ts';
+import { saveList } from './save-list.ts';
 import type { ListedStep, ListHead } from './state.ts';
 
 /** Starts applying an approved list. Returns false, and fails the agent, if its request approved another one. */

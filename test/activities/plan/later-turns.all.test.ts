@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import { by, invoice, openPaymentRuns } from './payment-run.ts';
-import { saveList } from '../../../src/policy/plan/replan.ts';
+import { saveList } from '../../../src/policy/plan/save-list.ts';
 
 const promptWith = (text: RegExp) => ({ packet: { prompt: expect.stringMatching(text) } });
 const SEND_BACK = { verdict: 'reject', reason: 'Request changes: Correct step 2.' } as const;
