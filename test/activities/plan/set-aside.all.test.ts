@@ -266,6 +266,18 @@ it('a revoked agent no longer waits for the outcome, and its item counts as unkn
   );
 });
 
+it('the alert about a stopped plan says which items are done', async () => {
+  const { approveList, store } = await openItemRuns();
+  const run = await approveList('Ash Birch - Cedar', { 3: 'refusal' });
+  await run.readPrompt();
+
+  const alerts = await store.notifications.listAbout(run.planId);
+
+  expect(alerts.find((each) => each.class === 'plan_stopped')?.message).toMatch(
+    /2 of 3 items are done\. Not done: “Cedar”/,
+  );
+});
+
 describe('alerts about many items', () => {
   async function failEveryOther() {
     const runs = await openItemRuns();
