@@ -66,7 +66,11 @@ function attachEditor(field) {
   });
   const isShort = SHORT_KINDS.includes(field.dataset.kind);
   if (isShort) field.addEventListener('keydown', (event) => event.key === 'Enter' && event.preventDefault());
-  if (isShort && field.autofocus) field.select();
+  if (isShort && field.autofocus) {
+    // Selecting takes the focus without scrolling, and the browser then skips its own jump to the error.
+    field.scrollIntoView({ block: 'center' });
+    field.select();
+  }
   const details = field.closest('details');
   let wasPressed = false;
   details.querySelector('summary').addEventListener('click', () => (wasPressed = !details.open));

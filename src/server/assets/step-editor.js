@@ -2,6 +2,7 @@
 
 // Adding up a long plan takes the server too long to do it for each key.
 const TOTALS_DELAY_MS = 500;
+const DOUBLE_TAP = { ms: 600, pixels: 24 };
 const editorSlots = new Map([...document.querySelectorAll('[data-editor]')].map((slot) => [slot.dataset.editor, slot]));
 
 if (editorSlots.size > 0) {
@@ -9,6 +10,7 @@ if (editorSlots.size > 0) {
     const button = event.target.closest('.edit-step');
     if (!button) return;
     event.preventDefault();
+    if (event.detail > 0) ignoreSecondTap(event);
     void openEditor(button);
   });
   let totalsTimer;
@@ -24,15 +26,52 @@ if (editorSlots.size > 0) {
   else void restoreEditors();
 }
 
+/** The editor moves the list, so the second half of a double tap could untick the next step. */
+function ignoreSecondTap(first) {
+  const ignore = (event) => {
+    const distance = Math.hypot(event.clientX - first.clientX, event.clientY - first.clientY);
+    if (distance > DOUBLE_TAP.pixels || event.timeStamp - first.timeStamp > DOUBLE_TAP.ms) return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  const listening = new AbortController();
+  const options = { capture: true, signal: listening.signal };
+  for (const type of ['mousedown', 'click']) addEventListener(type, ignore, options);
+  addEventListener('click', () => listening.abort(), options);
+}
+
 async function openEditor(button) {
   button.ariaBusy = 'true';
-  const isLoaded = await loadEditors(button.value);
+  const releaseKeys = holdKeys();
+  const isLoaded = await loadEditors(button.value).catch(() => false);
+  const typed = releaseKeys();
   button.ariaBusy = null;
   // The whole page says what's wrong, for example that the session has ended.
   if (!isLoaded) return decide.requestSubmit(button);
-  const field = editorSlots.get(button.value).querySelector('details[open] [data-before], summary');
+  const slot = editorSlots.get(button.value);
+  const field = slot.querySelector('details[open] [data-before]') ?? slot.querySelector('summary');
   field?.focus();
   if (SHORT_KINDS.includes(field?.dataset.kind)) field.select();
+  if (typed === '' || !field?.matches('textarea')) return;
+  field.setRangeText(typed, field.selectionStart, field.selectionEnd, 'end');
+  field.dispatchEvent(new Event('input', { bubbles: true }));
+}
+
+/** Collects what is typed while an editor loads, or 12.50 would arrive as 50. Returns a function that ends this. */
+function holdKeys() {
+  let typed = '';
+  const hold = (event) => {
+    const { key, target, ctrlKey, metaKey } = event;
+    if (ctrlKey || metaKey || target.matches(TEXT_FIELD) || (key.length > 1 && key !== 'Backspace')) return;
+    event.preventDefault();
+    event.stopPropagation();
+    typed = key === 'Backspace' ? typed.slice(0, -1) : typed + key;
+  };
+  addEventListener('keydown', hold, { capture: true });
+  return () => {
+    removeEventListener('keydown', hold, { capture: true });
+    return typed;
+  };
 }
 
 async function restoreEditors() {

@@ -38,11 +38,13 @@ describe.skipIf(inject('chromium') === '')("a plan's steps in a browser", () => 
     await confirm();
     await approve();
     await page.getByText('Not approved: a fee is at most 100 euros.').waitFor();
+    expect((await field(page, 1, 'Amount').boundingBox())?.y).toBeLessThan(PHONE.viewport!.height);
     expect(await field(page, 1, 'Amount').inputValue()).toBe('250');
 
     await field(page, 1, 'Amount').fill('25');
     await page.reload();
     await page.locator('.plan-summary', { hasText: '55.00 EUR' }).waitFor();
+    expect(await page.locator('.plan-summary').innerText()).toContain('Still has an old value: step 2');
     await confirm();
     expect((await readMain(page)).match(/still has “30\.00”, which was changed in step 1/g)).toHaveLength(1);
     await expectReadable(page);
@@ -63,6 +65,44 @@ describe.skipIf(inject('chromium') === '')("a plan's steps in a browser", () => 
       'Cedar ["We have added a fee of 30.00 EUR.",["books@example.org"]]',
     ]);
     expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true, signatures: { valid: 1 } });
+  });
+
+  it('take what is typed after a double click on Edit, which unticks nothing', async () => {
+    const { planId } = await world.plan(['Ash', 'Gum', 'Ivy', 'Oak'].flatMap((name) => [charge(name), remind(name)]));
+    const page = await site.signIn('ana', PHONE, `/requests/${planId}`);
+    // The clicks say when they happened, because a busy machine would send them too far apart.
+    const session = await page.context().newCDPSession(page);
+    await button(page, 'Edit step 1').hover();
+    const { x, y, height } = (await button(page, 'Edit step 1').boundingBox())!;
+    const click = async (timestamp: number) => {
+      const press = { x: x + 10, y: y + height / 2, button: 'left', clickCount: 1, timestamp } as const;
+      for (const type of ['mousePressed', 'mouseReleased'] as const)
+        await session.send('Input.dispatchMouseEvent', { ...press, type });
+    };
+
+    const now = Date.now() / 1000;
+    await click(now);
+    await field(page, 1, 'Amount').waitFor();
+    await click(now + 0.2);
+    await page.keyboard.type('25');
+
+    expect(await field(page, 1, 'Amount').inputValue()).toBe('25');
+    expect(await page.locator('.plan-steps [type=checkbox]:not(:checked)').count()).toBe(0);
+  });
+
+  it('keep the keys that were pressed while their editor loaded', async () => {
+    const { planId } = await world.plan([charge('Teak'), remind('Teak')]);
+    const page = await site.signIn('ana', DESK, `/requests/${planId}`);
+    await page.route('**/editors', async (route) => {
+      await page.keyboard.type('12.');
+      await route.continue();
+    });
+
+    await button(page, 'Edit step 1').press('Enter');
+    await field(page, 1, 'Amount').waitFor();
+    await page.keyboard.type('50');
+
+    expect(await field(page, 1, 'Amount').inputValue()).toBe('12.50');
   });
 
   it("keep a typed value in a table's row after a colleague's edit, whose old value is shown", async () => {
