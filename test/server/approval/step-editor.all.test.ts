@@ -56,6 +56,15 @@ describe("a step's editor", () => {
     expect(sent.map(({ edits }) => edits)).toEqual([{ corrections: { 2: { amount: 750.5 } } }]);
   });
 
+  it('says so if the edited step is unticked', async () => {
+    const { fields, approve } = await openEditors();
+    const { 'step.2': _, ...unticked } = fields;
+
+    const { text } = await approve({ ...unticked, 'edit.2.amount': '750' });
+
+    expect(text).toMatch(/Your edits 2\. .* \(left out\) .*changed by you/s);
+  });
+
   it('makes no edit by being open', async () => {
     const { fields, approve, sent } = await openEditors();
     await approve(fields);
