@@ -152,9 +152,11 @@ function rankItem(item: MissedItem<Effect>): number {
 
 function hasGoneWrong(item: MissedItem<Effect>): boolean {
   if ('effect' in item) return true;
-  const { plan, step } = item;
+  const { plan, step, others } = item;
   const isStop = plan.stop?.step === step.number && !isWithdrawn(plan);
-  return isStop || (step.status !== 'skipped' && step.status !== 'not_started');
+  // A step that turned out to have happened leaves its item half done.
+  const wasSetAside = others.some(({ number }) => number === step.leftOutAfter);
+  return isStop || wasSetAside || (step.status !== 'skipped' && step.status !== 'not_started');
 }
 
 function mayHaveRun(item: MissedItem<Effect>): boolean {

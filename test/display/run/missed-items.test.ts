@@ -18,7 +18,7 @@ import { readUnfoldedText } from '../../support/unfolded-text.ts';
 const agent = { spec: { stage: { name: 'work' } } } as AgentRecord;
 
 /** The plan only knows that step 3 returned an error and that step 42 was refused. The action has `status` by now. */
-function aReport(status: DraftStatus) {
+function aReport(status: DraftStatus, skip: number[] = []) {
   const steps = listReminders(250);
   const failures = [
     { step: 3, cause: 'failed', reason: 'It returned an error.' },
@@ -30,7 +30,7 @@ function aReport(status: DraftStatus) {
     number: 1,
     steps,
     actionIds,
-    skip: [],
+    skip,
     lastDone: 500,
     failures,
     missed: [3, 4, 42],
@@ -105,10 +105,17 @@ describe("what a plan with items didn't do", () => {
   });
 
   it('only has the rest of an item whose step turned out to have happened', () => {
-    expect(findMissedWork(aReport('completed')).named[1]).toMatchObject({
+    expect(findMissedWork(aReport('completed')).named[0]).toMatchObject({
       step: { number: 4, status: 'not_started', cause: 'item_failed', leftOutAfter: 3 },
       others: [{ number: 3, status: 'done' }],
     });
+  });
+
+  it('names a half-done item before those that an approver left out', () => {
+    const { named, counted } = findMissedWork(aReport('completed', [1, 2, 5, 6, 7, 8]));
+
+    expect(named).toMatchObject([{ step: { number: 4 } }, { step: { number: 42 } }]);
+    expect(counted).toHaveLength(3);
   });
 
   it('stands out among the steps of a long plan, whose others are joined', () => {
