@@ -19,8 +19,8 @@ addEventListener('pointerdown', endSentence);
 addEventListener('keydown', (event) => {
   const { key, target } = event;
   if (key === 'Tab' || key === 'Escape') endSentence();
-  // Browsers would press the first button of the form, which approves a whole batch.
-  if (key === 'Enter' && target.matches('[type=checkbox]')) event.preventDefault();
+  // Browsers would press the first button of the form, which approves a whole batch or records outcomes for good.
+  if (key === 'Enter' && target.matches('[type=checkbox], [type=radio]')) event.preventDefault();
   if (event.ctrlKey || event.metaKey || event.altKey || !CHARACTER.test(key) || target.matches(TEXT_FIELD)) return;
 
   // A space scrolls, or presses the button that Tab has selected. In "a second quote", it would press Approve.

@@ -60,7 +60,6 @@ export function SetAsideForm(props: FormProps): Html {
       {steps.map((step, index) => (
         <SetAsideStep {...props} step={step} isInvalid={index === 0 && typed?.error !== undefined} />
       ))}
-      <InvalidFieldNote text={typed?.error} />
       {isOwn ? (
         <>
           <ReasonField viewer={viewer} reason={typed?.reason} />
@@ -111,6 +110,7 @@ function SetAsideStep({ step, isInvalid, actions, calls, values, viewer, typed }
           ))}
         </p>
       )}
+      {isInvalid && <InvalidFieldNote text={typed?.error} />}
     </fieldset>
   );
 }

@@ -55,7 +55,9 @@ it('an operator answers the items that were set aside on one page, each by itsel
   expect(formatUnknowns(listed)).toMatch(/item +Ash \(step 1\).*mandate reconcile .*item +Cedar \(step 6\)/s);
   expect(groupUnknowns(listed)).toEqual([]);
 
-  expect((await page.send(action, { ...fields, [`outcome.${Ash}`]: 'later' }, cookie)).status).toBe(400);
+  const empty = await page.send(action, { ...fields, [`outcome.${Ash}`]: 'later' }, cookie);
+  expect(empty.status).toBe(400);
+  expect(await empty.text()).toMatch(/autofocus.*Answer at least one step.*<b>Cedar<\/b>/s);
   const answers = { [`outcome.${Ash}`]: 'did_not_happen', [`outcome.${Cedar}`]: 'later' };
   expect((await page.send(action, { ...fields, ...answers }, cookie)).status).toBe(303);
   expect(await shop.mapUnknown(run.id)).toEqual({ Cedar });
@@ -66,7 +68,7 @@ it('an operator answers the items that were set aside on one page, each by itsel
     { ...fields, [`outcome.${Ash}`]: 'happened', [`outcome.${Cedar}`]: 'happened' },
     cookie,
   );
-  expect(again.status).not.toBe(303);
+  expect(await again.text()).toMatch(/Recorded 1 outcome\..*Your answer for “.*Ash.*” wasn(?:'|&#39;)t recorded/s);
 
   expect(await run.result()).toMatchObject({
     status: 'failed',
