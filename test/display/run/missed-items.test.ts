@@ -85,7 +85,7 @@ describe("what a plan with items didn't do", () => {
         MissedActions({ ...props, titles: new Map() }),
         AppliedPlans({ ...props, rechecks: new Map(), effects: [] }),
       ];
-      return readUnfoldedText(`<main>${parts.join('')}</main>`);
+      return readUnfoldedText(`<main>${parts.map(String).join('')}</main>`);
     };
     const [ended, open] = [render(run.endedAt), render('')];
 
