@@ -4,7 +4,8 @@ document.cookie = `zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}; Pat
 
 // The token is behind the # of the link, so that it never reaches a server's log. One press signs in.
 const fromLink = document.querySelector('[data-from-link]');
-if (fromLink && location.hash.length > 1) {
+// A link to a step of a plan keeps its anchor when it leads to the sign-in page.
+if (fromLink && location.hash.length > 1 && !/^#step-\d+$/.test(location.hash)) {
   fromLink.value = location.hash.slice(1);
   history.replaceState(null, '', location.pathname + location.search);
   document.querySelector('#token-hint').textContent = 'Your link has filled it in: press Sign in.';

@@ -100,7 +100,7 @@ export function createIdenticalActions(database: Database, ledger: Ledger, jobs:
           .where('run', '=', run)
           .where(IS_ASKED_ACTION)
           .where('decidedAt', 'is not', null)
-          .where(({ exists }) => exists(step.where('listId', '=', listId).where('number', '<', before)))
+          .where((builder) => builder.exists(step.where('listId', '=', listId).where('number', '<', before)))
           .execute();
       });
       return rows.map(({ state }) => JSON.parse(state) as ActionRequest);

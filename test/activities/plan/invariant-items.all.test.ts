@@ -4,7 +4,7 @@ import type { StoreLocation } from '../../../src/store/open.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
 import { describeOnEachDatabase } from '../../support/databases.ts';
 import { injectCrashes } from './invariant-crashes.ts';
-import { openItemRuns, type Fault } from './item-run.ts';
+import { openItemRuns } from './item-run.ts';
 
 // A correction adds this to an amount.
 const CORRECTION = 1_000;
@@ -116,7 +116,7 @@ async function openJobs(location: StoreLocation) {
       );
       const pays = step.fault?.answer !== 'refusal' && step.fault?.pays !== false;
       const amount = 601 + index + (step.isCorrected && !isUnticked ? CORRECTION : 0);
-      if (step.fault !== undefined) faults.set(index + 1, { ...step.fault, pays } as Fault);
+      if (step.fault !== undefined) faults.set(index + 1, { ...step.fault, pays });
       return { ...step, number: index + 1, isUnticked, pays, amount };
     });
     const ticked = steps.filter(({ isUnticked }) => !isUnticked);

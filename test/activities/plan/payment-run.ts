@@ -9,7 +9,7 @@ import { judgeMessages } from '../../../src/activities/approval/judge-messages.t
 import { openApprovalRequest } from '../../../src/activities/approval/open-request.ts';
 import { checkDraft } from '../../../src/activities/dispatch/executor-activities.ts';
 import { advancePlan } from '../../../src/activities/plan/apply-plan.ts';
-import { ensureAgentRecord } from '../../../src/agent-runtime/agent-record.ts';
+import { ensureAgentRecord, getNextAgentStep } from '../../../src/agent-runtime/agent-record.ts';
 import type { Action } from '../../../src/contract/action.ts';
 import { AgentRunInput } from '../../../src/contract/agent/agent.ts';
 import { readExactPlan } from '../../../src/contract/agent/exact-plan.ts';
@@ -24,7 +24,6 @@ import { redactSecretsIn } from '../../../src/values/secrets.ts';
 import { createActivityEnvironment } from '../../support/activity-environment.ts';
 import { BUILT_IN_HANDLERS } from '../../support/enforcement.ts';
 import { anInvoice, openPayables } from '../../support/payables.ts';
-import { getNextAgentStep } from '../../../src/agent-runtime/agent-record.ts';
 
 export const by = (...ids: string[]) => ({ approvers: ids.map((id) => ({ id })) });
 export const invoice = (amount: number, more: JsonObject = {}): Action => anInvoice({ amount, ...more }).action;

@@ -15,6 +15,7 @@ import type { Store } from '../../../src/store/open.ts';
 import { openGap } from '../../support/gap.ts';
 import { anInvoice } from '../../support/payables.ts';
 import { invoice, openPaymentRuns } from './payment-run.ts';
+import { openItemRuns } from './item-run.ts';
 
 const BACKUP_AT = '2020-01-01T00:00:00.000Z';
 
@@ -58,6 +59,19 @@ it.each([
   const [applied] = (await readAppliedPlans(run.runId, store, Infinity))!;
   expect((await desk.outcome(draftId)).status).toBe(effect);
   expect(applied).toMatchObject({ stop: { cause: 'lost' }, steps: [{ status, action: { draftId, status: effect } }] });
+});
+
+it('a step that may have run stops the other items too', async () => {
+  const { approveList, listCalled, desk } = await openItemRuns();
+  const run = await approveList('Ash Birch', {});
+  const { draftId } = (await run.openStep())!;
+  await holdStep(desk.store, draftId);
+  await desk.tell(draftId, 'cancel');
+
+  await run.readPrompt();
+
+  expect(listCalled()).toEqual([]);
+  expect((await run.readProgress()).stop).toMatchObject({ step: 1, cause: 'lost' });
 });
 
 it('a recovered action is identical to those with its parsed values and its inputs', async () => {

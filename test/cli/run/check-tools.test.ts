@@ -47,11 +47,11 @@ it.each([
 });
 
 it.each([
-  ['a local server', { command: ['crm'] }, 'customer', /one customer stops the whole plan, because the server crm/],
-  ['a remote server', { url: 'https://crm.example' }, 'customer', /stops the whole plan, if the server crm/],
-  ['a stateless server', { command: ['crm'], stateless: true }, 'customer', undefined],
-  ['a plan without items', { command: ['crm'] }, undefined, undefined],
-])('says whether sessions keep items from continuing: %s', (_, server, item, warning) => {
+  ['a local server', { command: ['crm'] }, 'customer', [/one customer stops the whole plan, because the server crm/]],
+  ['a remote server', { url: 'https://crm.example' }, 'customer', [/stops the whole plan, if the server crm/]],
+  ['a stateless server', { command: ['crm'], stateless: true }, 'customer', []],
+  ['a plan without items', { command: ['crm'] }, undefined, []],
+])('says whether sessions keep items from continuing: %s', (_, server, item, expected) => {
   const servers = RunServers.parse({
     crm: { ...server, actions: ['note'] },
     docs: { command: ['docs'], read: ['show'] },
@@ -60,5 +60,5 @@ it.each([
 
   const warnings = listSessionWarnings(stage, { mcpServers: listRunServers(servers, os.tmpdir()), models: {} });
 
-  expect(warnings).toEqual(warning === undefined ? [] : [expect.stringMatching(warning)]);
+  expect(warnings).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
 });
