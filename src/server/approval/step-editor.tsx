@@ -18,7 +18,7 @@ interface StepProps {
   readonly step: Pick<ShownStep, 'number' | 'editable'>;
 }
 
-export function isStepEditorOpen({ number }: StepProps['step']): boolean {
+function isStepEditorOpen({ number }: StepProps['step']): boolean {
   return useContext(StepEditors)?.open.has(number) === true;
 }
 
