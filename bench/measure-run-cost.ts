@@ -48,7 +48,7 @@ export function measureRunCost(environment: BenchEnvironment, { few, many }: Siz
     return [
       toFigure(`billed actions of a run with ${few} steps`, 'actions', (way) => short[way].billed),
       toFigure(`billed actions of a run with ${many} steps`, 'actions', (way) => long[way].billed),
-      { ...toFigure('billed actions of each further step', 'actions', billedPerStep), goal: { valueAtMost: 10.5 } },
+      { ...toFigure('billed actions of each further step', 'actions', billedPerStep), goal: { valueAtMost: 7.5 } },
       toFigure(`processor time of a run with ${few} steps`, 'ms', (way) => short[way].processorMs),
       {
         ...toFigure(`processor time of a run with ${many} steps`, 'ms', (way) => long[way].processorMs),
