@@ -18,10 +18,6 @@ interface StepProps {
   readonly step: Pick<ShownStep, 'number' | 'editable'>;
 }
 
-function isStepEditorOpen({ number }: StepProps['step']): boolean {
-  return useContext(StepEditors)?.open.has(number) === true;
-}
-
 export function EditStepButton({ step }: StepProps): Html {
   const editors = useContext(StepEditors);
   if (editors === undefined || step.editable.length === 0) return <></>;
