@@ -187,13 +187,14 @@ it.each([
   ['a shared target', false],
 ])("only warns of those steps with %s that didn't fit, and that the next plan lacks", async (_, isEmpty) => {
   const stage = await startStage({ ...KEYLESS, ...(isEmpty && { target: z.object({}) }) });
-  const large = (id: string, size: number) => ({
-    ...pay(id, size, { memo: 'Thank you. '.repeat(size) }),
+  const large = (id: string, amount: number) => ({
+    ...pay(id, amount, { memo: 'Thank you. '.repeat(20_000) }),
     ...(isEmpty && { target: {} }),
   });
-  const [first, second, third] = [large('A', 10_000), large('B', 10_001), large('C', 10_002)];
-  await stage.carryOut([first, second, third]);
-  await stage.carryOut([second]);
+  // The last two don't fit.
+  const steps = Array.from({ length: 16 }, (_, index) => large(`R-${index}`, 10_000 + index));
+  await stage.carryOut(steps);
+  await stage.carryOut([steps[14]!]);
 
   expect(await stage.readWarnings()).toMatchObject([{ code: 'action_not_run' }]);
 });

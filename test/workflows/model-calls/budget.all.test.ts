@@ -114,12 +114,12 @@ it('ends a turn that a restored database has never heard of', async () => {
   expect(chat.list(run.id)).toHaveLength(1);
 });
 
-it('stops a model after 500 steps, even if its budget has room', async () => {
+it('stops a model after 3,000 steps, even if its budget has room', async () => {
   const run = await start({ workflow: 'tired', model: 'default' });
 
   await keepGoing(run);
 
-  expect((await run.result()).error).toContain('within 500 steps');
+  expect((await run.result()).error).toContain('within 3000 steps');
 });
 
 it("doesn't pay again for a reply whose transcript can't be written at first", async () => {
