@@ -6,8 +6,9 @@ import { getApprovalOutcome, outcomeText } from '../record/outcome.ts';
 import { countMissingApprovals, verdictText } from './request-summary.ts';
 
 export function mayDecide(item: InboxItem, viewer: Viewer): boolean {
-  const { person, isAuditor, areDecisionsStopped } = viewer;
-  return !areDecisionsStopped && !isAuditor && mayStillDecide(person, item) && !isClosedByDeadline(item, viewer);
+  const { person, isAuditor, stop } = viewer;
+  if (stop?.holds.decisions !== undefined) return false;
+  return !isAuditor && mayStillDecide(person, item) && !isClosedByDeadline(item, viewer);
 }
 
 /** Timeout options that close a request at its deadline, even before a worker has recorded that. */
@@ -23,7 +24,7 @@ export function missingApprovalsText(missing: number): string {
 
 /** Returns why the viewer cannot decide: who decided and when, or who can decide. */
 export function cannotDecideReasonText(item: InboxItem, decidedAt: string | undefined, viewer: Viewer): string {
-  const { person, clock, isAuditor, areDecisionsStopped } = viewer;
+  const { person, clock, isAuditor, stop } = viewer;
   const { votes, approvers, barred } = item;
   if (!isOpen(item)) {
     const outcome = outcomeText(getApprovalOutcome(item));
@@ -36,7 +37,7 @@ export function cannotDecideReasonText(item: InboxItem, decidedAt: string | unde
     const missing = countMissingApprovals(item.needs);
     return `You ${verdictText(own.verdict)} this request at ${clock.formatDateTime(own.at)}. ${missingApprovalsText(missing)}`;
   }
-  if (areDecisionsStopped) return 'Everything is stopped. You can decide once an operator allows it again.';
+  if (stop?.holds.decisions !== undefined) return stop.holds.decisions;
   if (isAuditor) return 'Auditors have read-only access. Only the approvers of the request can decide.';
   if (isClosedByDeadline(item, viewer))
     return `The deadline passed at ${clock.formatDateTime(item.deadline)}. Reload the page to see the result.`;

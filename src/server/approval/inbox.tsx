@@ -51,7 +51,7 @@ export interface InboxProps {
 export function InboxPage(props: InboxProps): Html {
   const { viewer, selection, rows, decided, alarms, runs, items, choices, isFirst, next, notice } = props;
   const { tab, q = '' } = selection;
-  const mayDecide = tab === 'mine' && !viewer.areDecisionsStopped && !viewer.isAuditor;
+  const mayDecide = tab === 'mine' && viewer.stop?.holds.decisions === undefined && !viewer.isAuditor;
   const { requests: mine, all } = viewer.counts;
   const isComplete = isFirst && next === undefined;
   return (

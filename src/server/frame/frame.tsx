@@ -1,5 +1,6 @@
 import { raw } from 'hono/html';
 import type { PropsWithChildren } from 'hono/jsx';
+import type { StopStanding } from '../../display/operations/stop-standing.ts';
 import { ICONS } from '../assets.ts';
 import type { Clock } from './clock.ts';
 import { Icon, type Html, type IconName } from './icon.tsx';
@@ -22,10 +23,8 @@ export interface Viewer {
   readonly ownedUnknowns: readonly string[];
   /** Entries without content, which the navigation leaves out. */
   readonly emptyPlaces: readonly MenuItem[];
-  /** Whether something is still stopped by a global stop. */
-  readonly isStopped: boolean;
-  /** Whether the global stop prevents decisions. */
-  readonly areDecisionsStopped: boolean;
+  /** Set until the last step of a global stop has been resumed. */
+  readonly stop?: StopStanding | undefined;
   /** On the pages of a request, the search in the inbox that led there. It always has a query. */
   readonly searchPath?: string | undefined;
 }
@@ -64,7 +63,7 @@ export function Frame({
   explainsStop,
   children,
 }: PropsWithChildren<FrameProps>): Html {
-  const { person, counts } = viewer;
+  const { person, counts, stop } = viewer;
   const link = (name: MenuItem, href: string, icon: IconName, count = 0): Html | false =>
     (name === place || !viewer.emptyPlaces.includes(name)) && (
       <a href={href} aria-current={place === name ? 'page' : undefined}>
@@ -92,7 +91,7 @@ export function Frame({
         <hr />
         {viewer.isOperator && (
           <a class="nav-stop" href="/stop">
-            <Icon name="stop" /> {viewer.isStopped ? 'Everything is stopped' : 'Stop everything'}
+            <Icon name="stop" /> {stop?.label ?? 'Stop everything'}
           </a>
         )}
         <button class="nav-keys" type="button" popovertarget="keys">
@@ -103,13 +102,10 @@ export function Frame({
         </a>
       </nav>
       <main id="main">
-        {viewer.isStopped && !explainsStop && (
+        {stop !== undefined && !explainsStop && (
           <section class="notice notice-stop" role="status">
             <p>
-              <b class="danger">Everything is stopped.</b>{' '}
-              {viewer.areDecisionsStopped
-                ? 'Nobody can approve or reject requests until an operator starts Mandate again.'
-                : 'Approvals are open again, but some work stays on hold until an operator resumes it.'}
+              <b class="danger">{stop.label}.</b> {stop.held} {stop.goesOn}
             </p>
             <a class="button" href="/stop">
               Show

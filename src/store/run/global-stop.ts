@@ -106,7 +106,7 @@ export function createGlobalStops(database: Database) {
 }
 
 /** Each stopped step has a pause with its name. */
-async function readGlobalStop(db: Kysely<Tables>): Promise<GlobalStop | undefined> {
+export async function readGlobalStop(db: Kysely<Tables>): Promise<GlobalStop | undefined> {
   const rows = await db.selectFrom('pauses').selectAll().where('what', 'in', Steps.options).execute();
   const runs = rows.find(({ what }) => what === 'runs');
   if (runs === undefined) return undefined;
