@@ -315,7 +315,7 @@ describeOnEachDatabase('the page', (fresh) => {
     const [, notice = ''] = /class="notice"[^>]*>(.*?)<\/section>/s.exec(await mixed.text()) ?? [];
     expect(mixed.status).toBe(200);
     expect(late.status).toBe(409);
-    expect(notice).toContain('You approved 1 of 2 requests. Mandate has saved 1 decision,');
+    expect(notice).toContain('You approved 1 request. Mandate has saved 1 decision,');
     expect(notice).not.toContain('danger');
     expect(await late.text()).toMatch(/has saved 1 decision.*<span class="danger">.*deadline/s);
   });

@@ -1,6 +1,7 @@
 import type { RunContext } from '../../activities/approval/run-context.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { RunName } from '../../policy/display-names.ts';
+import { groupBy } from '../../values/group-by.ts';
 import type { Clock } from '../frame/clock.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -8,7 +9,7 @@ import { BatchDecisionForm } from './batch.tsx';
 import { isDueSoon } from './deadline.tsx';
 import type { ShownItem } from './requests.tsx';
 import { OpenRequestRow } from './row.tsx';
-import { batchDecisionKey, groupSimilar } from './similar-requests.ts';
+import { findGroupKey } from './similar-requests.ts';
 
 interface GroupsProps {
   readonly rows: readonly InboxRow[];
@@ -51,9 +52,9 @@ function getGroup(row: InboxRow, clock: Clock): (typeof GROUPS)[number] {
  */
 export function InboxGroups({ rows, runs, items, jobs, mayDecide, viewer, isComplete }: GroupsProps): Html {
   const { clock } = viewer;
-  const mayJoinBatch = ({ requestId }: InboxRow): boolean => {
-    const item = items.get(requestId);
-    return item !== undefined && batchDecisionKey(item) !== undefined;
+  const findKey = (row: InboxRow): string | undefined => {
+    const item = items.get(row.requestId);
+    return mayDecide && row.waitsUntil === undefined && item !== undefined ? findGroupKey(item) : undefined;
   };
   return (
     <>
@@ -65,12 +66,9 @@ export function InboxGroups({ rows, runs, items, jobs, mayDecide, viewer, isComp
               {name} {isComplete && <span class="count">{members.length}</span>}
             </h2>
             <ul class="rows">
-              {listEntries(
-                members,
-                (similar) => mayDecide && name !== 'Waiting now' && similar.every(mayJoinBatch),
-              ).map(([row, ...others]) => {
-                const item = items.get(row?.requestId ?? '');
-                if (row === undefined || item === undefined) return <></>;
+              {groupBy(members, (row) => findKey(row) ?? row.requestId).map(([row, ...others]) => {
+                const item = items.get(row.requestId);
+                if (item === undefined) return <></>;
                 const run = runs.get(row.runId ?? '');
                 if (others.length === 0) return <OpenRequestRow {...{ row, item, run, clock }} />;
                 const batch = [item, ...others.flatMap(({ requestId }) => items.get(requestId) ?? [])];
@@ -89,16 +87,4 @@ export function InboxGroups({ rows, runs, items, jobs, mayDecide, viewer, isComp
         ))}
     </>
   );
-}
-
-/** Returns batches and single rows. A batch takes the place of its first row. */
-function listEntries(
-  rows: readonly InboxRow[],
-  isBatch: (similar: readonly InboxRow[]) => boolean,
-): (readonly InboxRow[])[] {
-  const batches = groupSimilar(rows).filter(isBatch);
-  return rows.flatMap((row) => {
-    const batch = batches.find((each) => each.includes(row)) ?? [row];
-    return batch[0] === row ? [batch] : [];
-  });
 }

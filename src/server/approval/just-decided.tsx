@@ -17,7 +17,8 @@ import { runPath } from '../run/run-text.ts';
 import { TakeBackForm } from './decide-form.tsx';
 import { missingApprovalsText } from './decision-state.ts';
 import { readFinding } from './finding.tsx';
-import { countMissingApprovals, requestPath, summarizeRequest, verdictText } from './request-summary.ts';
+import { describeOwnVotes, nameOwnVote } from './own-votes.ts';
+import { countMissingApprovals, requestPath, summarizeRequest } from './request-summary.ts';
 import { findApprovalRequest, ROWS_PER_PAGE, type FoundRequest } from './requests.tsx';
 import { Result } from './result.tsx';
 
@@ -39,11 +40,12 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
   const own = first.item.votes.filter(({ by }) => by === person);
   const verdict = own[0]?.verdict ?? 'approve';
   if (found.length > 1) {
-    return (
-      <Notice liveUpdateName="decided">
-        {`You ${verdictText(verdict)} ${found.length} requests. ${verdict === 'approve' ? actionOutcomeCountsText(found) : ''}`}
-      </Notice>
+    const votes = describeOwnVotes(
+      verdict,
+      found.map(({ item }) => item),
     );
+    const approved = found.filter(({ item }) => item.status === 'approved');
+    return <Notice liveUpdateName="decided">{`${votes} ${actionOutcomeCountsText(approved)}`}</Notice>;
   }
   const { item, state } = first;
   const mandate = context.req.query('mandate');
@@ -51,7 +53,7 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
   const repetitions = countAllowedRepetitions(standingApproval, first);
   const plan = verdict === 'approve' ? readRequestedPlan(item) : undefined;
   const finding = readFinding(item);
-  const verb = hasRequestedChanges(own) ? 'requested changes to' : verdictText(verdict);
+  const verb = hasRequestedChanges(own) ? 'requested changes to' : nameOwnVote(verdict, item);
   const continued = item.isQuestion ? 'answered:' : 'chose to continue:';
   const title = finding?.title ?? summarizeRequest(item).sentence;
   const missing = countMissingApprovals(item.needs);
