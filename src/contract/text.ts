@@ -11,6 +11,7 @@ export const Text = z
   .refine(isWellFormedUnicode, 'the text must not contain lone surrogates, which are invalid Unicode');
 export type Text = z.infer<typeof Text>;
 
+export const BLANK_TEXT = 'the text must not be blank';
 const NO_CONTROL_CHARACTERS = 'the text must not contain control characters';
 
 function hasNoControlCharacters(text: string): boolean {
@@ -49,13 +50,17 @@ export const Title = shownLine(200);
 /** Why an operator pauses or stops something. */
 export const Reason = shownLine(500);
 
+export function hasContent(text: string): boolean {
+  return /\S/.test(text);
+}
+
 function shownLine(maxLength: number): z.ZodString {
   return (
     z
       .string()
-      .min(1, { error: 'the text must not be blank', abort: true })
+      .min(1, { error: BLANK_TEXT, abort: true })
       .max(maxLength)
-      .refine((text) => /\S/.test(text), 'the text must not be blank')
+      .refine(hasContent, BLANK_TEXT)
       // Format characters can reorder or hide text on a screen.
       .refine((text) => replaceInvisible(text) === text, NO_CONTROL_CHARACTERS)
   );

@@ -3,7 +3,7 @@ import { KnownPersonOrGroup } from '../approval/terms.ts';
 import { KnownId } from '../approval/principal.ts';
 import { summarizeIssues } from '../issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { Text, Title } from '../text.ts';
+import { BLANK_TEXT, hasContent, Text, Title } from '../text.ts';
 import { INVALID_SCOPE, parseRedirectScope } from './redirect-scope.ts';
 import { RunStatus } from './run.ts';
 import { explainUndecodable } from '../undecodable.ts';
@@ -20,7 +20,7 @@ export const Operators = z
   .min(1, 'a list of operators or auditors must name at least one person or group');
 export type Operators = z.infer<typeof Operators>;
 
-const LongText = Text.min(1).max(10_000);
+const LongText = Text.min(1, { error: BLANK_TEXT, abort: true }).max(10_000).refine(hasContent, BLANK_TEXT);
 
 /** New instructions for an agent, from its next turn. Omitted fields keep their value. */
 const Redirection = z.strictObject({

@@ -2,7 +2,7 @@ import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import type { AgentTrust, Promotion, TrackRecord } from '../../contract/agent/trust.ts';
 import type { StandingApprovalApprovers } from '../../contract/standing-approval.ts';
 import { trustLedgerRun } from '../../contract/ids.ts';
-import { toValidTitle } from '../../contract/text.ts';
+import { BLANK_TEXT, hasContent, toValidTitle } from '../../contract/text.ts';
 import { overrideApprovalTerms } from '../standing-approval/admission.ts';
 
 /**
@@ -11,11 +11,12 @@ import { overrideApprovalTerms } from '../standing-approval/admission.ts';
  */
 export function preparePromotionRequest(
   request: ApprovalRequest,
-  { agent, tier, until }: Promotion,
+  { agent, tier, until, reason }: Promotion,
   { trust, record }: { readonly trust: AgentTrust; readonly record: TrackRecord },
   configuredApprovers: StandingApprovalApprovers | undefined,
   nowMs: number,
 ): ApprovalRequest | { readonly refused: string } {
+  if (!hasContent(reason)) return { refused: `reason: ${BLANK_TEXT}` };
   if (trust.revocation !== undefined) {
     return { refused: `Agent ${agent} is revoked. Reinstate it first with: mandate agents reinstate ${agent}` };
   }

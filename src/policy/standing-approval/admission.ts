@@ -15,7 +15,7 @@ import { standingApprovalLedgerRun } from '../../contract/ids.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { ApprovalSettings } from '../../contract/run/pipeline.ts';
-import { toValidTitle } from '../../contract/text.ts';
+import { BLANK_TEXT, hasContent, toValidTitle } from '../../contract/text.ts';
 import { validateApprovalRequest } from '../approval/opening.ts';
 import { standingApprovalText } from './coverage.ts';
 
@@ -100,6 +100,8 @@ export function prepareStandingRequest(
   const read = StandingApproval.safeParse(given);
   if (!read.success) return { refused: `mandate.${summarizeIssues(read.error, given)}` };
   const { data: standingApproval } = read;
+  // The schema also reads standing approvals that were granted before this check.
+  if (!hasContent(standingApproval.reason)) return { refused: `mandate.reason: ${BLANK_TEXT}` };
   // Two requests about one standing approval could grant it twice.
   if (standingApproval.id !== requestId)
     return {

@@ -102,13 +102,12 @@ describe('a pipeline', () => {
       anAgent({ objective: 'Tell {{run.requester}} of {{run.id.' }),
       'pipeline.stages[0].agent.objective: {{ is never closed; close it with }}, as in {{run.id}}',
     ],
-    [
-      'a title that is invalid after its templates are filled in',
-      aGate({ title: 'Publish {{inputs.notes}}' }),
-      'pipeline.stages[0].approval.title: the title is invalid after its templates are filled in: the text must not contain control characters',
-    ],
   ])('is rejected for %s', (_, stage, fault) => {
     expect(faultsOf(admit(stage))).toEqual([expect.stringContaining(fault)]);
+  });
+
+  it('is accepted if an input puts a line break into a title', () => {
+    expect(admit(aGate({ title: 'Publish {{inputs.notes}}' })).ok).toBe(true);
   });
 
   const each = (overrides: object) => ({
