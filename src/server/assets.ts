@@ -25,7 +25,19 @@ const STYLES = [
   'overview',
   'rules',
 ];
-const SCRIPTS = ['drafts', 'page', 'keys', 'decide', 'plan', 'plan-search', 'step-editor', 'comments', 'live'];
+const SCRIPTS = [
+  'drafts',
+  'forms',
+  'page',
+  'keys',
+  'decide',
+  'batch',
+  'plan',
+  'plan-search',
+  'step-editor',
+  'comments',
+  'live',
+];
 
 // Latin letters of @fontsource-variable/inter and /jetbrains-mono. A name has its version, so browsers can keep the file.
 const FONTS = ['inter-5.3.2.woff2', 'jetbrains-mono-5.3.1.woff2'];

@@ -1,28 +1,16 @@
 // A step's editor is a single action's, with the step's number before the name of each field.
-import { isDeepStrictEqual } from 'node:util';
 import { readProposedPlan, type PlanStep } from '../../contract/agent/exact-plan.ts';
 import type { CodedReason } from '../../contract/call/grounds.ts';
-import { readAtPath } from '../../contract/value-path.ts';
 import { findStepFormats } from '../../display/plan/step-formats.ts';
-import { applyEditsToPayload } from '../../policy/approval/decide.ts';
-import { getAppliedEdits } from '../../policy/approval/state.ts';
 import { citeStep, mergeCorrections } from '../../policy/plan/corrections.ts';
 import { readRequestedPlan } from '../../policy/plan/requested-plan.ts';
 import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { asText } from '../../values/own-value.ts';
 import type { FieldError } from '../frame/field-error.tsx';
-import { listEditFields, type EditField } from './edit-fields.ts';
-import {
-  isTouched,
-  normalizeLineBreaks,
-  placeEditRefusal,
-  readFormEdits,
-  type Form,
-  type FormEdits,
-} from './form-edits.ts';
+import { placeEditRefusal, readFormEdits, type Form, type FormEdits } from './form-edits.ts';
 import { readTickEdits } from './plan-ticks.ts';
 import type { FoundRequest } from './requests.tsx';
+import { listActionVersions } from './seen-version.ts';
 import { toEditSetting, type EditSetting } from './value-editors.ts';
 
 /** The field of the button that opens a step's editor. */
@@ -64,23 +52,22 @@ export async function readPlanEdits(
   const texts = await store.rules.mapTexts(open.flatMap(({ step }) => step.ruling?.rulesVersion ?? []));
   const facts = await store.callLog.mapFacts(item.requestId);
   const toSetting = (step: PlanStep): EditSetting => {
-    const { action, editable = [], ruling } = step;
+    const { action, digest, editable = [], ruling } = step;
     const context = facts.get(ruling?.contextDigest ?? '');
     const known = omitUndefined({
       converted: ruling?.converted,
       facts: context && { context, read: ruling?.shownFacts ?? [], time: item.createdAt },
     });
     const show = findStepFormats(step, context, texts, Date.parse(item.createdAt));
-    return toEditSetting({ action, editable, ...known }, show, zone);
+    return toEditSetting({ action, digest, editable, ...known }, show, zone);
   };
   const steps = open.map(({ step, number }): StepEdits => {
     const own = selectStepFields(form, number);
     const version = form[nameEditorFields(number).version] ?? step.digest;
     const isOvertaken = version !== step.digest;
     const seen = isOvertaken ? findVersion(found, number, version) : undefined;
-    const setting = toSetting(step);
-    const typed = isOvertaken ? keepOwnChanges(own, seen && toSetting(seen), setting) : own;
-    return { number, step, setting, isOvertaken, ...readFormEdits(typed, setting) };
+    const setting = { ...toSetting(step), seen: seen && toSetting(seen) };
+    return { number, step, setting, isOvertaken, ...readFormEdits({ ...own, digest: version }, setting) };
   });
 
   const changed = steps.filter(({ edits }) => Object.keys(edits).length > 0);
@@ -122,27 +109,7 @@ function selectStepFields(form: Form, number: number): Form {
 }
 
 function findVersion({ state }: FoundRequest, number: number, digest: unknown): PlanStep | undefined {
-  const { terms, accepted = [] } = state.question?.approval ?? {};
-  if (terms === undefined) return undefined;
-  const plans = [undefined, ...accepted].map((each) =>
-    readProposedPlan(applyEditsToPayload(terms.action, getAppliedEdits(each) ?? {})),
-  );
+  const plans = listActionVersions(state).map((action) => readProposedPlan(action));
   const versions = plans.map((plan) => plan?.correctedSteps?.[number] ?? plan?.steps[number - 1]);
   return versions.find((step) => step?.digest === digest);
-}
-
-/** An untouched field still has the old value, which would undo the colleague's edit. */
-function keepOwnChanges(form: Form, seen: EditSetting | undefined, current: EditSetting): Form {
-  if (seen === undefined) return {};
-  // A row may have moved, and JSON also has the fields that the viewer didn't touch.
-  const fitsCurrent = ({ kind, path }: EditField): boolean => {
-    const [old, now] = [seen, current].map(({ item }) => readAtPath(item.action.payload, path.slice(0, 1)));
-    return isDeepStrictEqual(old, now) || (kind !== 'json' && !path.some((name) => /^\d+$/.test(name)));
-  };
-  const kept = listEditFields(seen).flatMap((field) => {
-    const text = asText(form[`edit.${field.name}`]);
-    const isKept = text !== undefined && isTouched(field, normalizeLineBreaks(text)) && fitsCurrent(field);
-    return isKept ? [[`edit.${field.name}`, text] as const] : [];
-  });
-  return { units: form['units'], ...Object.fromEntries(kept) };
 }

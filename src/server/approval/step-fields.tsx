@@ -7,6 +7,7 @@ import type { Html } from '../frame/icon.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { digestUnits } from './edit-fields.ts';
 import { DECIDE_FORM, EditableArguments } from './editable.tsx';
+import { OvertakenEdits } from './overtaken-edits.tsx';
 import { nameEditorFields, type StepEdits } from './step-edits.ts';
 
 interface FieldsProps {
@@ -27,6 +28,7 @@ export function StepFields({ edits, previewPath, error }: FieldsProps): Html {
       <legend>Edit step {number}</legend>
       <EditorVersion edits={edits} form={DECIDE_FORM} />
       {isOvertaken && <p class="danger">Someone else has edited this step since you opened it. Check its values.</p>}
+      {isOvertaken && <OvertakenEdits edits={edits.overtaken} />}
       <EditableArguments rows={rows} edits={{ ...edits, payload, previewPath, error, prefix, startsOpen: true }} />
     </fieldset>
   );
@@ -68,10 +70,12 @@ export function StepChanges({ steps, titles }: ChangesProps): Html {
 
 function EditorVersion({ edits: { number, step, setting }, form }: { edits: StepEdits; form?: string }): Html {
   const { version, units } = nameEditorFields(number);
+  // A draft needs these to load its editor, but must not put an old version into a new one.
+  const forDraft = form && { form, 'data-draft': '', 'data-base': step.digest + digestUnits(setting) };
   return (
     <>
-      <input type="hidden" form={form} name={version} value={step.digest} />
-      <input type="hidden" form={form} name={units} value={digestUnits(setting)} />
+      <input type="hidden" name={version} value={step.digest} {...forDraft} />
+      <input type="hidden" name={units} value={digestUnits(setting)} {...forDraft} />
     </>
   );
 }

@@ -1,4 +1,4 @@
-// Decisions: buttons that work once, marked changes in edited text, and the count of a batch.
+// Decisions: buttons that work once, and marked changes in edited text.
 
 // Disables all buttons, because a second press could reach the next request.
 document.addEventListener('submit', ({ target: form, submitter }) => {
@@ -17,13 +17,10 @@ if (address && location.search === '') history.replaceState(null, '', address);
 // Pages that the browser kept for its back button may be outdated.
 addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
 
-// The sheets for a rejection and for changes start with the comment, and keep their text through a reload.
+// The sheets for a rejection and for changes start with the comment.
 const comment = document.querySelector('#decide [name=reason]');
 for (const sheet of document.querySelectorAll('#reject, #changes')) {
   const text = sheet.querySelector('textarea');
-  const key = `${sheet.id} ${sheet.action}`;
-  text.value ||= drafts.get(key) ?? '';
-  text.addEventListener('input', () => drafts.set(key, text.value));
   // The second half of a double tap lands on the sheet, and would take the focus away from its field.
   sheet.addEventListener('click', () => document.activeElement === sheet && text.focus());
   let copied = '';
@@ -33,12 +30,6 @@ for (const sheet of document.querySelectorAll('#reject, #changes')) {
     if (newState === 'open' && source && text.value === copied) text.value = copied = source.value;
   });
 }
-
-// Browsers accept spaces in a required field. Catching that here keeps the sheet open, with the message at its field.
-document.addEventListener('input', ({ target: field }) => {
-  if (field.matches('textarea[name]:required') && field.name !== 'changes')
-    field.setCustomValidity(/^\s+$/.test(field.value) ? 'Enter a reason.' : '');
-});
 
 const line = () => document.querySelector('[data-edited]');
 let asShown = line()?.textContent;
@@ -96,7 +87,7 @@ function attachEditor(field) {
     event.preventDefault();
     field.value = field.dataset.before;
     details.open = false;
-    saveDraft();
+    saveDraft(decide);
     showEdits();
     schedulePreview(field);
   });
@@ -165,31 +156,24 @@ function noteOf(field) {
   return document.getElementById(field.getAttribute('aria-describedby'));
 }
 
-// Keeps the changes, comment and options until the decision, so that they survive a look at another page.
 const decide = document.querySelector('#decide');
-document.addEventListener('input', ({ target }) => decide && target.form === decide && saveDraft());
-if (decide) {
-  const draft = new Map(JSON.parse(drafts.get(`draft ${decide.action}`) ?? '[]'));
-  const isSame = ['digest', 'zone', 'units'].every((name) => decide.elements[name]?.value === draft.get(name));
-  // After an error, the page already has what was typed, and a new preview would replace the error.
-  const isReturnedForm = comment.defaultValue !== '' || document.querySelector('[aria-invalid]') !== null;
-  if (isSame && !isReturnedForm) restore(draft);
-}
-for (const id of new URLSearchParams(location.search).getAll('decided'))
-  for (const form of ['draft', 'reject', 'changes'])
-    drafts.remove(`${form} ${location.origin}/requests/${encodeURIComponent(id)}`);
 
-function saveDraft() {
-  drafts.set(`draft ${decide.action}`, JSON.stringify([...new FormData(decide)]));
+// Shows the edits that came from a draft. After an error, the page has them already, and a preview would replace it.
+for (const field of [...edited, ...removers]) {
+  const isRestored = isBox(field) ? field.checked !== field.defaultChecked : field.value !== field.defaultValue;
+  if (!isRestored || !isFieldChanged(field)) continue;
+  if (!isBox(field)) field.closest('details').open = true;
+  schedulePreview(field);
 }
 
-function restore(draft) {
-  for (const field of decide.elements) {
-    if (field.matches('textarea, [data-before]')) field.value = draft.get(field.name) ?? field.value;
-    if (field.type === 'checkbox') field.checked = draft.has(field.name);
-  }
-  for (const field of edited) field.closest('details').open = isFieldChanged(field);
-  for (const field of [...edited, ...removers].filter(isFieldChanged)) schedulePreview(field);
+// Repeats the draft's edits of values that have changed since. For a plan's steps, the server does.
+const overtaken = document.querySelector('.overtaken-edits[hidden]');
+for (const { name, state, label, base, kind } of overtaken && decide ? readDraft(nameDraft(decide)).values() : []) {
+  const field = decide.elements[name];
+  if (kind === undefined || field?.dataset.base === base || field?.dataset.before === state) continue;
+  const textContent = kind === 'row' ? label : `${label}: ${state}`;
+  overtaken.append(Object.assign(document.createElement('p'), { textContent }));
+  overtaken.hidden = false;
 }
 
 function showEdits() {
@@ -266,19 +250,3 @@ function compareWords(was, is) {
 }
 
 if (edited.length > 0) showEdits();
-
-// Updates the number of selected requests in a batch, and the sum of their amounts.
-for (const form of document.querySelectorAll('.batch-form')) {
-  form.addEventListener('change', () => {
-    const boxes = [...form.querySelectorAll('[name=request]')].filter(({ checked }) => checked);
-    form.classList.add('is-counted');
-    for (const count of form.querySelectorAll('[data-chosen]')) count.textContent = String(boxes.length);
-    for (const button of form.querySelectorAll('.buttons .button')) button.disabled = boxes.length === 0;
-    const total = form.querySelector('[data-total]');
-    if (!total) return;
-    const decimals = Number(total.dataset.total);
-    const sum = boxes.reduce((units, box) => units + Number(box.dataset.amount), 0) / 10 ** decimals;
-    const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-    total.textContent = total.textContent.replace(/^[-\d.,]+/, sum.toLocaleString('en', digits));
-  });
-}

@@ -2,14 +2,33 @@
 
 document.cookie = `zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}; Path=/; SameSite=Lax; Max-Age=31536000`;
 
-// The token is behind the # of the link, so that it never reaches a server's log. One press signs in.
-const fromLink = document.querySelector('[data-from-link]');
-// A link to a step of a plan keeps its anchor when it leads to the sign-in page.
-if (fromLink && location.hash.length > 1 && !/^#step-\d+$/.test(location.hash)) {
-  fromLink.value = location.hash.slice(1);
-  history.replaceState(null, '', location.pathname + location.search);
+const tokenField = document.querySelector('[data-from-link]');
+if (tokenField) {
+  if (readSignInLink() && tokenField.dataset.fromLink === 'send') tokenField.form.submit();
+  // A link that only differs behind the # doesn't load the page again.
+  addEventListener('hashchange', readSignInLink);
+}
+
+/** A link's token is behind its #, so that it never reaches a server's log. Returns whether there was one. */
+function readSignInLink() {
+  const { hash, pathname, search } = location;
+  if (!hash.startsWith(`#${tokenField.dataset.prefix}`)) {
+    // The link to skip to the content is this page's own.
+    if (hash !== '' && hash !== '#main') keepAnchor(hash);
+    return false;
+  }
+  tokenField.value = hash.slice(1);
+  history.replaceState(null, '', pathname + search);
   document.querySelector('#token-hint').textContent = 'Your link has filled it in: press Sign in.';
-  if (fromLink.dataset.fromLink === 'send') fromLink.form.submit();
+  return true;
+}
+
+/** The server never saw the anchor of the link that led here, such as #step-18. */
+function keepAnchor(hash) {
+  const { next } = tokenField.form.elements;
+  next.value = next.value.split('#')[0] + hash;
+  const provider = document.querySelector('a[href^="/sign-in/provider"]');
+  if (provider) provider.search = String(new URLSearchParams({ next: next.value }));
 }
 
 for (const button of document.querySelectorAll('[data-print]')) {

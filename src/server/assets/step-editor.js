@@ -75,9 +75,8 @@ function holdKeys() {
 }
 
 async function restoreEditors() {
-  const draft = JSON.parse(drafts.get(`draft ${decide.action}`) ?? '[]');
   let hasEditors = false;
-  for (const [name, value] of draft) {
+  for (const { name, state: value } of readDraft(nameDraft(decide)).values()) {
     const slot = editorSlots.get(/^(?:edit|editing|units)\.(\d+)/.exec(name)?.[1]);
     if (!slot) continue;
     // Until its editor has arrived, an approval must not lose the edit.
@@ -102,8 +101,9 @@ async function loadEditors(opened = '') {
     slot.closest('[hidden]')?.removeAttribute('hidden');
     document.querySelector(`.edit-step[value="${dataset.editor}"]`).hidden = true;
     attachEditors(slot);
-    if (slot.querySelector('.edit-note:not(:empty), ins, del')) unfoldAround(slot);
+    if (slot.querySelector('.edit-note:not(:empty), ins, del, .overtaken-edits:not([hidden])')) unfoldAround(slot);
   }
+  restoreDrafts();
   showEdits();
   return true;
 }

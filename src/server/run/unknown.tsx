@@ -32,8 +32,11 @@ export interface OutcomeFormInput {
   readonly id: string;
   readonly reason: string;
   readonly url: string;
-  /** What is wrong with the link, or with the selection in a group. */
+  /** What is wrong with a field, or with the selection in a group. */
   readonly error?: string;
+  readonly field?: 'reason' | 'url';
+  /** The actions that were selected in a group. */
+  readonly ids?: readonly string[];
   /** In the form of a plan, whose ID is then `id`. */
   readonly answers?: Answers;
 }
@@ -83,7 +86,8 @@ export function UnknownOutcomesPage(props: UnknownProps): Html {
           {groups.map((group) => {
             const members = actions.filter(({ requestId }) => group.ids.includes(requestId));
             const [state] = members;
-            const typed = refused?.id === state?.requestId ? refused : undefined;
+            const sent = [refused?.id, ...(refused?.ids ?? [])];
+            const typed = members.some(({ requestId }) => sent.includes(requestId)) ? refused : undefined;
             return (
               <li>
                 {state !== undefined && members.length === 1 ? (
@@ -151,8 +155,16 @@ function UnknownOutcomeForm({ state, calls, values, runs, viewer, typed, advice,
           <input type="hidden" name="form" value={viewer.formToken} />
           <NoDefaultButton />
           <label class="field">
-            How you know <input name="reason" maxlength={200} required value={typed?.reason ?? ''} />
+            How you know{' '}
+            <input
+              name="reason"
+              maxlength={200}
+              required
+              value={typed?.reason ?? ''}
+              {...(typed?.field === 'reason' && INVALID_FIELD)}
+            />
           </label>
+          {typed?.field === 'reason' && <InvalidFieldNote text={typed.error} />}
           <label class="field">
             Link to the result (optional)
             <input
@@ -161,10 +173,10 @@ function UnknownOutcomeForm({ state, calls, values, runs, viewer, typed, advice,
               maxlength={2_000}
               placeholder="https://"
               value={typed?.url ?? ''}
-              {...(typed?.error && INVALID_FIELD)}
+              {...(typed?.field === 'url' && INVALID_FIELD)}
             />
           </label>
-          <InvalidFieldNote text={typed?.error} />
+          {typed?.field === 'url' && <InvalidFieldNote text={typed.error} />}
           <WorkerDiedField actions={[state]} openIds={openIds} />
           <p class="buttons">
             <button class="button" name="outcome" value="did_not_happen">

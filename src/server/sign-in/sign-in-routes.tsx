@@ -71,7 +71,11 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
     if (signedIn === undefined)
       return reportSignInFault(
         context,
-        { text: 'This token or link is invalid, used or expired. Ask an operator for a new one.', isAboutToken: true },
+        {
+          text: 'This token or link is invalid, used or expired. Ask an operator for a new one.',
+          isAboutToken: true,
+          wasRememberChosen: isChosen,
+        },
         to,
         'token',
       );
@@ -203,7 +207,7 @@ const HERE = 'http://here.invalid';
 /** Returns the path to open after the sign-in. Replaces addresses of other sites by the inbox. */
 export function getSafeNextPath(given: unknown): string {
   if (typeof given !== 'string' || !given.startsWith('/') || !URL.canParse(given, HERE)) return '/inbox';
-  const { origin, pathname, search } = new URL(given, HERE);
+  const { origin, pathname, search, hash } = new URL(given, HERE);
   // A path that starts with two slashes names another host.
-  return origin === HERE && !pathname.startsWith('//') ? pathname + search : '/inbox';
+  return origin === HERE && !pathname.startsWith('//') ? pathname + search + hash : '/inbox';
 }

@@ -1,6 +1,8 @@
 import type { Context } from 'hono';
 import { toLabel } from '../../values/label.ts';
 import { ownValue } from '../../values/own-value.ts';
+import { EDITS_REVIEWED } from '../approval/plan-decision.tsx';
+import { HAS_TICKS } from '../approval/plan-ticks.ts';
 import { Document } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 
@@ -10,9 +12,12 @@ const LABELS: Readonly<Record<string, string>> = {
   rejection: 'Your reason',
   quick: 'Your reason',
   changes: 'The changes you asked for',
+  comments: 'Your line comments',
   plan: 'Your plan',
   url: 'Your link',
 };
+
+const MARKERS = [HAS_TICKS, EDITS_REVIEWED];
 
 interface Props {
   /** By default, the title says that the form had no effect. */
@@ -29,7 +34,8 @@ export async function createUnsentFormPage({ req }: Context, props: Props): Prom
   const { title = defaultTitle, why, link } = props;
   const typed = Object.entries(form).flatMap(([name, text]) => {
     const label = labelField(name);
-    return label === undefined || typeof text !== 'string' || text.trim() === '' ? [] : [{ label, text }];
+    const isMarker = MARKERS.some((marker) => marker.name === name && marker.value === text);
+    return label === undefined || isMarker || typeof text !== 'string' || !text.trim() ? [] : [{ name, label, text }];
   });
   return (
     <Document title={title}>
@@ -38,15 +44,20 @@ export async function createUnsentFormPage({ req }: Context, props: Props): Prom
         <p class="notice danger" role="alert">
           {why}
         </p>
-        {typed.map(({ label, text }) => (
-          <label class="field">
+        {typed.map(({ name, label, text }) => (
+          <label class="field" data-sent={name}>
             {label}
             <textarea readonly rows={4}>
               {text}
             </textarea>
           </label>
         ))}
-        <a class="button button-primary" href={link.href} target={typed.length === 0 ? undefined : '_blank'}>
+        {/* Only a tab with an opener gets a copy of this one's drafts. */}
+        <a
+          class="button button-primary"
+          href={link.href}
+          {...(typed.length > 0 && { target: '_blank', rel: 'opener' })}
+        >
           {link.label}
         </a>
         {typed.length > 0 && <p class="small">This opens a new tab, so that you can copy your text from here.</p>}
