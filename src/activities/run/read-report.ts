@@ -13,7 +13,7 @@ import { countJsonBytes } from '../../values/json-bytes.ts';
 import { readActionTitles } from './action-titles.ts';
 import { readAppliedPlans } from './read-plans.ts';
 
-type ReportStore = Pick<Store, 'agents' | 'ledger' | 'outputs' | 'requests' | 'runs'>;
+type ReportStore = Pick<Store, 'agents' | 'ledger' | 'outputs' | 'pauses' | 'requests' | 'runs'>;
 
 // Results are only added while the report stays below the size at which Temporal warns of a payload.
 const MAX_REPORT_BYTES = 500_000;

@@ -46,6 +46,8 @@ export const CallDisplay = z.object({
   /** The redacted values of an action that Mandate has executed, while its outcome is unknown. */
   unknownValues: z.array(Value).readonly().exactOptional(),
   plan: DisplayedPlan.exactOptional(),
+  /** How the plan stands now and what can be done next, as lines. Also for a plan in words. */
+  planStanding: z.array(z.string()).readonly().exactOptional(),
   /** Set if the plan was read through Temporal, so that its steps lack any facts that they have. */
   omitsFacts: z.literal(true).exactOptional(),
   run: DisplayedRun.exactOptional(),

@@ -4,6 +4,7 @@ import { truncate } from '../../contract/text.ts';
 import { asText } from '../../values/own-value.ts';
 import { ensureEndPunctuation, escapeControls, formatTwoColumns, quoteIdForShell } from '../../values/plain-text.ts';
 import { readWording } from '../../policy/notification/alert-wording.ts';
+import { getPlanStanding } from '../plan/plan-standing.ts';
 import { createMailText, MAX_MAIL_TITLE, type MailText } from './mail-text.ts';
 import { formatMessageTime } from './message-request.ts';
 
@@ -72,8 +73,10 @@ export function unusedApprovalMail({ name, requestId, link }: AlertSubject): Ale
 }
 
 export function stoppedPlanMail({ message, details, run }: Notification, { name, link }: AlertSubject): AlertText {
-  const isWithdrawn = details['cause'] === 'withdrawn';
-  const title = `${isWithdrawn ? 'Withdrawn' : 'Stopped'}: ${name}`;
+  const stop = { step: Number(details['step']), cause: asText(details['cause']) ?? '', reason: message };
+  const { state, label, text } = getPlanStanding({ stop });
+  const isWithdrawn = state === 'withdrawn';
+  const title = `${label}: ${name}`;
   const paragraphs = [
     title,
     message,
@@ -83,8 +86,8 @@ export function stoppedPlanMail({ message, details, run }: Notification, { name,
       : []),
   ];
   // Phones get the summary, and their server must not learn an approver's reason.
-  const withoutReason = `The plan stopped at step ${Number(details['step'])}, which an approver rejected.`;
-  const summary = details['cause'] === 'rejected' ? withoutReason : message;
+  const withoutReason = `The plan ${text.toLowerCase()}, which an approver rejected.`;
+  const summary = stop.cause === 'rejected' ? withoutReason : message;
   return { summary, ...createMailText('Mandate', shortenSubject(title), paragraphs.map(escapeControls)) };
 }
 

@@ -14,8 +14,8 @@ const NOT_KEPT = {
   server: "The answer wasn't kept, because Mandate is set not to keep this server's results.",
 };
 
+/** What is still open belongs to the plan's standing. */
 const RECHECK_ENDINGS: Partial<Record<ShownRecheck['outcome'], string>> = {
-  changed: 'The plan only runs if the agent keeps it.',
   kept: 'The agent kept the plan.',
   withdrawn: 'The plan was withdrawn, and none of its steps ran.',
 };
@@ -72,7 +72,10 @@ export function explainGaps({ input, notKept }: ShownRead): string[] {
   ];
 }
 
-export function describeRecheck({ outcome, summary }: ShownRecheck): string {
+export function describeRecheck({ outcome, summary, reads }: ShownRecheck): string {
+  // The stored sentence is in the present tense, although the plan may have ended since.
+  if (outcome === 'started')
+    return `Mandate began to repeat the agent's ${reads === 1 ? 'only read' : `${reads} reads`}.`;
   return [escapeControls(summary), RECHECK_ENDINGS[outcome]].filter(Boolean).join(' ');
 }
 

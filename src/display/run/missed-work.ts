@@ -4,7 +4,9 @@ import { countText } from '../../values/count-text.ts';
 import { groupBy, groupByKey } from '../../values/group-by.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { toItemKey } from '../../policy/plan/items.ts';
-import { isWithdrawn, labelStep, namePlan, omitPlanSteps } from '../../policy/run/step-text.ts';
+import { namePlan, omitPlanSteps } from '../../policy/run/step-text.ts';
+import { getPlanStanding } from '../plan/plan-standing.ts';
+import { getStepStanding } from '../plan/step-standing.ts';
 
 // These fit on a phone's first screen, below the run's outcome.
 const MAX_NAMED = 4;
@@ -88,8 +90,8 @@ function groupByItem(plan: AppliedPlan, missed: ReadonlySet<AppliedStep>): Misse
 }
 
 /** Says how the other steps of an item stand, so that a reader knows which part of it has happened. */
-export function describeOtherSteps({ others }: MissedStep): string[] {
-  return others.map((step) => `Step ${step.number}, “${step.title}”: ${labelStep(step)}`);
+export function describeOtherSteps({ plan, others }: MissedStep): string[] {
+  return others.map((step) => `Step ${step.number}, “${step.title}”: ${getStepStanding(step, plan).text}`);
 }
 
 /** Returns whether the job has continued with another plan. */
@@ -105,8 +107,9 @@ export function summarizePlanStop(
   const plan = plans.findLast(({ stage }) => stage === name);
   if (plan?.stop === undefined || plan.stop.cause === 'ended' || !error?.includes(plan.stop.reason)) return undefined;
   // With items, the error also counts them.
-  if (isWithdrawn(plan) || plan.steps.some(({ item }) => item !== undefined)) return undefined;
-  return `${namePlan(plan)} stopped at step ${plan.stop.step}.`;
+  const { state, text } = getPlanStanding(plan);
+  if (state !== 'stopped' || plan.steps.some(({ item }) => item !== undefined)) return undefined;
+  return `${namePlan(plan)} ${text.toLowerCase()}.`;
 }
 
 function isMissed(
@@ -153,7 +156,7 @@ function rankItem(item: MissedItem<Effect>): number {
 function hasGoneWrong(item: MissedItem<Effect>): boolean {
   if ('effect' in item) return true;
   const { plan, step, others } = item;
-  const isStop = plan.stop?.step === step.number && !isWithdrawn(plan);
+  const isStop = plan.stop?.step === step.number && getPlanStanding(plan).state === 'stopped';
   // A step that turned out to have happened leaves its item half done.
   const wasSetAside = others.some(({ number }) => number === step.leftOutAfter);
   return isStop || wasSetAside || (step.status !== 'skipped' && step.status !== 'not_started');

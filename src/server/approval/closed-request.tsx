@@ -4,7 +4,6 @@ import { isHookCall } from '../../contract/dispatch/subject.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import { adviseOnUnused, explainUnused, isLongUnused } from '../../policy/call/unused-approval.ts';
-import { isWithdrawn, summarizeSteps } from '../../policy/run/step-text.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -12,7 +11,6 @@ import { Fold } from '../frame/fold.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
 import { UnknownDetails } from '../run/unknown-details.tsx';
-import { PlanStopNotice } from '../run/plan-progress.tsx';
 import { CorrectionSection } from './correction.tsx';
 import { TakeBackForm } from './decide-form.tsx';
 import type { RequestProps } from './request-props.ts';
@@ -20,10 +18,10 @@ import { requestPath } from './request-summary.ts';
 import { Result, StepReceipt } from './result.tsx';
 import { mayReconcile } from '../frame/frame.tsx';
 
-type ClosedProps = Pick<RequestProps, 'item' | 'state' | 'viewer' | 'progress' | 'unused' | 'continuation'>;
+type ClosedProps = Pick<RequestProps, 'item' | 'state' | 'viewer' | 'unused' | 'continuation'>;
 
 /** Says what became of a request, and what happens next. */
-export function ClosedRequest({ item, state, viewer, progress, unused, continuation }: ClosedProps): Html {
+export function ClosedRequest({ item, state, viewer, unused, continuation }: ClosedProps): Html {
   const { group, detail, unknown } = getRequestOutcome(state);
   const details = [
     unknown === undefined ? detail : undefined,
@@ -37,12 +35,6 @@ export function ClosedRequest({ item, state, viewer, progress, unused, continuat
       {unknown !== undefined && <UnknownDetails unknown={unknown} viewer={viewer} />}
       <StepReceipt state={state} />
       <CorrectionSection state={state} viewer={viewer} />
-      {progress !== undefined && progress.steps.length > 0 && !isWithdrawn(progress) && (
-        <p class={progress.steps.some(({ status }) => status === 'unknown') ? 'danger' : undefined}>
-          Steps: {summarizeSteps(progress)}
-        </p>
-      )}
-      {progress !== undefined && <PlanStopNotice plan={progress} viewer={viewer} />}
       {continuation !== undefined && (
         <p>
           <a href={requestPath(continuation.requestId)}>Tried again</a>: <Result state={continuation} viewer={viewer} />

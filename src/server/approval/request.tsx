@@ -16,6 +16,7 @@ import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
 import { RequestFacts } from './facts.tsx';
 import { DecisionHistory } from './history.tsx';
 import { OtherCalls } from './other-calls.tsx';
+import { DecidedPlan, PlanHoldNotice } from './plan-state.tsx';
 import { ChangesSheet, RejectSheet } from './reject-sheets.tsx';
 import { RequestBody } from './request-body.tsx';
 import type { RequestProps } from './request-props.ts';
@@ -30,7 +31,7 @@ import { Warnings } from './warnings.tsx';
 /** Shows one request, with warnings first and the decision always in reach. */
 export function RequestPage(props: RequestProps): Html {
   const { viewer, item, state, earlier, run, session, place, paused, mayAskAgain, notice, entered } = props;
-  const { patches = [], plan, unticked, job, setting, earlierCalls, warnings, error } = props;
+  const { patches = [], plan, standing, progress, unticked, job, setting, earlierCalls, warnings, error } = props;
   // A plan says for each step whether it can be undone.
   const summary = summarizeRequest(plan === undefined ? item : { ...item, irreversible: false });
   const { clock } = viewer;
@@ -38,6 +39,7 @@ export function RequestPage(props: RequestProps): Html {
   const agent = findAgentNamedInRequest(item);
   const takesComments = isMine && item.review?.mayRequestChanges === true;
   const isHeld = paused !== undefined && ['pending', 'approved'].includes(state.draft?.status ?? '');
+  const isPlanHeld = isOpen(item) && standing?.hold !== undefined;
   const author = findAuthor(state);
   const { requestId } = item;
   const isSessionFolded = earlierCalls !== undefined && earlierCalls.events.length > 0;
@@ -73,7 +75,8 @@ export function RequestPage(props: RequestProps): Html {
           {item.mayRequestChanges === false && warnings.length === 0 && (
             <p class="warnings">The agent has made this call more than once. Check below whether a copy has run.</p>
           )}
-          <div data-live="pause" hidden={!isHeld}>
+          <div data-live="pause" hidden={!isHeld && !isPlanHeld}>
+            {isPlanHeld && <PlanHoldNotice standing={standing} runId={item.runId} viewer={viewer} />}
             {isHeld && (
               <p class="warnings">This won't run until an operator resumes {escapeMisleadingCharacters(paused)}.</p>
             )}
@@ -81,7 +84,12 @@ export function RequestPage(props: RequestProps): Html {
           {item.undelivered !== undefined && (
             <Fold label="Not every approver could be notified">{escapeMisleadingCharacters(item.undelivered)}</Fold>
           )}
-          {isOpen(item) || <ClosedRequest {...props} />}
+          {!isOpen(item) &&
+            (standing === undefined ? (
+              <ClosedRequest {...props} />
+            ) : (
+              <DecidedPlan {...{ standing, progress, viewer }} runId={item.runId} />
+            ))}
         </header>
         <RequestBody {...props} title={summary.sentence} isMine={isMine} />
         <div class="request-more">
@@ -100,7 +108,7 @@ export function RequestPage(props: RequestProps): Html {
           </div>
         </div>
         <div class="request-side">
-          <RequestFacts item={item} state={state} summary={summary} viewer={viewer} />
+          <RequestFacts {...{ item, state, standing, summary, viewer }} />
           {isMine ? (
             <DecideForm
               item={item}
@@ -117,9 +125,9 @@ export function RequestPage(props: RequestProps): Html {
               hasSessionEnded={session?.endedAt !== undefined}
             />
           ) : (
-            <CannotDecideNotice item={item} state={state} viewer={viewer} next={place.upNext[0]} />
+            <CannotDecideNotice {...{ item, state, standing, viewer }} next={place.upNext[0]} />
           )}
-          {mayAskAgain && <AllowAskingAgainForm item={item} viewer={viewer} />}
+          {mayAskAgain && <AllowAskingAgainForm item={item} viewer={viewer} hasRunEnded={props.hasRunEnded === true} />}
           <UpNext items={place.upNext} clock={clock} />
         </div>
       </article>
@@ -164,16 +172,20 @@ function RequestNavigation({
 function CannotDecideNotice({
   item,
   state,
+  standing,
   viewer,
   next,
-}: Pick<RequestProps, 'item' | 'state' | 'viewer'> & { next: ShownItem | undefined }): Html {
+}: Pick<RequestProps, 'item' | 'state' | 'standing' | 'viewer'> & { next: ShownItem | undefined }): Html {
   const { endedAtMs } = state.question?.approval ?? {};
   const decidedAt = endedAtMs === undefined ? undefined : new Date(endedAtMs).toISOString();
+  // On a phone, this bar stays in sight when the top of the page has scrolled away.
+  const hasMovedOn = item.status === 'approved' && standing !== undefined && standing.state !== 'approved';
   return (
     <div class="decide">
       <div class="decision-bar">
         <p class="bar-line" aria-live="polite" data-live="bar-line">
           {escapeMisleadingCharacters(cannotDecideReasonText(item, decidedAt, viewer))}
+          {hasMovedOn && ` Now: ${standing.label.toLowerCase()}.`}
         </p>
         {next !== undefined && (
           <p class="buttons">

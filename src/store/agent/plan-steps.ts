@@ -8,6 +8,7 @@ import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import { findUnapprovedList } from '../../policy/plan/replan.ts';
+import { createPlanWorkQueries } from './plan-work.ts';
 import { PAGE } from '../operations/pages.ts';
 
 export interface StepRowId {
@@ -22,6 +23,7 @@ export function createPlanStepQueries(database: Database) {
     head && { ...head, steps: await listSteps(head.id) };
 
   return {
+    ...createPlanWorkQueries(database),
     listSteps,
 
     getUnapprovedList: (agent: AgentRecord): Promise<SavedList | undefined> => addSteps(findUnapprovedList(agent)),
