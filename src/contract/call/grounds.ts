@@ -32,6 +32,8 @@ export const Grounds = z.object({
   assumed: z.string().exactOptional(),
   /** With `over_budget`: the budgets, in the terms of the rules file. */
   budget: z.string().exactOptional(),
+  /** With `other_approvers`: the `because` of the rule that asks for them. */
+  ruleReason: z.string().exactOptional(),
   /** With `session_approval`. */
   approvedBy: z.string().exactOptional(),
 });

@@ -25,7 +25,9 @@ export function refuseEdit(
   if (approversSuffice(after)) return undefined;
   const rule = after.rule === '' ? '' : ` (rule ${after.rule})`;
   const reason = `The edited arguments need other approvers or more approvals${rule}. Reject the call with a reason, so that the agent makes a new one.`;
-  return { reason, cause: { because: reason, grounds: { code: 'other_approvers' } } };
+  const hasOwnReason = toCodedReason(after).grounds.code === 'other';
+  const grounds = { code: 'other_approvers', ...(hasOwnReason && { ruleReason: after.because }) } as const;
+  return { reason, cause: { because: reason, grounds } };
 }
 
 export function refuseDeniedEdit(judgement: ToolJudgement): EditRefusal | undefined {
