@@ -41,7 +41,12 @@ export function quoteIdForShell(id: string): string {
 
 /** Adds a full stop to a text that has no end mark, so that another sentence can follow. */
 export function ensureEndPunctuation(text: string): string {
-  return /[.!?]$/.test(text) ? text : `${text}.`;
+  return text + findFullStop(text);
+}
+
+/** Returns what ends a sentence whose last words are this text, such as a title in a link: a full stop, or nothing. */
+export function findFullStop(text: string): '.' | '' {
+  return /[.!?]$/.test(text) ? '' : '.';
 }
 
 /** For a title or an objective that punctuation follows. An ellipsis stays. */

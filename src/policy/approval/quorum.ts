@@ -54,6 +54,12 @@ export function allowsVeto({ rule }: ApprovalTerms): boolean {
   return rule.veto && !rule.majority;
 }
 
+/** Returns whether the request could still be approved after this person's rejection. */
+export function mayBeOutvoted(state: Ballot, by: string): boolean {
+  const rejections = [...state.rejections, { by, decisionId: '', atMs: 0 }];
+  return !allowsVeto(state.terms) && canReachQuorum({ ...state, rejections });
+}
+
 /** Returns whether the remaining approvers could still fill the quorum. */
 export function canReachQuorum(state: Ballot): boolean {
   const voted = new Set([...state.approvals, ...state.rejections].map(({ by }) => by));

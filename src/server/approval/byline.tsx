@@ -2,6 +2,7 @@ import { findProject } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import { findFullStop } from '../../values/plain-text.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -20,6 +21,7 @@ interface BylineProps {
 export function Byline({ item, author, run, clock }: BylineProps): Html {
   const [who, other] = nameRequesters(item, author);
   const project = findProject(item) ?? run?.project;
+  const runName = run?.isTask === false ? run.title : 'this task';
   // Sessions and standing approvals are recorded like a run, and a client can give any name. Those have no page.
   return (
     <>
@@ -36,7 +38,8 @@ export function Byline({ item, author, run, clock }: BylineProps): Html {
         <>
           {' '}
           Part of {!run.isTask && 'the run '}
-          <a href={runPath(item.runId)}>{run.isTask ? 'this task' : escapeMisleadingCharacters(run.title)}</a>.
+          <a href={runPath(item.runId)}>{escapeMisleadingCharacters(runName)}</a>
+          {findFullStop(runName)}
         </>
       )}
     </>

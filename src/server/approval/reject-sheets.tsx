@@ -1,6 +1,8 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
+import { mayBeOutvoted } from '../../policy/approval/quorum.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
 import { MAY_TAKE_EFFECT_TWICE, offersChanges } from '../../policy/review/requested-changes.ts';
 import { readRequestedPlan } from '../../policy/plan/requested-plan.ts';
 import { asText } from '../../values/own-value.ts';
@@ -36,7 +38,13 @@ interface SheetProps extends FormProps {
   readonly stepNotice: string | undefined;
 }
 
-export function RejectSheet({ item, viewer, entered = {}, stepNotice }: SheetProps): Html {
+export function RejectSheet({
+  item,
+  state,
+  viewer,
+  entered = {},
+  stepNotice,
+}: SheetProps & { state: RequestState }): Html {
   const isFinding = readFinding(item) !== undefined;
   return (
     <RejectingForm id="reject" item={item} viewer={viewer}>
@@ -51,7 +59,7 @@ export function RejectSheet({ item, viewer, entered = {}, stepNotice }: SheetPro
           {entered['verdict'] === 'reject' && asText(entered['reason'])}
         </textarea>
       </label>
-      <p class="small">{explainReaders(item)} </p>
+      <p class="small">{explainReaders(item, state, viewer.person)} </p>
       <p class="buttons">
         <SheetButton sheet="reject">Back</SheetButton>
         <button class="button button-danger" data-busy="Rejecting…">
@@ -62,11 +70,13 @@ export function RejectSheet({ item, viewer, entered = {}, stepNotice }: SheetPro
   );
 }
 
-function explainReaders(item: InboxItem): string {
+function explainReaders(item: InboxItem, { question }: RequestState, person: string): string {
   // A stage ends when its gate, plan or finding is rejected.
   if (item.stage !== undefined && !doesMandateExecuteAction(item)) {
+    if (question === undefined || !mayBeOutvoted(question.approval, person))
+      return "The requester will see your reason, and the run won't continue.";
     const agent = item.sharesComments === true ? " If you're outvoted, the agent will read your reason too." : '';
-    return `The requester will see your reason. If the request is rejected, this stage won't continue.${agent}`;
+    return `The requester will see your reason. If the request is rejected, the run won't continue.${agent}`;
   }
   const final = item.mayRequestChanges === true ? ' Rejecting is final: the agent is told not to try another way.' : '';
   return `The requester and the agent will see your reason.${final}`;

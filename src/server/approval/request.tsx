@@ -131,7 +131,7 @@ export function RequestPage(props: RequestProps): Html {
           <UpNext items={place.upNext} clock={clock} />
         </div>
       </article>
-      {isMine && <RejectSheet {...{ item, viewer, entered }} stepNotice={job?.stepNotice} />}
+      {isMine && <RejectSheet {...{ item, state, viewer, entered }} stepNotice={job?.stepNotice} />}
       {isMine && offersChanges(item) && <ChangesSheet {...{ item, viewer, entered }} stepNotice={job?.stepNotice} />}
     </Frame>
   );
