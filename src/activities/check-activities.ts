@@ -1,6 +1,6 @@
 import { ApplicationFailure } from '@temporalio/common';
-import type { Fault } from '../contract/issues.ts';
 import { provenScheduleChange } from '../contract/run/schedule.ts';
+import { readRefusalDetails, type RefusalDetails } from '../contract/run/start-refusal.ts';
 import { createFailure, type FailureType } from '../failures.ts';
 import { requireCanOpen } from './approval/open-request.ts';
 import type { RequestDeps } from './approval/request-deps.ts';
@@ -9,10 +9,9 @@ import type { RunDeps } from './run/judge-run.ts';
 import { verifyOperator } from './run/verify-order.ts';
 
 /** The reason why a run or request would be refused. */
-export interface StartRefusal {
+export interface StartRefusal extends RefusalDetails {
   readonly type: FailureType;
   readonly message: string;
-  readonly faults: readonly Fault[];
 }
 
 /**
@@ -53,7 +52,6 @@ async function catchRefusal(check: Promise<void>): Promise<StartRefusal | null> 
     return null;
   } catch (error) {
     if (!(error instanceof ApplicationFailure) || error.nonRetryable !== true) throw error;
-    const faults = (error.details?.[0] ?? []) as readonly Fault[];
-    return { type: error.type as FailureType, message: error.message, faults };
+    return { type: error.type as FailureType, message: error.message, ...readRefusalDetails(error.details) };
   }
 }

@@ -13,6 +13,7 @@ export interface NoEffectReport extends Pick<Draft, 'id' | 'digest'>, AskedActio
 export interface PossibleEffect {
   readonly message: string;
   readonly isActivityOpen?: true;
+  readonly hasSucceeded?: true;
 }
 
 const TERMINATE_MS = 5_000;
@@ -33,7 +34,7 @@ export async function ruleOutEffect(client: Client, report: NoEffectReport): Pro
 
   if (attempt === undefined) return undefined;
   if (hasSucceeded(attempt, report.kind))
-    return { message: `The action happened: its Temporal activity ${attempt.id} has completed.` };
+    return { message: `The action happened: its Temporal activity ${attempt.id} has completed.`, hasSucceeded: true };
   if (attempt.is !== 'open') return undefined;
   const next = report.workerDied
     ? "Mandate couldn't end it, so try again."

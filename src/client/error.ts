@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import { summarizeFaults, listFaults, type Fault } from '../contract/issues.ts';
 import { findLargeInteger } from '../contract/large-integer.ts';
+import type { RefusalDetails, StartRefusalCode } from '../contract/run/start-refusal.ts';
 
 /** Thrown by all client calls for problems that the caller can fix. Programs match on `type`. */
 export class MandateError extends Error {
@@ -23,11 +24,14 @@ export class MandateError extends Error {
     | 'Unavailable';
   /** The location of each mistake, for `InvalidInput`. */
   readonly faults: readonly Fault[];
+  /** Set for some refused starts. Later versions may add codes. */
+  declare readonly code?: StartRefusalCode;
 
-  constructor(type: MandateError['type'], message: string, options?: ErrorOptions & { faults?: readonly Fault[] }) {
+  constructor(type: MandateError['type'], message: string, options?: ErrorOptions & Partial<RefusalDetails>) {
     super(message, options);
     this.type = type;
     this.faults = options?.faults ?? [];
+    if (options?.code !== undefined) this.code = options.code;
   }
 }
 

@@ -72,8 +72,8 @@ export async function precheckInput<Name extends keyof CheckActivities>(
     throw error;
   }
   if (refusal === null || refusal.type === ignored) return;
-  const { type, message, faults } = refusal;
-  throw new MandateError(type as MandateError['type'], message, { faults });
+  const { type, message, ...details } = refusal;
+  throw new MandateError(type as MandateError['type'], message, details);
 }
 
 async function executeTransient(

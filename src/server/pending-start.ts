@@ -4,7 +4,7 @@ import { validateRunWorkflowId } from '../policy/run/run-id.ts';
 import type { ServerOptions } from './routes.ts';
 
 export type PendingStart =
-  { readonly is: 'opened' | 'queued' | 'unknown' } | { readonly is: 'refused'; readonly reason: string };
+  { readonly is: 'opened' | 'queued' | 'unknown' } | { readonly is: 'refused'; readonly error: MandateError };
 
 /** Returns what has become of a person's start whose run isn't in the database. Other people's starts are unknown. */
 export async function findPendingStart(
@@ -21,7 +21,7 @@ export async function findPendingStart(
   } catch (error) {
     if (!(error instanceof MandateError)) throw error;
     if (error.type === 'NoWorker') return { is: 'queued' };
-    if (error.type === 'RunFailed') return { is: 'refused', reason: error.message };
+    if (error.type === 'RunFailed') return { is: 'refused', error };
     if (error.type === 'UnknownRun') return { is: 'unknown' };
     throw error;
   }

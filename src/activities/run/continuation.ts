@@ -16,7 +16,7 @@ import { quoteIdForShell } from '../../values/plain-text.ts';
 import { linkRecoveredActions } from '../agent/turn/predecessors.ts';
 import { listAuthors } from '../approval/requester.ts';
 import { listChainRequesters } from './earlier-requesters.ts';
-import { createInvalidRunError } from './invalid-run.ts';
+import { createInvalidRunError, createStartRefusal } from './invalid-run.ts';
 import { updateNamedRequest } from './named-start.ts';
 
 export type ContinuationStore = Pick<
@@ -73,7 +73,9 @@ async function requireEarlierRun(data: RunContinuation, store: ContinuationStore
     );
   }
   if (earlier.prunedAt !== undefined)
-    throw createInvalidRunError(
+    throw createStartRefusal(
+      'InvalidInput',
+      'earlier_run_erased',
       `Run ${data.of} cannot be continued, because retention removed its content. Start a new run.`,
     );
   return earlier;
@@ -135,5 +137,6 @@ function continueFromStage(
 }
 
 function createStageError({ from, of }: ContinuedStart, reason: string): Error {
-  return createInvalidRunError(`Run ${of} cannot be continued from stage ${from}: ${reason}`);
+  const message = `Run ${of} cannot be continued from stage ${from}: ${reason}`;
+  return createStartRefusal('InvalidInput', 'earlier_results_unusable', message);
 }

@@ -7,6 +7,7 @@ import type { RunRecord } from '../../policy/run/record.ts';
 import { SCHEDULED_AT } from '../../policy/run/run-id.ts';
 import type { Store } from '../../store/open.ts';
 import { isRunOwner } from '../../store/read-visibility.ts';
+import { createStartRefusal } from './invalid-run.ts';
 import { listNamedPipelines, readStarter } from './named-start.ts';
 
 type Deps = Roles & { readonly store: Pick<Store, 'accessSettings' | 'principals' | 'runs'> };
@@ -25,18 +26,20 @@ export async function isOwnersContinuation(id: string, given: unknown, runId: st
     return false;
 
   const earlier = (await deps.store.runs.get(continuation.of)) as RunRecord;
-  const refusal = explainExcess(continuation, earlier) ?? (await validateRunId(runId, earlier, deps));
-  if (refusal !== undefined) throw createFailure('NotAllowed', refusal);
+  rejectExcess(continuation, earlier);
+  const wrongId = await validateRunId(runId, earlier, deps);
+  if (wrongId !== undefined) throw createFailure('NotAllowed', wrongId);
   return true;
 }
 
-function explainExcess({ chaos, enforcement }: RunContinuation, earlier: RunRecord): string | undefined {
-  if ((chaos ?? enforcement) !== undefined) return 'Only operators can set "chaos" or "enforcement" for a run.';
+function rejectExcess({ chaos, enforcement }: RunContinuation, earlier: RunRecord): void {
+  if ((chaos ?? enforcement) !== undefined)
+    throw createFailure('NotAllowed', 'Only operators can set "chaos" or "enforcement" for a run.');
   // Repeating a finished run would use the approvals of its gates a second time.
   const isFinished = findRestartStage(earlier.request.pipeline, earlier.stages) === undefined;
-  if (earlier.endedAt !== undefined && isFinished)
-    return `Run ${earlier.runId} has nothing left to continue. Start a new run, or ask an operator to repeat it.`;
-  return undefined;
+  if (earlier.endedAt === undefined || !isFinished) return;
+  const message = `Run ${earlier.runId} has nothing left to continue. Start a new run, or ask an operator to repeat it.`;
+  throw createStartRefusal('NotAllowed', 'earlier_run_finished', message);
 }
 
 /** Like a starter, an owner mustn't take the ID of a schedule's run, or of another pipeline's. */

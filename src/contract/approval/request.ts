@@ -173,6 +173,15 @@ export const InboxItem = z.object({
 });
 export type InboxItem = Readonly<z.infer<typeof InboxItem>>;
 
+const InvalidDecisionCode = z.enum([
+  'reason_missing',
+  'comment_too_long',
+  'not_in_group',
+  'group_missing',
+  'edit_not_permitted',
+]);
+export type InvalidDecisionCode = z.infer<typeof InvalidDecisionCode>;
+
 /** The answer to the update `decide`, also kept for signals. */
 export const DecisionAnswer = z.object({
   outcome: z.enum(['accepted', ...Refusal.options]),
@@ -183,6 +192,8 @@ export const DecisionAnswer = z.object({
   isHeld: z.literal(true).exactOptional(),
   /** One line: why the decision was refused and what to do. */
   message: z.string().exactOptional(),
+  /** With `Invalid`: what is wrong, unless only a program can make that mistake. Later versions may add codes. */
+  code: InvalidDecisionCode.exactOptional(),
   /** With `Invalid`: why the edited action isn't allowed. */
   refusedEdit: CodedReason.exactOptional(),
   deadline: z.string().exactOptional(),

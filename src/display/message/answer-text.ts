@@ -2,11 +2,11 @@ import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import type { MailEvidence, ReplyRefusal } from '../../contract/reply.ts';
 import { ensureEndPunctuation, escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
-import { REASON_REQUIRED } from '../../policy/approval/decide.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import type { MailText } from './mail-text.ts';
 import { createRequestLink, formatMessageTime } from './message-request.ts';
 import { describeStatusToApprover } from '../../policy/approval/sentences.ts';
+import { explainInvalidDecision } from '../request/invalid-decision.ts';
 
 const BUTTON_REFUSALS: Readonly<Partial<Record<ReplyRefusal, string>>> = {
   not_an_approver: "You aren't an approver of this request, so nothing was decided.",
@@ -39,10 +39,8 @@ function decisionResultText(verdict: Verdict, answer: DecisionAnswer): string {
   return isOpen(answer) || answer.outcome === 'NotAnApprover' ? refusal : `${refusal} ${status}`;
 }
 
-function explainRefusal(
-  outcome: Exclude<DecisionAnswer['outcome'], 'accepted'>,
-  { deadline, message = 'it was invalid' }: DecisionAnswer,
-): string {
+function explainRefusal(outcome: Exclude<DecisionAnswer['outcome'], 'accepted'>, answer: DecisionAnswer): string {
+  const { deadline, code, message = 'it was invalid' } = answer;
   switch (outcome) {
     case 'AlreadyDecided':
       return 'it arrived after the request had closed.';
@@ -59,8 +57,9 @@ function explainRefusal(
     case 'Frozen':
       return 'an operator has put this request on hold. Once it resumes, decide in the web UI.';
     case 'Invalid':
-      if (message === REASON_REQUIRED) return 'this request needs a reason. Please answer again with one.';
-      return ensureEndPunctuation(escapeControls(message));
+      if (code === 'reason_missing' && !answer.isQuestion)
+        return `${explainInvalidDecision(answer)} Please answer again with one.`;
+      return explainInvalidDecision(answer) ?? ensureEndPunctuation(escapeControls(message));
   }
 }
 

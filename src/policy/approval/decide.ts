@@ -23,7 +23,7 @@ import {
 } from './state.ts';
 
 const ANSWER_REQUIRED = 'the answer is missing; write it as the reason';
-export const REASON_REQUIRED = 'reason: is missing; add a reason, which this request requires for approvals too';
+const REASON_REQUIRED = 'reason: is missing; add a reason, which this request requires for approvals too';
 
 export interface Accepted {
   readonly outcome: 'accepted';
@@ -123,15 +123,19 @@ function judgeParsedDecision(
   if (state.terms.rule.needsReason && !/\S/.test(decision.reason ?? '')) {
     return {
       state,
-      answer: refuseInvalidDecision(isQuestionAction(state.action) ? ANSWER_REQUIRED : REASON_REQUIRED),
+      answer: refuseInvalidDecision(
+        isQuestionAction(state.action) ? ANSWER_REQUIRED : REASON_REQUIRED,
+        'reason_missing',
+      ),
     };
   }
   const tooLong = sharesComments ? validateCommentLength(state, decision.reason) : undefined;
-  if (tooLong !== undefined) return { state, answer: refuseInvalidDecision(tooLong) };
+  if (tooLong !== undefined) return { state, answer: refuseInvalidDecision(tooLong, 'comment_too_long') };
   const place = findVoteGroup(state, decision);
   if ('outcome' in place) return { state, answer: place };
   const permitted = expandPermittedEdits(state.action.payload, state.terms.editable, decision.edits ?? {});
-  if ('problem' in permitted) return { state, answer: refuseInvalidDecision(`edits: ${permitted.problem}`) };
+  if ('problem' in permitted)
+    return { state, answer: refuseInvalidDecision(`edits: ${permitted.problem}`, 'edit_not_permitted') };
   const edited = applyEdits(state, permitted.expanded, checkEditedAction);
   if ('outcome' in edited) return { state, answer: edited };
   return { state: applyVote(edited.state, decision, place.group, edited.applied), answer: { outcome: 'accepted' } };
@@ -159,8 +163,12 @@ function findVoteGroup(
   if (open.length === 0)
     return refuseInvalidDecision(
       `by: ${JSON.stringify(by)} is in none of the groups that must approve, and can only reject; ask a member of ${asked.map((each) => JSON.stringify(each)).join(' or ')}`,
+      'not_in_group',
     );
-  return refuseInvalidDecision(`group: is missing; choose one of the person's groups that are asked: ${listed}`);
+  return refuseInvalidDecision(
+    `group: is missing; choose one of the person's groups that are asked: ${listed}`,
+    'group_missing',
+  );
 }
 
 /** Returns the request with the edited action and without votes. Returns it unchanged if the digest stays the same. */

@@ -84,5 +84,9 @@ export function toDecisionAnswer(
   const how = { outcome: answer.outcome, status, ...omitUndefined({ default: applied }), ...markQuestion(action) };
   if (answer.outcome === 'accepted') return { ...how, ...(answer.duplicate ? { duplicate: true } : {}) };
   const deadline = answer.deadlineMs === undefined ? undefined : new Date(answer.deadlineMs).toISOString();
-  return { ...how, message: answer.message, ...omitUndefined({ deadline, refusedEdit: answer.refusedEdit }) };
+  return {
+    ...how,
+    message: answer.message,
+    ...omitUndefined({ deadline, code: answer.code, refusedEdit: answer.refusedEdit }),
+  };
 }

@@ -1,3 +1,4 @@
+import type { InvalidDecisionCode } from '../../contract/approval/request.ts';
 import type { ApprovalTerms, Decision, Refusal } from '../../contract/approval/terms.ts';
 import type { CodedReason } from '../../contract/call/grounds.ts';
 import { mayBeSamePerson } from '../../contract/github-login.ts';
@@ -9,13 +10,14 @@ export interface RefusedDecision {
   readonly outcome: Refusal;
   /** One line that says what is wrong and what to do. */
   readonly message: string;
+  readonly code?: InvalidDecisionCode;
   readonly refusedEdit?: CodedReason;
   /** With `TooLate`: the deadline that has passed. */
   readonly deadlineMs?: number;
 }
 
-export function refuseInvalidDecision(message: string): RefusedDecision {
-  return { outcome: 'Invalid', message };
+export function refuseInvalidDecision(message: string, code?: InvalidDecisionCode): RefusedDecision {
+  return { outcome: 'Invalid', message, ...(code && { code }) };
 }
 
 /** Returns the first reason why a person may not decide this request now. */

@@ -7,9 +7,11 @@ import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/r
 import { requestRunApproval } from '../ask-as.ts';
 import { sendDecisionAsTokenOwner } from './decision-form.ts';
 import type { Html } from '../frame/icon.tsx';
-import { Notice } from '../frame/message.tsx';
+import { RefusalNotice } from '../frame/message.tsx';
 import type { FoundRequest } from './requests.tsx';
 import type { PageEnv, ServerOptions } from '../routes.ts';
+
+const NOT_GRANTED = "Mandate couldn't save that, so you'll be asked again";
 
 /**
  * Requests a standing approval for the rest of the run, and approves it as the person who has just approved the action.
@@ -26,7 +28,7 @@ export async function grantStandingApprovalForRun(
   // Includes the groups for which the person decides.
   const approver = approvers.find(({ id }) => id === person);
   if (scope === undefined || terms === undefined || approver === undefined) {
-    return { refused: createApprovedOnlyOnceNotice('actions of this kind need an approval each time') };
+    return { refused: createApprovedOnlyOnceNotice('this action needs an approval each time') };
   }
   const id = newId();
   const wanted: StandingApproval = {
@@ -48,27 +50,25 @@ export async function grantStandingApprovalForRun(
       { mandate, store },
     );
     const { error } = await asked.fetchOutcome();
-    if (error !== undefined) return { refused: createApprovedOnlyOnceNotice(error) };
+    if (error !== undefined) return { refused: createApprovedOnlyOnceNotice(NOT_GRANTED, error) };
   } catch (error) {
     if (!(error instanceof MandateError)) throw error;
-    return { refused: createApprovedOnlyOnceNotice(error.message) };
+    return { refused: createApprovedOnlyOnceNotice(NOT_GRANTED, error.message) };
   }
   const decision = {
     verdict: 'approve',
     digest: digestOf(standingApprovalAction(wanted)),
     reason: wanted.reason,
   } as const;
-  const { answer, problem = '' } = await sendDecisionAsTokenOwner(context.get('session').token, id, decision, mandate);
+  const { answer, problem } = await sendDecisionAsTokenOwner(context.get('session').token, id, decision, mandate);
   if (answer?.outcome === 'accepted' && answer.status === 'approved') return id;
+  if (answer?.outcome !== 'accepted') return { refused: createApprovedOnlyOnceNotice(NOT_GRANTED, problem) };
   return {
-    refused: createApprovedOnlyOnceNotice(
-      answer?.outcome === 'accepted' ? 'other approvers must also allow the repetition, and have been asked' : problem,
-    ),
+    refused: createApprovedOnlyOnceNotice('other approvers must also allow the repetition, and have been asked'),
   };
 }
 
-function createApprovedOnlyOnceNotice(why: string): Html {
-  return (
-    <Notice isBad>{`The action is approved once, but not for the rest of the run: ${why.replace(/\.$/, '')}.`}</Notice>
-  );
+function createApprovedOnlyOnceNotice(why: string, detail?: string): Html {
+  const text = `The action is approved once, but not for the rest of the run: ${why}.`;
+  return <RefusalNotice refusal={{ text, detail }} />;
 }

@@ -1,12 +1,11 @@
-import { INCOMPLETE, runOrderWithNotice } from '../frame/message.tsx';
+import type { OrderResult } from '../../contract/orders.ts';
+import { INCOMPLETE } from '../frame/message.tsx';
+import { giveOrderWithNotice, type OrderWords } from '../frame/order-notice.tsx';
 import { ordersOf } from '../orders.ts';
 import type { Page } from '../routes.ts';
 import { showRequest } from './show-request.tsx';
 
-type Messages = Readonly<Record<string, string>>;
-
-// An order's own message is written for the terminal, with IDs and commands.
-const TAKE_BACK: Messages = {
+const TAKE_BACK: OrderWords<OrderResult<'takeBack'>> = {
   accepted: "You took back your approval. The agent won't carry this out.",
   Recorded: "You've asked to take back your approval. Check the result below.",
   unchanged: "There's nothing to take back, because this request has already ended without being carried out.",
@@ -15,17 +14,22 @@ const TAKE_BACK: Messages = {
   Invalid: 'This request has no approval that can be taken back.',
 };
 
-const ASK_AGAIN: Messages = {
+const ASK_AGAIN: OrderWords<OrderResult<'askAgain'>> = {
   accepted: 'The agent can now ask for this again. If it does, it will need approval.',
   Recorded: 'Saved. The agent can ask again once Mandate has processed your change.',
   unchanged: 'The agent can already ask for this again.',
   NotAnApprover: 'Someone else has rejected this, and only they can let the agent ask again.',
+  Invalid: ({ message }) => ({ text: 'Nothing was changed. Reload the page and try again.', detail: message }),
 };
 
-const CORRECT: Messages = {
+const CORRECT: OrderWords<OrderResult<'correct'>> = {
   accepted: "Recorded that this didn't happen.",
   Recorded: 'Saved. The correction applies once Mandate has processed it.',
   unchanged: 'This was already corrected.',
+  Invalid: ({ message }) => ({
+    text: 'Nothing was corrected. Check the current result below, and give a reason of one line.',
+    detail: message,
+  }),
 };
 
 /** Adds the forms that undo an approval, a rejection or a wrong outcome. */
@@ -36,29 +40,24 @@ export function addUndoRoutes(app: Page): void {
     const { receipt, reason } = await context.req.parseBody();
     if (typeof receipt !== 'string' || typeof reason !== 'string')
       return showRequest(context, options, requestId, INCOMPLETE);
-    const reply = await runOrderWithNotice(async () => {
-      const { outcome, message } = await ordersOf(context.get('session'), options).correct({
-        requestId,
-        receipt,
-        reason,
-      });
-      return { outcome, message: CORRECT[outcome] ?? message };
-    });
+    const orders = ordersOf(context.get('session'), options);
+    const reply = await giveOrderWithNotice(context, () => orders.correct({ requestId, receipt, reason }), CORRECT);
     return showRequest(context, options, requestId, reply);
   });
 
-  for (const [path, order, messages] of [
-    ['take-back', 'takeBack', TAKE_BACK],
-    ['ask-again', 'askAgain', ASK_AGAIN],
-  ] as const) {
-    app.post(`/requests/:id/${path}`, async (context) => {
-      const options = context.get('options');
-      const requestId = context.req.param('id');
-      const reply = await runOrderWithNotice(async () => {
-        const { outcome, message } = await ordersOf(context.get('session'), options)[order]({ requestId });
-        return { outcome, message: messages[outcome] ?? message };
-      });
-      return showRequest(context, options, requestId, reply);
-    });
-  }
+  app.post('/requests/:id/take-back', async (context) => {
+    const options = context.get('options');
+    const requestId = context.req.param('id');
+    const orders = ordersOf(context.get('session'), options);
+    const reply = await giveOrderWithNotice(context, () => orders.takeBack({ requestId }), TAKE_BACK);
+    return showRequest(context, options, requestId, reply);
+  });
+
+  app.post('/requests/:id/ask-again', async (context) => {
+    const options = context.get('options');
+    const requestId = context.req.param('id');
+    const orders = ordersOf(context.get('session'), options);
+    const reply = await giveOrderWithNotice(context, () => orders.askAgain({ requestId }), ASK_AGAIN);
+    return showRequest(context, options, requestId, reply);
+  });
 }

@@ -5,10 +5,22 @@ import { isTaken } from '../../contract/orders.ts';
 import { NO_REASON } from '../../policy/pause.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters } from './escape-text.tsx';
+import { Fold } from './fold.tsx';
 import { Document } from './frame.tsx';
 import type { Html } from './icon.tsx';
 
-export function MessagePage({ title, text }: { title: string; text: string }): Html {
+/** What a page says about something that didn't work. */
+export interface PageRefusal {
+  readonly text: string;
+  /** The page where the viewer can do something about it. */
+  readonly link?: { readonly href: string; readonly label: string } | undefined;
+  /** What programs and the terminal are told, which can quote commands and IDs. */
+  readonly detail?: string | undefined;
+}
+
+const INBOX = { href: '/inbox', label: 'Go to the inbox' };
+
+export function MessagePage({ title, text, link = INBOX, detail }: PageRefusal & { title: string }): Html {
   return (
     <Document title={title}>
       <main id="main">
@@ -16,8 +28,9 @@ export function MessagePage({ title, text }: { title: string; text: string }): H
           <h1>{title}</h1>
           <p>{text}</p>
           <p>
-            <a href="/inbox">Go to the inbox</a>
+            <a href={link.href}>{link.label}</a>
           </p>
+          {detail !== undefined && <Fold>{escapeMisleadingCharacters(detail)}</Fold>}
         </section>
       </main>
     </Document>
@@ -43,6 +56,21 @@ export function Notice({ children, isBad = false, liveUpdateName: live, action }
       <p class={isBad ? 'danger' : ''}>{children}</p>
       {action}
     </section>
+  );
+}
+
+export function RefusalNotice({ refusal, isBad = true }: { refusal: PageRefusal; isBad?: boolean }): Html {
+  const { text, link, detail } = refusal;
+  return (
+    <Notice isBad={isBad} action={detail !== undefined && <Fold>{escapeMisleadingCharacters(detail)}</Fold>}>
+      {escapeMisleadingCharacters(text)}
+      {link && (
+        <>
+          {' '}
+          <a href={link.href}>{link.label}</a>
+        </>
+      )}
+    </Notice>
   );
 }
 

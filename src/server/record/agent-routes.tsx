@@ -2,7 +2,8 @@ import type { Context } from 'hono';
 import { asText } from '../../values/own-value.ts';
 import { createCursor, splitCursor, TIMELINE_ORDER } from '../cursor.ts';
 import { listFirstSteps } from '../frame/first-steps.ts';
-import { INCOMPLETE, runOrderWithNotice, readReason, type PageNotice } from '../frame/message.tsx';
+import { INCOMPLETE, readReason, type PageNotice } from '../frame/message.tsx';
+import { giveOrderWithNotice, wordAgentOrder } from '../frame/order-notice.tsx';
 import { ordersOf } from '../orders.ts';
 import type { PageEnv, Page } from '../routes.ts';
 import { CSV_HEAD, listActionCsvRows } from './agent-actions.ts';
@@ -68,8 +69,10 @@ export function addAgentRoutes(app: Page): void {
     if (order !== 'revoke' && order !== 'reinstate') return showAgent(context, INCOMPLETE);
     const agent = context.req.param('id');
     const given = { agent, order, reason: readReason(reason) } as const;
-    const result = await runOrderWithNotice(() =>
-      ordersOf(context.get('session'), context.get('options')).orderAgent(given),
+    const result = await giveOrderWithNotice(
+      context,
+      () => ordersOf(context.get('session'), context.get('options')).orderAgent(given),
+      wordAgentOrder(order),
     );
     // Redirects, so that a reload does not repeat the order.
     return result.isAccepted ? context.redirect(agentPath(agent), 303) : showAgent(context, result, asText(reason));

@@ -4,7 +4,8 @@ import { NO_REASON } from '../../policy/pause.ts';
 import { missingPermissionText, permissionNeededToWithdraw } from '../../policy/roles.ts';
 import type { Html } from '../frame/icon.tsx';
 import { addAgentRoutes } from './agent-routes.tsx';
-import { INCOMPLETE, Notice, runOrderWithNotice, type PageNotice } from '../frame/message.tsx';
+import { INCOMPLETE, Notice, type PageNotice } from '../frame/message.tsx';
+import { giveOrderWithNotice, PLAIN_ORDER_WORDS } from '../frame/order-notice.tsx';
 import { ordersOf } from '../orders.ts';
 import { LimitsPage, ActiveStandingApprovalsPage } from './records.tsx';
 import type { PageEnv, Page } from '../routes.ts';
@@ -39,8 +40,10 @@ export function addRecordRoutes(app: Page): void {
   app.post('/limits', async (context) => {
     const { order } = await context.req.parseBody();
     if (order !== 'pause' && order !== 'resume' && order !== 'reset') return showLimits(context, INCOMPLETE);
-    const result = await runOrderWithNotice(() =>
-      ordersOf(context.get('session'), context.get('options')).orderLimits({ order, reason: NO_REASON }),
+    const result = await giveOrderWithNotice(
+      context,
+      () => ordersOf(context.get('session'), context.get('options')).orderLimits({ order, reason: NO_REASON }),
+      PLAIN_ORDER_WORDS,
     );
     // Redirects, so that a reload does not repeat the order.
     return result.status === 200 ? context.redirect('/limits', 303) : showLimits(context, result);

@@ -9,7 +9,9 @@ import { newRunId } from '../../lib/new-id.ts';
 import { asText } from '../../values/own-value.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { FieldError } from '../frame/field-error.tsx';
-import { MessagePage } from '../frame/message.tsx';
+import { explainClientError } from '../frame/error-words.ts';
+import type { Viewer } from '../frame/frame.tsx';
+import { MessagePage, type PageRefusal } from '../frame/message.tsx';
 import { findPendingStart } from '../pending-start.ts';
 import type { Page, PageEnv, ServerOptions } from '../routes.ts';
 import { createUnsentFormPage } from '../sign-in/unsent-form.tsx';
@@ -19,12 +21,11 @@ import { runPath } from './run-text.ts';
 import { fillForm, listStartFields, readStartFields } from './start-fields.ts';
 import { StartPage } from './start-form.tsx';
 
-const ALREADY_SENT =
-  'This form has already started a run, which you can find under Runs. To start another with these inputs, press Start.';
+const ALREADY_SENT = 'This form has already started a run. To start another with these inputs, press Start.';
 
 const MAY_HAVE_STARTED = "The run may have started. Press Start again to find out, which won't start a second one.";
 
-const INPUTS_CHANGED = "This pipeline's inputs have changed since you opened the form. Check them, and try again.";
+const INPUTS_CHANGED = "This job's inputs have changed since you opened the form. Check them, and try again.";
 
 /** Adds the form that starts a pipeline by name, and the page that shows a dry run's plan. */
 export function addStartRoutes(app: Page): void {
@@ -36,14 +37,10 @@ export function addStartRoutes(app: Page): void {
     const startable = await listStartable(viewer.person, options);
     const entry = startable.find(({ name }) => name === context.req.param('name'));
     if (entry === undefined)
-      return sendUnavailable(context, `You can't start a pipeline with this name. Ask ${viewer.operators}.`, 404);
+      return sendUnavailable(context, `You can't start a job with this name. Ask ${viewer.operators}.`, 404);
     const { pipeline } = entry;
     if (pipeline === undefined)
-      return sendUnavailable(
-        context,
-        `This pipeline is disabled until its file is fixed. Ask ${viewer.operators}.`,
-        503,
-      );
+      return sendUnavailable(context, `This job is disabled until its file is fixed. Ask ${viewer.operators}.`, 503);
     if (context.req.method === 'POST') return submitForm(context, pipeline, options);
     const previewedId = Line.safeParse(context.req.query('previewed')).data;
     const previewed = previewedId === undefined ? undefined : await options.store.runs.get(previewedId);
@@ -60,7 +57,11 @@ async function submitForm(context: Context<PageEnv>, pipeline: Pipeline, options
   const form = await context.req.parseBody();
   const fields = listStartFields(pipeline, form);
   const sentId = asText(form['run']) ?? '';
-  const showAgain = (error: FieldError, status: 400 | 409 | 503, runId = sentId): Response | Promise<Response> =>
+  const showAgain = (
+    error: FieldError & PageRefusal,
+    status: 400 | 409 | 503,
+    runId = sentId,
+  ): Response | Promise<Response> =>
     context.html(<StartPage {...{ viewer, pipeline, runId, fields, error }} />, status);
 
   const isPreview = form['preview'] !== undefined;
@@ -82,16 +83,30 @@ async function submitForm(context: Context<PageEnv>, pipeline: Pipeline, options
     await startNamedRun(start, sentId, options);
     return context.redirect(runPath(sentId), 303);
   } catch (error) {
-    if (error instanceof UsedRunId) return showAgain({ field: '', text: ALREADY_SENT }, 409, createRunId(pipeline));
+    if (error instanceof UsedRunId)
+      return showAgain(
+        { field: '', text: ALREADY_SENT, link: { href: runPath(sentId), label: 'Open that run' } },
+        409,
+        createRunId(pipeline),
+      );
+    const refusal = explainMissingServer(error, '') ?? error;
+    if (!(refusal instanceof MandateError)) throw error;
     // Temporal may have accepted the start before it went silent, so a second try has to keep the ID.
-    const outage = explainMissingServer(error, isPreview ? 'Try again later.' : MAY_HAVE_STARTED);
-    if (outage !== undefined) return showAgain({ field: '', text: outage.message }, 503);
-    if (!(error instanceof MandateError)) throw error;
-    if (error.type === 'Unavailable') return showAgain({ field: '', text: error.message }, 503);
-    const fault = error.faults.find(({ path }) => fields.some(({ name }) => name === path));
-    const text = fault === undefined ? error.message : ensureEndPunctuation(capitalizeFirstLetter(fault.message));
-    return showAgain({ field: fault?.path ?? '', text }, 400, isPreview ? sentId : createRunId(pipeline));
+    if (refusal.type === 'Unavailable')
+      return showAgain({ field: '', ...explainOutage(refusal, isPreview, viewer) }, 503);
+    const fault = refusal.faults.find(({ path }) => fields.some(({ name }) => name === path));
+    const problem =
+      fault === undefined
+        ? { field: '', ...explainClientError(refusal, viewer) }
+        : { field: fault.path, text: ensureEndPunctuation(capitalizeFirstLetter(fault.message)) };
+    return showAgain(problem, 400, isPreview ? sentId : createRunId(pipeline));
   }
+}
+
+function explainOutage(error: MandateError, isPreview: boolean, viewer: Viewer): PageRefusal {
+  const refusal = explainClientError(error, viewer);
+  if (error.code !== undefined) return refusal;
+  return { ...refusal, text: `Mandate isn't responding. ${isPreview ? 'Try again later.' : MAY_HAVE_STARTED}` };
 }
 
 async function sendUnavailable(context: Context<PageEnv>, why: string, status: 404 | 503): Promise<Response> {

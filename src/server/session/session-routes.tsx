@@ -4,7 +4,8 @@ import type { SessionStage } from '../../store/agent/timeline.ts';
 import { asText } from '../../values/own-value.ts';
 import { createCursor, splitCursor, SESSIONS_ORDER, TIMELINE_ORDER } from '../cursor.ts';
 import { listFirstSteps, START_TASK } from '../frame/first-steps.ts';
-import { INCOMPLETE, readReason, runOrderWithNotice, sendNotFound, type PageNotice } from '../frame/message.tsx';
+import { INCOMPLETE, readReason, sendNotFound, type PageNotice } from '../frame/message.tsx';
+import { giveOrderWithNotice, wordAgentOrder } from '../frame/order-notice.tsx';
 import { ordersOf } from '../orders.ts';
 import { readTimelineEvents } from '../record/timeline-event.ts';
 import type { PageEnv, Page } from '../routes.ts';
@@ -41,8 +42,10 @@ export function addCodingAgentSessionRoutes(app: Page): void {
     if (order === undefined) return showCodingAgentSession(context, INCOMPLETE);
     const agent = scope === 'client' ? client : `${client}/${id}`;
     const wanted = { agent, order: order as 'revoke' | 'reinstate', reason: readReason(reason) };
-    const result = await runOrderWithNotice(() =>
-      ordersOf(context.get('session'), context.get('options')).orderAgent(wanted),
+    const result = await giveOrderWithNotice(
+      context,
+      () => ordersOf(context.get('session'), context.get('options')).orderAgent(wanted),
+      wordAgentOrder(wanted.order),
     );
     // Redirects, so that a reload does not repeat the order.
     return result.isAccepted
