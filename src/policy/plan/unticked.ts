@@ -61,19 +61,13 @@ export function listKeptUnticks(steps: readonly PlanStep[]): number[] {
 }
 
 /** Returns who has unticked each step of a version. A ticked step has nobody, which overrules an earlier version. */
-function listUnticks({ action, accepted }: ApprovalState, place: PlanPlace): [string, Unticked | undefined][] {
+function listUnticks(approval: ApprovalState, place: PlanPlace): [string, Unticked | undefined][] {
+  const { action } = approval;
   const plan = readExactPlan(action);
   const isVersion = action.target['run'] === place.run && action.target['stage'] === place.stage;
   if (plan === undefined || !isVersion || (plan.number ?? 1) !== place.number) return [];
 
-  let authors = new Map(listKeptUnticks(plan.steps).map((number) => [number, plan.steps[number - 1]?.unticked]));
-  for (const each of accepted) {
-    const skip = getAppliedEdits(each)?.['skip'];
-    if (!Array.isArray(skip)) continue;
-    const author = toUnticked(each.decision);
-    const before = authors;
-    authors = new Map(skip.map(Number).map((number) => [number, before.has(number) ? before.get(number) : author]));
-  }
+  const authors = mapUntickAuthors(plan.steps, approval);
   // The model may list a corrected step with either version of its values.
   const versions = [
     plan.steps.map(({ digest }) => digest),
@@ -82,6 +76,22 @@ function listUnticks({ action, accepted }: ApprovalState, place: PlanPlace): [st
   return versions.flatMap((digests) =>
     nameOccurrences(digests).map((name, index): [string, Unticked | undefined] => [name, authors.get(index + 1)]),
   );
+}
+
+/** Returns who has unticked each step that a request now leaves out, by its number. */
+export function mapUntickAuthors(
+  steps: readonly PlanStep[],
+  { accepted }: Pick<ApprovalState, 'accepted'>,
+): Map<number, Unticked | undefined> {
+  let authors = new Map(listKeptUnticks(steps).map((number) => [number, steps[number - 1]?.unticked]));
+  for (const each of accepted) {
+    const skip = getAppliedEdits(each)?.['skip'];
+    if (!Array.isArray(skip)) continue;
+    const author = toUnticked(each.decision);
+    const before = authors;
+    authors = new Map(skip.map(Number).map((number) => [number, before.has(number) ? before.get(number) : author]));
+  }
+  return authors;
 }
 
 function toUnticked(decision: ApprovalState['accepted'][number]['decision']): Unticked {

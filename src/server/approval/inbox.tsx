@@ -1,8 +1,8 @@
 import type { RunContext } from '../../activities/approval/run-context.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { ShownCall } from '../../contract/call/shown-call.ts';
+import type { PlanStanding } from '../../display/plan/plan-standing.ts';
 import type { RunName } from '../../policy/display-names.ts';
-import type { PlanStop } from '../../policy/plan/state.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
 import { Empty, type CommandHint } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -24,8 +24,8 @@ export interface InboxProps {
   readonly decided: readonly ListedRequest[];
   /** The calls among the decided requests, by ID. */
   readonly calls: ReadonlyMap<string, ShownCall>;
-  /** Where the plans among them have stopped, by ID. */
-  readonly stops: ReadonlyMap<string, PlanStop>;
+  /** How the plans among them stand, by ID. */
+  readonly plans: ReadonlyMap<string, PlanStanding>;
   /** Calls whose unknown outcome blocks their agent. */
   readonly blocking: readonly BlockedCall[];
   /** The number of further unknown outcomes to point to. */
@@ -114,7 +114,7 @@ export function InboxPage(props: InboxProps): Html {
               <DecidedRow
                 decided={each}
                 call={props.calls.get(each.row.requestId)}
-                stop={props.stops.get(each.row.requestId)}
+                standing={props.plans.get(each.row.requestId)}
                 run={runs.get(findRunId(each) ?? '')}
                 viewer={viewer}
               />

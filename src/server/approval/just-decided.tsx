@@ -3,6 +3,7 @@ import { mayTakeBack } from '../../activities/order/take-back.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
 import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
+import { readPlanStanding } from '../../display/plan/read-standing.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { countTickedText, readRequestedPlan } from '../../policy/plan/requested-plan.ts';
 import { checkCoverage } from '../../policy/standing-approval/coverage.ts';
@@ -18,6 +19,7 @@ import { TakeBackForm } from './decide-form.tsx';
 import { missingApprovalsText } from './decision-state.ts';
 import { readFinding } from './finding.tsx';
 import { describeOwnVotes, nameOwnVote } from './own-votes.ts';
+import { PlanOutlook } from './plan-state.tsx';
 import { countMissingApprovals, requestPath, summarizeRequest } from './request-summary.ts';
 import { findApprovalRequest, ROWS_PER_PAGE, type FoundRequest } from './requests.tsx';
 import { Result } from './result.tsx';
@@ -52,6 +54,7 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
   const standingApproval = mandate === undefined ? undefined : await store.standingApprovals.get(mandate);
   const repetitions = countAllowedRepetitions(standingApproval, first);
   const plan = verdict === 'approve' ? readRequestedPlan(item) : undefined;
+  const standing = verdict === 'approve' ? await readPlanStanding(item, store) : undefined;
   const finding = readFinding(item);
   const verb = hasRequestedChanges(own) ? 'requested changes to' : nameOwnVote(verdict, item);
   const continued = item.isQuestion ? 'answered:' : 'chose to continue:';
@@ -67,6 +70,7 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
       <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(title.replace(/(?<=\p{L})\.$/u, ''))}</a>.{' '}
       {isOpen(item) && missingApprovalsText(missing)}
       {item.status === 'approved' && state.draft !== undefined && <Result state={state} viewer={viewer} />}
+      {standing !== undefined && <PlanOutlook standing={standing} />}
       {repetitions > 0 && (
         <>
           <br />

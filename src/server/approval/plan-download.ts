@@ -8,18 +8,30 @@ import { toAudience } from '../frame/clock.ts';
 import { sendNotFound } from '../frame/message.tsx';
 import { streamCsvFile, type CsvCell } from '../record/csv.ts';
 import type { Page, PageEnv } from '../routes.ts';
-import { parseStepNumbers } from './plan-ticks.ts';
 import { findApprovalRequest } from './requests.tsx';
+import { readPlanForm, showEditedPlan, showRequest } from './show-request.tsx';
 
 export const STEPS_FILE = 'steps.csv';
 
-/** Both routes read through the viewer's store, so they find exactly the plans whose pages that person can open. */
+/** The routes read through the viewer's store, so they find exactly the plans whose pages that person can open. */
 export function addPlanDownloadRoutes(app: Page): void {
   app.get(`/requests/:id/${STEPS_FILE}`, async (context) => {
     const { store } = context.get('options');
     const { clock } = context.get('viewer');
     const found = await findApprovalRequest(store, context.req.param('id'), clock);
     return sendSteps(context, found && (await showPlan(found.item, store, toAudience(clock))));
+  });
+  // The decision's form has the ticks and edits that the viewer hasn't sent yet.
+  app.post(`/requests/:id/${STEPS_FILE}`, async (context) => {
+    const options = context.get('options');
+    const found = await findApprovalRequest(options.store, context.req.param('id'), context.get('viewer').clock);
+    if (found === undefined) return sendSteps(context, undefined);
+    const form = await context.req.parseBody();
+    const typed = await readPlanForm(context, found, form);
+    // The file would have the old value in place of one that can't be read.
+    if (typeof typed?.problem === 'object')
+      return showRequest(context, options, found.item.requestId, { error: typed.problem, status: 400, entered: form });
+    return sendSteps(context, await showEditedPlan(context, found, typed));
   });
   app.get(`/runs/:id/plan/${STEPS_FILE}`, async (context) => {
     const audience = toAudience(context.get('viewer').clock);
@@ -30,9 +42,7 @@ export function addPlanDownloadRoutes(app: Page): void {
 
 function sendSteps(context: Context<PageEnv>, plan: ShownPlan | undefined): Response | Promise<Response> {
   if (plan === undefined) return sendNotFound(context, 'Plan not found. Check the address, or search the inbox.');
-  // The page's script adds the ticks that the viewer hasn't sent yet.
-  const ticks = context.req.query('skip');
-  const { head, rows } = createPlanSheet(plan.steps, ticks === undefined ? plan.skip : parseStepNumbers(ticks));
+  const { head, rows } = createPlanSheet(plan.steps, plan.skip);
   const escape = (cell: CsvCell): CsvCell => (typeof cell === 'string' ? escapeControls(cell) : cell);
   return streamCsvFile(context, head.map(escapeControls), Readable.from(rows.map((row) => row.map(escape))));
 }

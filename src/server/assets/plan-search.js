@@ -1,6 +1,7 @@
 // The search in a long plan. It only hides rows, so their boxes stay in the form as they are.
 
-const searchedTexts = new WeakMap();
+// Every row has the same controls, so their words would match them all.
+const CONTROLS = 'button, summary.link, [data-editor]';
 
 // A live update can replace the whole list.
 document.addEventListener('input', ({ target }) => target.matches('.step-search input') && searchSteps(target.value));
@@ -14,14 +15,16 @@ document.addEventListener('click', ({ target }) => {
 });
 
 function searchSteps(typed) {
-  const query = toSearchText(typed);
+  const words = toSearchText(typed).split(' ');
   let [shown, all] = [0, 0];
   for (const list of document.querySelectorAll('#steps > .plan-steps, .step-table > .plan-steps')) {
     // A value that all steps share is only above them.
     const shared = [...list.parentElement.querySelectorAll(':scope > .plan-shared > .step-details')];
-    const isShared = shared.some((part) => readSearchedText(part).includes(query));
+    const sharedText = shared.map(readSearchedText).join(' ');
+    const wanted = words.filter((word) => !sharedText.includes(word));
     for (const row of list.querySelectorAll('[data-steps]')) {
-      row.hidden = !isShared && !readSearchedText(row).includes(query);
+      const text = readSearchedText(row);
+      row.hidden = !wanted.every((word) => text.includes(word));
       all += Number(row.dataset.steps);
       if (!row.hidden) shown += Number(row.dataset.steps);
     }
@@ -31,11 +34,16 @@ function searchSteps(typed) {
 }
 
 function readSearchedText(part) {
-  if (!searchedTexts.has(part)) {
-    const names = [...part.querySelectorAll('[data-name]')].map(({ dataset }) => dataset.name);
-    searchedTexts.set(part, toSearchText([part.textContent, ...names].join(' ')));
-  }
-  return searchedTexts.get(part);
+  const names = [...part.querySelectorAll('[data-name]')].map(({ dataset }) => dataset.name);
+  return toSearchText([readContent(part), ...names].join(' '));
+}
+
+/** The spaces keep the end of one cell and the start of the next from passing for a word. */
+function readContent(node) {
+  if (node.nodeType !== Node.ELEMENT_NODE) return node.textContent;
+  if (node.matches(CONTROLS)) return ' ';
+  const content = [...node.childNodes].map(readContent).join('');
+  return node.matches('td, th, dt, dd, div, p, label, .badge') ? ` ${content} ` : content;
 }
 
 /** "muller" finds "Müller", and "1200" finds "1,200.00". */
