@@ -1,11 +1,11 @@
-import { ApplicationFailure } from '@temporalio/activity';
+import type { NextAgentStep } from '../../contract/agent/next.ts';
 import { agentWorkflowId } from '../../contract/ids.ts';
+import { createTurn } from '../../policy/agent/next.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import { listSetAside, resolveSetAside } from '../../policy/plan/failed-items.ts';
 import { findCurrentStep } from '../../policy/plan/progress.ts';
 import type { Store } from '../../store/open.ts';
-import { countText } from '../../values/count-text.ts';
 import { signalToContinue } from '../run/continue-run.ts';
 import type { AgentChange } from './await-recheck.ts';
 
@@ -24,30 +24,29 @@ export async function wakePlan(
   await signalToContinue(agentWorkflowId(agent.spec.runId, agent.spec.stage.name));
 }
 
-/** Records what became of the steps that a plan has set aside. Fails, and is retried, while an outcome is unknown. */
+/** Records what became of the steps that a plan has set aside. Until all of that is known, returns the one to wait for. */
 export async function awaitSetAside(
   id: string,
   agent: AgentRecord,
   store: Pick<Store, 'agents'>,
-): Promise<AgentRecord> {
+): Promise<AgentRecord | Extract<NextAgentStep, { do: 'await outcome' }>> {
   if (listSetAside(agent).length === 0) return agent;
-  const { unknown, record } = await readSetAside(id, agent, store);
-  if (unknown === 0) return store.agents.update(id, record);
-  const message = `The plan waits for ${countText(unknown, 'unknown outcome')}. List them with: mandate inbox --unknown`;
-  throw ApplicationFailure.create({ message, category: 'BENIGN' });
+  const { unknownId: draftId, record } = await readSetAside(id, agent, store);
+  if (draftId === undefined) return store.agents.update(id, record);
+  return { do: 'await outcome', draftId, turn: createTurn(agent, 'EXECUTE') };
 }
 
-/** Returns the change that records the known outcomes, and counts the others. */
+/** Returns the change that records the known outcomes, and the first step that has none. */
 export async function readSetAside(
   id: string,
   agent: AgentRecord,
   { agents }: Pick<Store, 'agents'>,
-): Promise<{ readonly unknown: number; readonly record: AgentChange }> {
+): Promise<{ readonly unknownId: string | undefined; readonly record: AgentChange }> {
   const draftIds = listSetAside(agent).map(({ actionId }) => actionId);
   const actions = draftIds.length === 0 ? [] : await agents.listAcceptedProposals(id, { draftIds });
   const known = actions.filter(({ status }) => isFinalStatus(status));
   return {
-    unknown: draftIds.length - known.length,
+    unknownId: draftIds.find((each) => !known.some(({ draftId }) => draftId === each)),
     record(changing) {
       for (const { draftId, status } of known) resolveSetAside(changing, draftId, status === 'completed');
     },

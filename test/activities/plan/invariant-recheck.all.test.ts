@@ -62,7 +62,7 @@ async function openJobs(location: StoreLocation) {
   async function advance(run: Run): Promise<TurnPacket | undefined> {
     const next = await attempt(() => run.openTurn('EXECUTE'));
     if (!('do' in next)) return undefined;
-    if (next.do !== 'apply') return next.packet;
+    if (next.do === 'start') return next.packet;
     crashes.plan([]);
     await attempt(() => desk.propose({ draftId: next.draftId } as DispatchRequest));
     await attempt(() => proceed(next));

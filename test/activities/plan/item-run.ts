@@ -72,6 +72,7 @@ export async function openItemRuns({ kind, ...options }: Parameters<typeof openP
       if (next === undefined) return 'waits';
       if ('packet' in next) return next.packet;
       if (!('do' in next)) return 'ended';
+      if (next.do === 'await outcome') return 'waits';
       actionIds.set(next.number, next.draftId);
       // Temporal never starts an action twice.
       if ((await store.requests.get(next.draftId)) === undefined)

@@ -85,6 +85,25 @@ it('stops a plan whose run is cancelled after its agent has continued as new', a
   expect(await run.effects()).toEqual(systems.map(toEffect));
 });
 
+it('still waits for an item that it has set aside after its agent has continued as new', async () => {
+  const systems = ['Busy', ...nameSystems(6).map((name) => name.replace('System', 'Site'))];
+  const calls = systems.map((system): Call => ['revoke_access', { ...revoke(system)[1], plan_item: system }]);
+  const plan = { agent: true, exact: true, item: 'system', approval: ANA } as const;
+  const { run, job } = await start([calls], { stage: { plan } });
+  const agent = world.mandate.client.workflow.getHandle(run.agentId);
+  await run.decide('approve');
+  const { draftId } = await run.action('needs_reconciliation', 120);
+  await until('the last site', async () => (await run.effects()).length === systems.length, 120);
+  await until('the timer', async () => (await agent.fetchHistory()).events?.at(-1)?.timerStartedEventAttributes, 120);
+  expect([await hasContinued(run), job.steps.length]).toEqual([true, 1]);
+
+  await world.client.reconcile(draftId, { by: 'olga', outcome: 'happened' });
+  await until('the next turn', () => job.steps.length === 0, 120);
+
+  expect(await run.result()).toMatchObject({ status: 'completed' });
+  expect(await run.effects()).toEqual(systems.map(toEffect));
+}, 300_000);
+
 it('decides, runs and recovers a plan that is larger than a payload, even when compressed', async () => {
   const createText = () =>
     Array.from(randomBytes(70_000), (byte) => String.fromCodePoint(0x400 + (byte % 96))).join('');

@@ -1,7 +1,7 @@
 import { Context } from '@temporalio/activity';
 import { ServiceError, WorkflowFailedError } from '@temporalio/client';
 import { ProposalOutcome, type DecisionLine } from '../../../contract/agent/protocol.ts';
-import type { DispatchOutcome } from '../../../contract/dispatch/dispatch.ts';
+import type { RecoverableOutcome } from '../../../contract/dispatch/usage.ts';
 import { actionWorkflowId } from '../../../contract/ids.ts';
 import { isWorkflowOpen } from '../../../lib/workflow-status.ts';
 import { addMessage } from '../../../policy/agent/decision-message.ts';
@@ -95,8 +95,10 @@ async function readDecision(
 export type DraftEnd = Partial<Pick<DraftState, 'status' | 'error' | 'errorCause' | 'receipt' | 'edited' | 'digests'>>;
 
 /** Returns the end of a draft that is missing in the database, or undefined while its workflow runs. */
-export async function readEndInTemporal(draftId: string): Promise<DraftEnd | undefined> {
-  const workflow = Context.current().client.workflow.getHandle<() => Promise<DispatchOutcome>>(
+export async function readEndInTemporal(
+  draftId: string,
+): Promise<(DraftEnd & Pick<RecoverableOutcome, 'step'>) | undefined> {
+  const workflow = Context.current().client.workflow.getHandle<() => Promise<RecoverableOutcome>>(
     actionWorkflowId(draftId),
   );
   if (isWorkflowOpen((await workflow.describe()).status.name)) return undefined;

@@ -1,11 +1,15 @@
 import path from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { advancePlan } from '../../../../src/activities/plan/apply-plan.ts';
 import { guardAgainstLoss } from '../../../../src/activities/recovery/compare.ts';
+import type { AgentDeps } from '../../../../src/agent-runtime/agent-deps.ts';
 import { formatUnknowns } from '../../../../src/cli/approval/unknown-text.ts';
 import { readExactPlan } from '../../../../src/contract/agent/exact-plan.ts';
+import type { AgentRecord } from '../../../../src/policy/agent/record.ts';
 import { groupUnknowns } from '../../../../src/policy/call/unknown-groups.ts';
 import { explainItems } from '../../../../src/policy/plan/items.ts';
 import { acceptLostWorkflows } from '../../../../src/worker/accept-lost.ts';
+import { createActivityEnvironment } from '../../../support/activity-environment.ts';
 import { backUp, type Backup } from '../../../support/backup.ts';
 import { closeGap, resumeEverything } from '../../../support/gap.ts';
 import { PageWorld } from '../../../support/page-world.ts';
@@ -141,4 +145,45 @@ it('after a restore, the plan finds what it had done, and still waits for the it
 
   expect((await run.result()).error).toMatch(/^2 of 3 items are done\. Not done: “Ivy”\./);
   expect(calls).toEqual(['email Ivy', 'email Juniper', 'mark Juniper', 'email Kapok', 'mark Kapok']);
+});
+
+it('waits for an outcome without any activity or timer, until its run is cancelled', async () => {
+  hooks.set('email Juniper', bounce);
+  const { run } = await shop.plan(['Juniper', 'Larch']);
+  const workflow = world.mandate.client.workflow.getHandle(run.agentId);
+  await run.decide('approve');
+  await waitForCall('mark Larch');
+
+  await until('the wait', async () => {
+    const { currentDetails } = await workflow.query<{ currentDetails: string }>('__temporal_workflow_metadata');
+    return currentDetails.includes('unknown outcome');
+  });
+  const last = (await workflow.fetchHistory()).events?.at(-1);
+  await world.client.operate(run.id, { order: 'cancel', by: 'ana', reason: 'Enough' });
+
+  expect(last?.workflowTaskCompletedEventAttributes).toBeTruthy();
+  expect(await run.result()).toMatchObject({ status: 'cancelled' });
+  expect(calls).toEqual(['email Juniper', 'email Larch', 'mark Larch']);
+});
+
+it("doesn't run the rest of a confirmed step's item if only Temporal knows that it was set aside", async () => {
+  const { store, client } = world.mandate;
+  const { run } = await shop.plan(['Maple']);
+  let before!: AgentRecord;
+  hooks.set('email Maple', async () => {
+    before = (await store.agents.get(run.agentId))!;
+    bounce();
+  });
+  await run.decide('approve');
+  const id = await until('the error', async () => (await shop.mapUnknown(run.id))['Maple']);
+  await world.client.reconcile(id, { by: 'ana', outcome: 'happened' });
+  await run.result();
+
+  await store.agents.update(run.agentId, (changing) => void (changing.agent = before));
+  const deps = {
+    store: { ...store, requests: { ...store.requests, get: async () => undefined } },
+  } as unknown as AgentDeps;
+  const after = await createActivityEnvironment({}, { client }).run(() => advancePlan(run.agentId, before, [], deps));
+
+  expect(after).toMatchObject({ planProgress: { stop: { step: 1, cause: 'lost' } } });
 });
