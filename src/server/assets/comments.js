@@ -105,11 +105,12 @@ for (const diff of reviewed?.querySelectorAll('[data-path] .diff:has([data-line]
   diff.addEventListener('click', ({ target }) => {
     const row = target.closest('[data-line]');
     // Selecting text also ends with a click.
-    if (row && getSelection().isCollapsed) openComment(row).focus();
+    if (row && getSelection().isCollapsed && diff.matches('.takes-comments')) openComment(row).focus();
   });
   diff.addEventListener('keydown', (event) => {
     const { target, key } = event;
-    if (target.matches('textarea')) return;
+    // A live update takes the class away once the request is closed.
+    if (target.matches('textarea') || !diff.matches('.takes-comments')) return;
     const next = rows[rows.indexOf(target) + { ArrowDown: 1, ArrowUp: -1 }[key]];
     if (next) focusRow(next);
     else if (key === 'Enter') openComment(target === diff ? rows[0] : target).focus();

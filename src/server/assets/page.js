@@ -31,17 +31,19 @@ function keepAnchor(hash) {
   if (provider) provider.search = String(new URLSearchParams({ next: next.value }));
 }
 
-for (const button of document.querySelectorAll('[data-print]')) {
-  button.hidden = false;
-  button.addEventListener('click', () => print());
+showScriptButtons();
+document.addEventListener('page-updated', showScriptButtons);
+
+function showScriptButtons() {
+  for (const button of document.querySelectorAll('[data-print], [data-copy]')) button.hidden = false;
 }
 
-for (const button of document.querySelectorAll('[data-copy]')) {
-  button.hidden = false;
-  button.addEventListener('click', () => {
-    void copyText(button.dataset.copy).then((isCopied) => (button.textContent = isCopied ? 'Copied' : 'Copy failed'));
-  });
-}
+document.addEventListener('click', ({ target }) => {
+  if (target.closest('[data-print]')) print();
+  const button = target.closest('[data-copy]');
+  if (!button) return;
+  void copyText(button.dataset.copy).then((isCopied) => (button.textContent = isCopied ? 'Copied' : 'Copy failed'));
+});
 
 async function copyText(text) {
   if (navigator.clipboard)

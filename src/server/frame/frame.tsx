@@ -27,6 +27,8 @@ export interface Viewer {
   readonly stop?: StopStanding | undefined;
   /** On the pages of a request, the search in the inbox that led there. It always has a query. */
   readonly searchPath?: string | undefined;
+  /** On an answer that loading its address again wouldn't repeat, the page that live updates load instead. */
+  readonly replyTo?: string | undefined;
 }
 
 /** Operators and auditors work with IDs, errors and the state of the servers. Approvers don't. */
@@ -71,7 +73,7 @@ export function Frame({
       </a>
     );
   return (
-    <Document title={title} person={person}>
+    <Document title={title} viewer={viewer}>
       <nav class="nav" id="menu" popover="auto" aria-label="Main" data-waiting={counts.requests}>
         <a class="nav-brand" href="/">
           <Icon name="shield" /> Mandate
@@ -126,8 +128,8 @@ export function Frame({
   );
 }
 
-/** Returns the HTML document of a page, also without a session. */
-export function Document({ title, person, children }: PropsWithChildren<{ title: string; person?: string }>): Html {
+/** Returns the HTML document of a page, also without a session. With a viewer, the page keeps itself up to date. */
+export function Document({ title, viewer, children }: PropsWithChildren<{ title: string; viewer?: Viewer }>): Html {
   return (
     <>
       {raw('<!doctype html>')}
@@ -139,7 +141,7 @@ export function Document({ title, person, children }: PropsWithChildren<{ title:
           <link rel="stylesheet" href="/assets/style.css" />
           <script src="/assets/page.js" defer></script>
         </head>
-        <body data-viewer={person}>
+        <body data-viewer={viewer?.person} data-reply-to={viewer?.replyTo}>
           <a class="skip" href="#main">
             Skip to the content
           </a>

@@ -29,9 +29,7 @@ export function addTranscriptRoute(app: Page): void {
     const viewer = context.get('viewer');
     const runId = context.req.param('id');
     const { stage, after = '' } = context.req.query();
-    // An open page asks again after each change in the ledger, but only for its frame.
-    const limit = context.req.header('X-Live-Update') === undefined ? PAGE : 0;
-    const query = { stage, limit, after: /^\d{1,9}$/.test(after) ? Number(after) : 0 };
+    const query = { stage, limit: PAGE, after: /^\d{1,9}$/.test(after) ? Number(after) : 0 };
     const shown = await showTranscript(runId, viewer.person, options, query);
     if (shown === undefined) return sendNotFound(context, "This run doesn't exist. Check the address.");
 

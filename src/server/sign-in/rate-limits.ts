@@ -19,7 +19,7 @@ const MOST_A_MINUTE = {
   'by the API': 3_000,
   // By agent. A call is two requests, and all sessions of an agent count together.
   'by an agent': 12_000,
-  // By person. Each open page sends one request for every change.
+  // By person. A page that is shown sends up to one request a second.
   'with a session': 1_200,
 } as const;
 export type Rate = keyof typeof MOST_A_MINUTE;

@@ -148,14 +148,10 @@ describeOnSharedDatabases('the notice since the last visit', (use) => {
     for (const path of [`/requests/${row.requestId}`, '/inbox?tab=decided', '/inbox?q=refund']) await look(path);
     passHours(30);
     const onMonday = await look();
-    const whileWorking = await (
-      await page.app.request('/inbox', { headers: { cookie: await page.signIn('ana'), 'x-live-update': '1' } })
-    ).text();
+    const whileWorking = await poll();
     passHours(5);
 
-    for (const notice of [inOpenTab, onMonday, await poll()]) expect(notice).toContain('6 expired');
-    // The open page replaces only the parts that it finds.
-    expect(whileWorking).not.toContain('data-live="visit"');
+    for (const notice of [inOpenTab, onMonday, whileWorking, await poll()]) expect(notice).toContain('6 expired');
   });
 
   it('dismisses the notice on all her devices', async () => {
