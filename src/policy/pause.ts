@@ -84,27 +84,6 @@ export function describeTarget(target: PartTarget): string {
   }
 }
 
-export function describePausedScope({
-  scope,
-  run = '',
-  tool,
-  agent = '',
-  still: stillStopped = [],
-}: PauseView): string {
-  switch (scope) {
-    case 'everything':
-      return `everything (${stillStopped.join(', ')})`;
-    case 'run':
-      return describeTarget({ scope, run });
-    case 'agent':
-      return describeTarget({ scope, agent });
-    case 'tool':
-      return describeTarget(tool === undefined ? { scope } : { scope, tool, agent: agent || undefined });
-    case 'executors':
-      return describeTarget({ scope });
-  }
-}
-
 /** Returns the command that ends a pause. */
 export function resumeCommand(target: PartTarget | { readonly scope: 'everything' }): string {
   switch (target.scope) {

@@ -2,6 +2,7 @@
 // page can't call something held that runs.
 
 import type { GlobalStop, GlobalStopStep } from '../contract/global-stop.ts';
+import type { RequestState } from './approval/request-state.ts';
 
 const RESUMED_BY = {
   decisions: 'decisions',
@@ -15,10 +16,24 @@ const RESUMED_BY = {
 
 export type StopPart = keyof typeof RESUMED_BY;
 
+/** What starts with each step. Notifications store these sentences. */
+export const STEP_EFFECTS: Readonly<Record<GlobalStopStep, string>> = {
+  decisions: 'Approvers can decide again. Nothing is executed yet.',
+  effects: 'The actions and plans that people have approved are executed. Agents stay on hold.',
+  runs: 'Agents continue, new runs can start, and actions that need no approval are executed.',
+};
+
 export function getResumingStep(part: StopPart): GlobalStopStep {
   return RESUMED_BY[part];
 }
 
 export function isHeldByStop(stop: Partial<Pick<GlobalStop, 'still'>> | undefined, part: StopPart): boolean {
   return stop?.still?.includes(getResumingStep(part)) === true;
+}
+
+/** Returns the part that an action belongs to, once it may run. */
+export function getActionStopPart({ question, draft }: RequestState): StopPart {
+  if (draft?.call !== undefined) return 'agents';
+  const hasVotes = question?.approval.status === 'approved' || (draft?.planApproval?.by.length ?? 0) > 0;
+  return hasVotes ? 'approvedActions' : 'allowedActions';
 }

@@ -104,7 +104,7 @@ it('names the command that resumes effects while everything is stopped', async (
   }
   for (const { exitCode, stderr } of lists) {
     expect(exitCode).toBe(0);
-    expect(stderr).toMatch(/^Stopped: decisions, effects, runs, by olga since .*: a drill\. .*: mandate start-again$/);
+    expect(stderr).toMatch(/^Everything is stopped, by olga since .*: a drill\. .*: mandate start-again$/);
   }
   expect((await cli.run(['runs'])).stderr).toBe('');
   expect(left).toMatchObject({
@@ -114,7 +114,7 @@ it('names the command that resumes effects while everything is stopped', async (
   });
   expect(steps.map(({ exitCode }) => exitCode)).toEqual([0, 0, 0]);
   expect(steps[1]?.stdout).toMatch(
-    /^Runs are still stopped\. .* ada stopped the executors\. .*: mandate resume --executors$/,
+    /^Agents are stopped\. .*mandate stop-all.* ada stopped the executors\. .*: mandate resume --executors$/,
   );
   expect(last).toMatchObject({ stdout: expect.stringMatching(/^Resumed the executors/), stderr: '' });
 });

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import type { ExecutionFailure } from '../../kinds/define-kind.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
-import { awaitResume, awaitServer, endServerWait } from '../../policy/dispatch/draft-delays.ts';
+import { awaitResume, awaitServer, endDelay } from '../../policy/dispatch/draft-delays.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { deferForRecheck, isGuardedStep, isRecheckDue } from '../../policy/plan/first-step.ts';
 import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change.ts';
@@ -58,7 +58,7 @@ export async function waitForServer<Attempt extends object>(
   for (let wasRefused = false; ;) {
     const end = (await sleepWhileHeld(untilMs, shownReason, wait)) ?? (await awaitFreshReads(wait));
     if (end !== undefined) return end;
-    await change(wait, endServerWait);
+    await change(wait, endDelay);
     const next = await prepare().catch((error: unknown) => {
       if (error instanceof NotJudged) shownReason = sanitizeError(error.message);
       return undefined;

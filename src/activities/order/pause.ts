@@ -1,7 +1,7 @@
 import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import { namesSubject, toSubjectPattern } from '../../contract/dispatch/subject.ts';
-import type { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { OrderAnswer } from '../../contract/orders.ts';
+import { describeStopStanding, getStopStanding } from '../../display/operations/stop-standing.ts';
 import {
   describeTarget,
   findRunningWork,
@@ -10,8 +10,10 @@ import {
   type CallsTarget,
   type Pause,
 } from '../../policy/pause.ts';
+import { STEP_EFFECTS } from '../../policy/stop-holds.ts';
 import type { Store } from '../../store/open.ts';
 import type { Pauses, ResumeOrder } from '../../store/run/pauses.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { signalToContinue } from '../run/continue-run.ts';
 import type { Verified } from './handler.ts';
 
@@ -73,34 +75,38 @@ function authorText({ by, since, reason }: Pause): string {
   return `by ${by} since ${since}: ${reason}`;
 }
 
-const STOPPED = 'Everything is stopped: runs, actions and decisions. Resume step by step with: mandate start-again';
-
-const RESUMED: Readonly<Record<GlobalStopStep, string>> = {
-  decisions: 'Approvers can decide again. Actions and runs are still stopped. Resume actions with: mandate start-again',
-  effects: 'Executors can start approved actions now. Runs are still stopped. Resume runs with: mandate start-again',
-  runs: 'All runs continue and new ones can start. Nothing is stopped any more.',
-};
+const NOT_STOPPED = 'Nothing is stopped.';
+const STOPPED_AGAIN = 'Nothing was resumed, because someone stopped everything again after you asked to resume.';
 
 /** Stops everything, or resumes the next step. */
 export async function orderAll(order: Verified<'orderAll'>, store: Store): Promise<OrderAnswer<'orderAll'>> {
   if (order.order === 'stop') {
     await store.globalStops.stopEverything(order);
-    return { outcome: 'accepted', message: STOPPED };
+    return { outcome: 'accepted', message: (await describeCurrentStop(store)) ?? NOT_STOPPED };
   }
   const step = await store.globalStops.resumeNextStep(order);
+  if (step === 'runs') await wakeOpenRuns(store);
+  const remaining = await describeCurrentStop(store);
   if (step === undefined) {
-    const isStopped = (await store.globalStops.getGlobalStop()) !== undefined;
-    const message = isStopped
-      ? 'Nothing was resumed, because everything was stopped again after you asked to resume. Resume with: mandate start-again'
-      : 'Nothing is stopped.';
+    const message = remaining === undefined ? NOT_STOPPED : `${STOPPED_AGAIN} ${remaining}`;
     return { outcome: 'unchanged', message };
   }
-  if (step === 'runs') await wakeOpenRuns(store);
-  const pause = step === 'effects' ? await store.executors.findPauseOfAllEffects() : null;
-  if (pause === null) return { outcome: 'accepted', message: RESUMED[step] };
+  const message = remaining ?? `Nothing is stopped any more. ${STEP_EFFECTS.runs}`;
+  const other = await describeOtherPause(store);
+  return { outcome: 'accepted', message: other === undefined ? message : `${ensureEndPunctuation(message)} ${other}` };
+}
+
+async function describeCurrentStop({ globalStops }: Store): Promise<string | undefined> {
+  const stop = await globalStops.getGlobalStop();
+  return stop && describeStopStanding(getStopStanding(stop));
+}
+
+/** Lifting a global stop leaves a separate pause of all actions in place. */
+async function describeOtherPause({ executors }: Store): Promise<string | undefined> {
+  const pause = await executors.findPauseOfAllEffects();
+  if (pause === null || pause.what === 'everything') return undefined;
   const what = pause.what === 'executor' ? 'stopped the executors' : 'paused all tools';
-  const message = `Runs are still stopped. Resume runs with "mandate start-again". Approved actions also wait, because ${pause.by} ${what}. Resume the actions with: ${pause.resume}`;
-  return { outcome: 'accepted', message };
+  return `Approved actions still wait, because ${pause.by} ${what}. Resume them with: ${pause.resume}`;
 }
 
 const PAGE = 200;

@@ -87,7 +87,7 @@ async function repeatRead(
     return refusal === 'unusable_rules' || fetchFailure === 'busy' ? toObstacle(reason) : refuse(reason);
   }
   const name = splitReadName(tool);
-  const ready = await prepareRead(judged, await join(name.server), version, agent, deps);
+  const ready = await prepareRead(judged, await join(name.server), version, agent, deps, 'approvedActions');
   if (ready === 'new rules') return repeatRead(before, join, reader, deps);
   if (ready === 'held') return PAUSED;
   const current = await store.agents.get(agentId);

@@ -1,5 +1,5 @@
 import { Context } from '@temporalio/activity';
-import { WorkflowNotFoundError } from '@temporalio/client';
+import { WorkflowNotFoundError, type WorkflowClient } from '@temporalio/client';
 import type { Store } from '../../store/open.ts';
 
 /** Lets a run start stages that had to wait. Safe to repeat, and without effect if the run has ended. */
@@ -9,9 +9,12 @@ export async function signalRunToContinue(runId: string, { runs }: Pick<Store, '
 }
 
 /** Has a run, an agent or a request read its state again. Returns false if its workflow has ended. */
-export async function signalToContinue(workflowId: string): Promise<boolean> {
+export async function signalToContinue(
+  workflowId: string,
+  workflows: WorkflowClient = Context.current().client.workflow,
+): Promise<boolean> {
   try {
-    await Context.current().client.workflow.getHandle(workflowId).signal('goOn');
+    await workflows.getHandle(workflowId).signal('goOn');
     return true;
   } catch (error) {
     if (error instanceof WorkflowNotFoundError) return false;

@@ -3,7 +3,9 @@ import { MandateError } from '../../client/error.ts';
 import { createReader, type Reader } from '../../client/reader.ts';
 import { isNoServerConfigured, readConfig, type Config } from '../../config/config.ts';
 import { readDirectly } from '../../contract/read-activities.ts';
+import { describeStopCommands, getStopStanding } from '../../display/operations/stop-standing.ts';
 import type { Store } from '../../store/open.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { pauseText } from '../dispatch/pause-text.ts';
 import { printToStderr } from '../output.ts';
 import { connectToRunningServer } from './connect.ts';
@@ -59,8 +61,6 @@ export async function warnAboutStop(mandate: Pick<Reader, 'standstill'>): Promis
   // The warning must not make the command fail.
   const { standstill: globalStop } = await mandate.standstill().catch(() => ({ standstill: undefined }));
   if (globalStop === undefined) return;
-  const what = globalStop.still.join(', ');
-  printToStderr(
-    `Stopped: ${what}, ${pauseText(globalStop)}. Resume ${globalStop.still[0] ?? 'everything'} with: mandate start-again`,
-  );
+  const stop = getStopStanding(globalStop);
+  printToStderr(`${stop.label}, ${ensureEndPunctuation(pauseText(stop))} ${stop.goesOn} ${describeStopCommands(stop)}`);
 }

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidArgumentError, type Command } from 'commander';
 import { readConfig } from '../../config/config.ts';
+import { isHeldByStop } from '../../policy/stop-holds.ts';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../values/duration.ts';
 import { isTaken } from '../../contract/orders.ts';
 import { escapeControls } from '../../values/plain-text.ts';
@@ -58,7 +59,7 @@ async function resumeExecutors(options: OrderOptions): Promise<void> {
   const outcome = answer.outcome === 'accepted' ? 'started' : answer.outcome;
   printOrderAnswer(options.json, answer, { outcome, ...answer.pause });
   const pauses = await withReader((reader) => reader.pauses(), { prefersStore: true });
-  const stop = pauses.find(({ still }) => still?.includes('effects'));
+  const stop = pauses.find((each) => isHeldByStop(each, 'approvedActions'));
   const pause = stop ?? pauses.find(({ scope, tool }) => scope === 'tool' && tool === undefined);
   if (pause === undefined) return;
   const what = pause === stop ? 'everything is stopped' : 'all actions are paused';

@@ -63,7 +63,7 @@ export function addStopAllCommand(program: Command): void {
 export function addStartAgainCommand(program: Command): void {
   addGlobalCommand(program, 'start-again', 'resume', 'resume everything step by step after stop-all').addHelpText(
     'after',
-    '\nExample:\n  mandate start-again --reason "found the cause"\n\nRun this once for each step: first decisions, then actions, then runs.\n\nExit codes: 0 resumed, 3 refused',
+    '\nExample:\n  mandate start-again --reason "found the cause"\n\nRun this once for each step: first decisions, then approved actions, then agents and runs.\nAt any step, stop everything again with: mandate stop-all\n\nExit codes: 0 resumed, 3 refused',
   );
 }
 

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { PauseView } from '../../contract/pause.ts';
-import { describePausedScope } from '../../policy/pause.ts';
+import { describePausedScope, findStopStanding } from '../../display/operations/pause-name.ts';
+import { describeStopStanding } from '../../display/operations/stop-standing.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { printAnswer, formatTable } from '../output.ts';
@@ -30,8 +31,10 @@ function pausesText(pauses: readonly PauseView[]): string {
     pause.resume,
   ]);
   const goesOn = [...new Set(pauses.flatMap((pause) => pause.goesOn))].map((each) => `  ${escapeControls(each)}`);
+  const stop = findStopStanding(pauses);
   return [
     formatTable(['paused', 'by', 'since', 'reason', 'resume with'], rows, 'Nothing is paused.'),
+    ...(stop === undefined ? [] : [describeStopStanding(stop)]),
     ...(goesOn.length === 0 ? [] : [['Not stopped yet:', ...goesOn].join('\n')]),
   ].join('\n\n');
 }

@@ -1,11 +1,13 @@
 import { GlobalStopStep, type GlobalStop } from '../../contract/global-stop.ts';
 import { resumeCommand } from '../../policy/pause.ts';
-import { isHeldByStop, type StopPart } from '../../policy/stop-holds.ts';
+import { isHeldByStop, STEP_EFFECTS, type StopPart } from '../../policy/stop-holds.ts';
 
 /** How a global stop stands. Every page, banner, command and message about one renders this. */
 export interface StopStanding extends Pick<GlobalStop, 'by' | 'reason' | 'since'> {
   /** Such as `Everything is stopped`. */
   readonly label: string;
+  /** The same for a list of pauses, such as `everything`. */
+  readonly subject: string;
   /** What is held, as a sentence. */
   readonly held: string;
   /** What isn't, as a sentence. */
@@ -31,16 +33,10 @@ export interface ResumeStep {
   readonly isDone: boolean;
 }
 
-const STEPS: Readonly<Record<GlobalStopStep, Pick<ResumeStep, 'label' | 'effect'>>> = {
-  decisions: { label: 'Reopen approvals', effect: 'Approvers can decide again. Nothing is executed yet.' },
-  effects: {
-    label: 'Execute approved actions',
-    effect: 'The actions and plans that people have approved are executed. Agents stay on hold.',
-  },
-  runs: {
-    label: 'Continue runs, and allow new runs',
-    effect: 'Agents continue, and actions that need no approval are executed.',
-  },
+const STEP_LABELS: Readonly<Record<GlobalStopStep, string>> = {
+  decisions: 'Reopen approvals',
+  effects: 'Execute approved actions',
+  runs: 'Continue runs',
 };
 
 const HOLDS: Readonly<Record<StopPart, string>> = {
@@ -53,21 +49,24 @@ const HOLDS: Readonly<Record<StopPart, string>> = {
 const STOPPED_RUN = { label: 'Stopped', reason: 'On hold until an operator lifts the global stop' };
 
 /** By the step that comes next. */
-const STATES: Readonly<Record<GlobalStopStep, Pick<StopStanding, 'label' | 'held' | 'goesOn' | 'run'>>> = {
+const STATES: Readonly<Record<GlobalStopStep, Pick<StopStanding, 'label' | 'subject' | 'held' | 'goesOn' | 'run'>>> = {
   decisions: {
     label: 'Everything is stopped',
+    subject: 'everything',
     held: 'Agents and actions are on hold, nobody can approve or reject requests, and no run can start.',
     goesOn: 'Actions that had already started finish, and deadlines keep running.',
     run: STOPPED_RUN,
   },
   effects: {
     label: 'Actions and agents are stopped',
+    subject: 'all actions and agents',
     held: 'Agents and actions are on hold, even approved ones, and no run can start.',
     goesOn: 'Approvers can decide again.',
     run: STOPPED_RUN,
   },
   runs: {
     label: 'Agents are stopped',
+    subject: 'all agents',
     held: 'Agents and the actions that nobody has approved are on hold, and no run can start.',
     goesOn: 'Approvers can decide, and the actions and plans that they approve are executed.',
     run: {
@@ -79,7 +78,12 @@ const STATES: Readonly<Record<GlobalStopStep, Pick<StopStanding, 'label' | 'held
 
 export function getStopStanding(stop: GlobalStop): StopStanding {
   const { by, reason, since, still } = stop;
-  const toStep = (step: GlobalStopStep): ResumeStep => ({ step, ...STEPS[step], isDone: !still.includes(step) });
+  const toStep = (step: GlobalStopStep): ResumeStep => ({
+    step,
+    label: STEP_LABELS[step],
+    effect: STEP_EFFECTS[step],
+    isDone: !still.includes(step),
+  });
   const [next = 'runs'] = still;
   const holds = Object.entries(HOLDS).filter(([part]) => isHeldByStop(stop, part as StopPart));
   return {
@@ -93,4 +97,14 @@ export function getStopStanding(stop: GlobalStop): StopStanding {
     resumeCommand: resumeCommand({ scope: 'everything' }),
     ...(next !== 'decisions' && { stopCommand: 'mandate stop-all' }),
   };
+}
+
+/** Says all of it for a terminal, with the commands. */
+export function describeStopStanding({ label, held, goesOn, ...stop }: StopStanding): string {
+  return `${label}. ${held} ${goesOn} ${describeStopCommands(stop)}`;
+}
+
+export function describeStopCommands(stop: Pick<StopStanding, 'next' | 'resumeCommand' | 'stopCommand'>): string {
+  const again = stop.stopCommand === undefined ? '' : `Stop everything again with "${stop.stopCommand}". `;
+  return `${again}${stop.next.label} with: ${stop.resumeCommand}`;
 }

@@ -64,7 +64,8 @@ export function awaitResume(changing: DraftLifecycle, reason: string, untilMs: n
   changing.draft = { ...changing.draft, deferred: { result: 'frozen', reason, untilMs } };
 }
 
-export function endServerWait(changing: DraftLifecycle): void {
+/** Keeps `waits`, because a plan's first step needs a recheck after any delay. */
+export function endDelay(changing: DraftLifecycle): void {
   const { deferred: _over, ...draft } = changing.draft;
   changing.draft = draft;
 }

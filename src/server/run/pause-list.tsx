@@ -1,7 +1,9 @@
 import type { PauseView } from '../../contract/pause.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { describePausedScope } from '../../display/operations/pause-name.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { formatRunName, nameAgent, type RunName } from '../../policy/display-names.ts';
-import { describeOverdueHold, describePausedScope, isOverdueHold } from '../../policy/pause.ts';
+import { describeOverdueHold, isOverdueHold } from '../../policy/pause.ts';
 import { dropFullStop } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import { FoldIf } from '../frame/fold.tsx';
@@ -57,7 +59,7 @@ export function namePause(pause: PauseView, viewer: Viewer, names: PauseListProp
   const { scope, run = '', tool, agent = '' } = pause;
   switch (scope) {
     case 'everything':
-      return 'Everything';
+      return capitalizeFirstLetter(describePausedScope(pause));
     case 'executors':
       return 'Approved actions';
     case 'run':

@@ -153,7 +153,7 @@ async function dropHeld(database: Database, candidates: readonly Candidate[], no
   const pausedTools = new Map<string, boolean>();
   const isPaused = async ({ agent, target }: Candidate): Promise<boolean> => {
     const key = JSON.stringify([agent, target]);
-    const subject = { run: '', agent, kind: TOOL_CALL, target };
+    const subject = { run: '', agent, kind: TOOL_CALL, target, part: 'agents' } as const;
     if (!pausedTools.has(key))
       pausedTools.set(key, (await database.read((db) => findEffectStop(db, subject))) !== undefined);
     return pausedTools.get(key) === true;

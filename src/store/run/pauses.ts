@@ -19,6 +19,7 @@ import type { RunRecord } from '../../policy/run/record.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
+import { createHeldWork } from './held-work.ts';
 import { readRunningWork, type UnfinishedWork } from './activity.ts';
 import { findBlockingRequests, findProgramStop } from './stops.ts';
 
@@ -52,6 +53,8 @@ export function createPauses(database: Database) {
     return paused;
   };
   return {
+    held: createHeldWork(database),
+
     /**
      * Pauses a target immediately in all processes. An existing pause keeps its author and gets the new reason added.
      * `first` is then false.

@@ -1,14 +1,15 @@
 import { sql, type Kysely, type RawBuilder } from 'kysely';
 import { isHookCall, subjectOf, type Aimed } from '../../contract/dispatch/subject.ts';
-import type { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findToolPauses, pauseKey, resumeCommand, type Pause, type PartTarget } from '../../policy/pause.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
+import { getActionStopPart, getResumingStep, type StopPart } from '../../policy/stop-holds.ts';
 import type { Tables } from '../database/tables.ts';
 
-// The global stop pauses effects and runs separately, because it is lifted step by step.
-const EFFECTS_PAUSE: GlobalStopStep = 'effects';
-const RUNS_PAUSE: GlobalStopStep = 'runs';
+// The global stop has a pause for each step, because it is lifted step by step. That of agents is lifted last.
+const ACTIONS_PAUSE = getResumingStep('approvedActions');
+const AGENTS_PAUSE = getResumingStep('agents');
 
 /** The reason why an agent's effects may not start. */
 export type Stop =
@@ -41,12 +42,16 @@ interface StopRow {
 }
 
 /** The agent whose effect or program is checked. */
-interface StopSubject {
+export interface StopSubject {
   readonly run: string;
   readonly agent: string;
   /** The kind and the target of an effect. */
   readonly kind?: string | undefined;
   readonly target?: Aimed['target'];
+  /** The ID of an action, which says until when a global stop holds it. */
+  readonly id?: string;
+  /** Says that for anything else. Default: `approvedActions`. */
+  readonly part?: StopPart;
 }
 
 type NamedTarget = readonly [Extract<Stop, { kind: 'paused' }>['what'], PartTarget];
@@ -73,7 +78,7 @@ function listPauseTargets({ run, agent, kind, target }: StopSubject, keys: reado
 /** Returns the most severe stop: a revocation, then a finding, then the widest pause, then an overdue request. */
 export async function findEffectStop(db: Kysely<Tables>, subject: StopSubject): Promise<Stop | undefined> {
   const { run } = subject;
-  const keys = [EFFECTS_PAUSE, ...listPauseTargets(subject, []).map(([, target]) => pauseKey(target))];
+  const keys = [ACTIONS_PAUSE, AGENTS_PAUSE, ...listPauseTargets(subject, []).map(([, target]) => pauseKey(target))];
   const rows = await readStopRows(db, subject, sql`what in (${sql.join(keys)}) or ${IS_TOOL_PAUSE}`);
   const targets = listPauseTargets(
     subject,
@@ -86,7 +91,10 @@ export async function findEffectStop(db: Kysely<Tables>, subject: StopSubject): 
     const row = rows.find(({ what }) => what === key);
     return row && { by: row.by, since: row.since, reason: row.reason };
   };
-  const everything = findPause(EFFECTS_PAUSE);
+  // Only before the last step does it matter who has approved an action.
+  const everything =
+    findPause(ACTIONS_PAUSE) ??
+    (findPause(AGENTS_PAUSE) && findPause(getResumingStep(await readStopPart(db, subject))));
   if (everything !== undefined) {
     return { kind: 'paused', what: 'everything', ...everything, resume: resumeCommand({ scope: 'everything' }) };
   }
@@ -100,6 +108,13 @@ export async function findEffectStop(db: Kysely<Tables>, subject: StopSubject): 
   return requestId === undefined ? undefined : { kind: 'overdue', requestId };
 }
 
+async function readStopPart(db: Kysely<Tables>, { id, part = 'approvedActions' }: StopSubject): Promise<StopPart> {
+  if (id === undefined) return part;
+  const row = await db.selectFrom('requests').select('state').where('id', '=', id).executeTakeFirst();
+  // A call that the rules allow is only stored with its claim.
+  return row === undefined ? 'allowedActions' : getActionStopPart(JSON.parse(row.state) as RequestState);
+}
+
 /** Returns whether an agent's program must end or halt. */
 export async function findProgramStop(
   db: Kysely<Tables>,
@@ -107,7 +122,7 @@ export async function findProgramStop(
 ): Promise<'revoked' | 'halted' | undefined> {
   const { run, agent } = subject;
   const keys = [pauseKey({ scope: 'run', run }), pauseKey({ scope: 'agent', agent })];
-  const rows = await readStopRows(db, subject, sql`what in (${sql.join([RUNS_PAUSE, ...keys])})`);
+  const rows = await readStopRows(db, subject, sql`what in (${sql.join([AGENTS_PAUSE, ...keys])})`);
   if (rows.some(({ what }) => what === 'revoked')) return 'revoked';
   // An overdue request stops effects and new stages, but not running programs.
   return rows.some(({ what }) => what !== 'overdue') ? 'halted' : undefined;

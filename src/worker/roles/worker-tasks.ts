@@ -1,5 +1,6 @@
 import { recordUnstartedAgents } from '../../activities/agent/unstarted-agents.ts';
 import { recordStalls } from '../../activities/agent/workflow/stalls.ts';
+import { watchEndedHolds } from '../../activities/order/release-held.ts';
 import { describeLoadedKinds } from '../../config/warnings.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { attendCalls } from '../../integrations/calls/report.ts';
@@ -27,6 +28,7 @@ const ATTEND_CALLS_EVERY_MS = 5_000;
 const CHECK_RULES_EVERY_MS = 2_000;
 const CHECK_PIPELINES_EVERY_MS = 1_000;
 const CHECK_EXECUTORS_EVERY_MS = 15_000;
+const CHECK_HOLDS_EVERY_MS = 1_000;
 const CHECK_STALLS_EVERY_MS = 2_000;
 const CHECK_WARNINGS_EVERY_MS = 15_000;
 
@@ -99,6 +101,11 @@ export function startWorkerTasks(
       },
       createWarningLogger("cannot check on agents' workflows; retrying"),
       CHECK_STALLS_EVERY_MS,
+    ),
+    runInBackground(
+      watchEndedHolds(store, client.workflow),
+      createWarningLogger('cannot continue work after a pause; retrying'),
+      CHECK_HOLDS_EVERY_MS,
     ),
     runInBackground(
       watchExecutors({ store }),

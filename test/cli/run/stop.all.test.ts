@@ -26,13 +26,13 @@ it('stops everything without a worker, and keeps the reason of a second order', 
   const second = await cli.json(['stop-all', '--as', 'ada', '--reason', 'test'], env);
   const listed = await cli.run(['paused'], { env });
 
-  expect(first).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Everything is stopped: runs/) });
+  expect(first).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Everything is stopped\. /) });
   expect(second).toMatchObject({ outcome: 'accepted', standstill: { by: 'ada', reason: 'test' } });
   expect(await store.globalStops.getGlobalStop()).toMatchObject({
     reason: 'test',
     still: ['decisions', 'effects', 'runs'],
   });
-  expect(listed.stdout).toMatch(/^everything \(decisions, effects, runs\) +ada +.* test +mandate start-again$/m);
+  expect(listed.stdout).toMatch(/^everything +ada +.* test +mandate start-again$/m);
   expect(await cli.run(['stop-all', '--reason', 'an alert\n'.repeat(99)], { env })).toMatchObject({ exitCode: 0 });
 });
 

@@ -220,6 +220,6 @@ describe('with mandate dev in another terminal', () => {
     dev = cli.host(['dev']);
 
     const [said] = await dev.sees(/.*\nReady\./);
-    expect(said).toMatch(/^Stopped: decisions, effects, runs, by gus since .*: a drill\. .*/);
+    expect(said).toMatch(/^Everything is stopped, by gus since .*: a drill\. .*/);
   });
 });

@@ -355,7 +355,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       await hers.reload();
       await approve(hers);
       await hers.waitForURL('**/inbox?**');
-      for (const step of ['Execute approved actions', 'Continue runs, and allow new runs']) {
+      for (const step of ['Execute approved actions', 'Continue runs']) {
         await page.getByRole('button', { name: step }).click();
       }
       await page.getByRole('heading', { name: 'Stop everything' }).waitFor();
