@@ -5,7 +5,9 @@ import type { PauseView } from '../contract/pause.ts';
 import type { RunState } from '../contract/run/run.ts';
 import { displayNameOfCodingAgent, formatShortSessionId } from '../policy/approval/agent-call-request.ts';
 import { explainUnused, UNUSED_REMEDY } from '../policy/call/unused-approval.ts';
-import { describePausedScope } from '../policy/pause.ts';
+import type { HealthProblem } from '../display/operations/health.ts';
+import { describePausedScope, findStopStanding } from '../display/operations/pause-name.ts';
+import { describeStopStanding } from '../display/operations/stop-standing.ts';
 import { getRunStanding } from '../display/run/standing.ts';
 import { escapeControls } from '../values/plain-text.ts';
 import { countText } from '../values/count-text.ts';
@@ -14,7 +16,6 @@ import { listTeamRows, type TeamStatus } from './agent/setup/team.ts';
 import { formatTimeLeft } from './approval/inbox-table.ts';
 import { hasDisplay, type CallNames } from './displayed-calls.ts';
 import { shortenId } from './ids.ts';
-import type { Outage } from './operations/outages.ts';
 import type { UndecidableRequest } from './status-undecidable.ts';
 import { formatAge } from './times.ts';
 import { formatFields } from './output.ts';
@@ -42,7 +43,7 @@ export interface ShownStatus extends Activity {
   readonly page?: string;
   /** The address at which other machines reach the page. */
   readonly shared?: string;
-  readonly outages: readonly Outage[];
+  readonly outages: readonly HealthProblem[];
   /** Set if the hooks of this machine ask a team's server. */
   readonly team?: TeamStatus;
   readonly rules: {
@@ -177,7 +178,9 @@ function listActivityRows(status: ShownStatus, names: CallNames): readonly Row[]
     ...(isStopped ? [] : running),
   ];
   const paused = pauses.map((pause) => `${describePausedScope(pause)}, by ${pause.by}: ${pause.resume}`);
+  const stop = findStopStanding(pauses);
   return [
+    ['global stop', stop && describeStopStanding(stop)],
     ...listRows(
       'your inbox',
       requests.map((row) => describeRequest(row, names)),

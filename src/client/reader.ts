@@ -9,6 +9,7 @@ import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
 import type { LimitView } from '../contract/dispatch/limits.ts';
 import type { FoundId, IdQuery } from '../contract/found-id.ts';
 import type { GlobalStopView } from '../contract/global-stop.ts';
+import type { HealthFacts } from '../contract/health.ts';
 import type { StandingApprovalRecord } from '../contract/standing-approval.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { Priority } from '../contract/notification.ts';
@@ -88,6 +89,11 @@ export interface Reader {
   agentSessions(options?: { readonly limit?: number }): Promise<AgentSession[]>;
   /** Returns a session with its denied calls and requests. Throws `UnknownSession`. */
   agentSession(sessionId: string): Promise<AgentSessionView>;
+  /**
+   * Returns what is running, and what open work is waiting for that is down.
+   * @internal
+   */
+  healthFacts(): Promise<HealthFacts>;
   /** Returns what is stopped, and how far each run has stopped. */
   standstill(): Promise<GlobalStopView>;
   /** Lists all pauses, oldest first, and the runs that wait for an overdue request. */
@@ -180,6 +186,7 @@ export function createReader(read: Read, find = createFinder(read)): Reader {
       );
     },
 
+    healthFacts: () => read('readHealthFacts'),
     standstill: () => read('readStandstill'),
     pauses: () => read('readPauses'),
     limits: (query = {}) => read('readLimits', query),

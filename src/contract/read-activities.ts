@@ -9,6 +9,7 @@ import type { DispatchOutcome } from './dispatch/dispatch.ts';
 import type { LimitView } from './dispatch/limits.ts';
 import type { FoundId, IdQuery } from './found-id.ts';
 import type { GlobalStopView } from './global-stop.ts';
+import type { HealthFacts } from './health.ts';
 import type { StandingApprovalRecord } from './standing-approval.ts';
 import type { LedgerEntry } from './ledger.ts';
 import type { PauseView } from './pause.ts';
@@ -100,6 +101,7 @@ export interface ReadActivities {
   readAgentSession(input: { readonly sessionId: string }): Promise<AgentSessionView | null>;
   /** Returns what is stopped, and how far each run has stopped. */
   readStandstill(): Promise<GlobalStopView>;
+  readHealthFacts(): Promise<HealthFacts>;
   readPauses(): Promise<readonly PauseView[]>;
   readLimits(query: LimitsQuery): Promise<readonly LimitView[]>;
   readStandingApprovals(query: {

@@ -1,86 +1,91 @@
-import type { TASK_QUEUES } from '../contract/ids.ts';
 import { Priority } from '../contract/notification.ts';
+import { capitalizeFirstLetter } from '../contract/text.ts';
+import { describeHealthPlainly, type Health, type HealthPart } from '../display/operations/health.ts';
+import { describeTarget } from '../policy/pause.ts';
 import { WAIT_REASONS, type Backlog, type Status, type WaitReason } from '../store/operations/status.ts';
-import { countPollers } from '../temporal/pollers.ts';
 import { formatRoughDuration } from './frame/clock.ts';
-import { FoldIf } from './frame/fold.tsx';
 import { Frame, isOnlyApprover, type Viewer } from './frame/frame.tsx';
 import type { Html } from './frame/icon.tsx';
 import { ResultIcon } from './frame/result.tsx';
 import type { Readiness } from './health.ts';
+import { ProblemLine } from './overview/problem-line.tsx';
 import { readUnusedApprovals, UnusedApprovalsAlarm } from './overview/unused-approvals.tsx';
-import type { Page, ServerOptions } from './routes.ts';
+import { readHealth } from './read-health.ts';
+import type { Page } from './routes.ts';
 
 const WAITS: Readonly<Record<WaitReason, string>> = {
-  executor: 'Actions waiting for an executor',
+  executor: 'Approved actions waiting to start',
   agent: 'Calls waiting for their agent',
   pause: 'Actions waiting for a pause to end',
   limit: 'Actions waiting for a limit',
 };
 
-const CHECKS: Readonly<Record<string, string>> = {
-  database: 'Database',
-  schema: 'Schema',
-  writes: 'Writes',
-  disk: 'Disk space',
-  temporal: 'Temporal',
-  calls: 'Agent calls',
-};
-
-const ROLES = { worker: 'Workers', agents: 'Agent workers', executor: 'Executors' } as const;
-
-type Part = readonly [name: string, state: string, isFine: boolean];
-
 /** Adds the page with the facts of the metrics, for people without Prometheus. */
 export function addStatusRoute(app: Page, readReadiness: () => Promise<Readiness>): void {
   app.get('/status', async (context) => {
-    const { store, temporal } = context.get('options');
-    const [status, { checks }] = await Promise.all([store.readStatus(Date.now()), readReadiness()]);
+    const options = context.get('options');
+    const { store } = options;
     const viewer = context.get('viewer');
-    const unused = await readUnusedApprovals(store, viewer.clock);
-    const roles = temporal === undefined || checks['temporal'] !== true ? [] : await describeRoles(temporal);
-    const { executors, stopped } = status;
-    const parts: Part[] = [
-      ...Object.entries(checks).map(([name, isOk]): Part => [CHECKS[name] ?? name, isOk ? 'Ready' : 'Not ready', isOk]),
-      ...roles,
-      describeRole('executor', executors),
-      ['Stopped', stopped.join(', ') || 'Nothing', stopped.length === 0],
-    ];
+    const [status, health, unused] = await Promise.all([
+      store.readStatus(Date.now()),
+      readHealth(options, readReadiness()),
+      readUnusedApprovals(store, viewer.clock),
+    ]);
     return context.html(
       <Frame title="Status" place="Status" viewer={viewer}>
-        <UnusedApprovalsAlarm
-          unused={unused}
-          clock={viewer.clock}
-          contact={viewer.isOperator ? undefined : viewer.operators}
-        />
-        {isOnlyApprover(viewer) && <p>{summarizeParts(parts, viewer)}</p>}
-        <FoldIf when={isOnlyApprover(viewer)}>
-          <PartsTable parts={parts} />
-          <BacklogTable status={status} />
-        </FoldIf>
-        <p class="hint">
-          <a href="/limits">Limits and pauses</a>
-        </p>
+        <div class="health">
+          {isOnlyApprover(viewer) ? <PlainHealth health={health} viewer={viewer} /> : <Problems health={health} />}
+          <UnusedApprovalsAlarm
+            unused={unused}
+            clock={viewer.clock}
+            contact={viewer.isOperator ? undefined : viewer.operators}
+          />
+        </div>
+        {!isOnlyApprover(viewer) && (
+          <div>
+            <PartsTable parts={[...health.parts, toStoppedPart(status, viewer)]} />
+            <BacklogTable status={status} />
+            <p class="hint">
+              <a href="/limits">Limits and pauses</a>
+            </p>
+          </div>
+        )}
       </Frame>,
     );
   });
 }
 
-function summarizeParts(parts: readonly Part[], { operators }: Viewer): string {
-  if (parts.every(([, , isFine]) => isFine)) return 'Mandate is running.';
-  return `Part of Mandate isn't running, so some work may be delayed. If something is stuck, tell ${operators}.`;
+function PlainHealth({ health, viewer }: { readonly health: Health; readonly viewer: Viewer }): Html {
+  const problem = describeHealthPlainly(health, viewer.operators);
+  if (problem !== undefined) return <ProblemLine text={problem} />;
+  return (
+    <p class="health-line is-done">
+      <ResultIcon kind="done" /> <b>Mandate has no technical problem.</b>
+    </p>
+  );
 }
 
-function describeRoles({ connection, namespace }: NonNullable<ServerOptions['temporal']>): Promise<Part[]> {
-  const roles = ['worker', 'agents'] satisfies (keyof typeof TASK_QUEUES)[];
-  return Promise.all(roles.map(async (role) => describeRole(role, await countPollers(connection, namespace, role))));
+function Problems({ health }: { readonly health: Health }): Html {
+  return (
+    <>
+      {health.problems.map(({ detail, todo }) => (
+        <ProblemLine text={capitalizeFirstLetter(detail)} advice={capitalizeFirstLetter(todo)} />
+      ))}
+    </>
+  );
 }
 
-function describeRole(role: keyof typeof ROLES, count: number): Part {
-  return [ROLES[role], count === 0 ? 'None running' : `${count} running`, count > 0];
+function toStoppedPart({ stopped }: Status, { stop }: Viewer): HealthPart {
+  const held = [
+    ...(stop === undefined ? [] : [stop.subject]),
+    ...(stopped.includes('executors') ? [describeTarget({ scope: 'executors' })] : []),
+    ...(stopped.includes('tools') ? [describeTarget({ scope: 'tool' })] : []),
+  ];
+  if (held.length === 0) return { name: 'Stopped', label: 'Nothing', kind: 'done' };
+  return { name: 'Stopped', label: capitalizeFirstLetter(held.join(', ')), kind: 'failed' };
 }
 
-function PartsTable({ parts }: { readonly parts: readonly Part[] }): Html {
+function PartsTable({ parts }: { readonly parts: readonly HealthPart[] }): Html {
   return (
     <table class="records status">
       <thead>
@@ -90,11 +95,11 @@ function PartsTable({ parts }: { readonly parts: readonly Part[] }): Html {
         </tr>
       </thead>
       <tbody>
-        {parts.map(([name, state, isFine]) => (
+        {parts.map(({ name, label, kind }) => (
           <tr>
             <td>{name}</td>
             <td>
-              <ResultIcon kind={isFine ? 'done' : 'failed'} /> {isFine ? state : <b class="danger">{state}</b>}
+              <ResultIcon kind={kind} /> {kind === 'failed' ? <b class="danger">{label}</b> : label}
             </td>
           </tr>
         ))}

@@ -57,6 +57,7 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   pauses: [[], []],
   limits: [[], expect.arrayContaining([expect.objectContaining({ layer: 'cooldown', state: 'off' })])],
   standingApprovals: [[], []],
+  healthFacts: [[], expect.objectContaining({ blocked: [] })],
   standstill: [[], { runs: [] }],
   draft: [['gone'], 'UnknownRequest'],
   displayCalls: [[{ ids: ['gone'], request: 'gone' }], { names: [] }],

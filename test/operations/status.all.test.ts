@@ -43,7 +43,7 @@ describeOnEachDatabase('the status', (fresh) => {
     });
     expect(status.requests.P0.oldestSeconds).toBeGreaterThanOrEqual(3_600);
     expect(page).toContain('Requests with priority P0</a></td><td>2</td>');
-    expect(page).toContain('decisions, effects, runs');
+    expect(page).toContain('<b class="danger">Everything</b>');
     expect((await world.get('/status')).status).toBe(303);
   });
 

@@ -166,6 +166,7 @@ describe('the API for the owner of a token', () => {
     await call('reconcile', draft, { outcome: 'did_not_happen', proof: 'mp1.x' });
     await call('unknowns', {});
     await call('unusedApprovals', {});
+    await call('healthFacts', {});
     await call('displayCalls', {}, { ids: draft.draftId, zone: 'Europe/Berlin' });
 
     const wanted = aMandate();

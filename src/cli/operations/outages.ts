@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import type { Gap, GlobalStop } from '../../contract/global-stop.ts';
-import { ownValue } from '../../values/own-value.ts';
+import type { HealthFacts } from '../../contract/health.ts';
+import { getHealth, type HealthProblem, type KnownHealth } from '../../display/operations/health.ts';
+import { getStopStanding } from '../../display/operations/stop-standing.ts';
 import { isServiceStopped } from '../../dev/environment.ts';
 import { isDiskFull } from '../../files/disk-space.ts';
 import { CLOSE_GAP, describeGap } from '../../policy/dispatch/gap.ts';
@@ -10,45 +12,29 @@ import { HOOK_FOLDER } from '../../integrations/hook/hook-server.ts';
 import { findFailedStart } from '../../integrations/hook/start-in-background.ts';
 import { fetchReadiness } from './fetch-readiness.ts';
 
-/** Something that keeps Mandate from working until a person acts. */
-export interface Outage {
-  readonly check: string;
-  readonly detail: string;
-  readonly todo: string;
-}
-
 interface KnownFacts {
   /** The address of the page that runs for this data folder. */
   readonly page: string | undefined;
   readonly globalStop: GlobalStop | undefined;
   readonly gap?: Gap | undefined;
+  readonly work?: HealthFacts | undefined;
 }
-
-const READ_LOG = "read the server's log";
-
-// By the name of the check in `/ready`.
-const NOT_READY: Readonly<Record<string, Omit<Outage, 'check'>>> = {
-  database: { detail: 'the server cannot read its database', todo: READ_LOG },
-  schema: { detail: "the server's database schema is outdated or unreadable", todo: 'run: mandate migrate' },
-  writes: { detail: "the server's database is locked or read-only", todo: READ_LOG },
-  disk: { detail: "the server's database disk is full", todo: 'free some space' },
-  temporal: { detail: 'the server cannot reach Temporal', todo: READ_LOG },
-  calls: { detail: 'the server failed to handle the latest calls from agents', todo: READ_LOG },
-};
 
 /** Lists the outages that `status` and `doctor` show. Only the running server knows some of them. */
-export async function listOutages(config: Config, { page, globalStop, gap }: KnownFacts): Promise<Outage[]> {
-  const outages = [
-    ...checkOwnMachine(config),
-    ...(await checkService(config)),
-    ...(await askServer(config.url ?? page ?? config.mode.localUrl ?? config.page?.url)),
-    ...checkGlobalStop(globalStop),
-    ...checkGap(gap),
-  ];
-  return outages.filter(({ check }, index) => outages.findIndex((each) => each.check === check) === index);
+export async function listOutages(
+  config: Config,
+  { page, globalStop, gap, work }: KnownFacts,
+): Promise<HealthProblem[]> {
+  const own = [...checkOwnMachine(config), ...(await checkService(config))];
+  const checks = await askServer(config.url ?? page ?? config.mode.localUrl ?? config.page?.url);
+  // This machine and the server can both find the disk full.
+  const others = getHealth({ ...work, checks }).problems.filter(
+    ({ check }) => !own.some((each) => each.check === check),
+  );
+  return [...own, ...others, ...checkGlobalStop(globalStop), ...checkGap(gap)];
 }
 
-function* checkOwnMachine({ dataFolder, url }: Config): Generator<Outage> {
+function* checkOwnMachine({ dataFolder, url }: Config): Generator<HealthProblem> {
   if (url !== undefined) return;
   if (isDiskFull(dataFolder))
     yield { check: 'disk', detail: `the disk that contains ${dataFolder} is full`, todo: 'free some space' };
@@ -58,34 +44,29 @@ function* checkOwnMachine({ dataFolder, url }: Config): Generator<Outage> {
   yield { check: 'start', detail, todo: 'fix the error, then run: mandate dev --detach' };
 }
 
-async function checkService(config: Config): Promise<Outage[]> {
+async function checkService(config: Config): Promise<HealthProblem[]> {
   if (!(await isServiceStopped(config))) return [];
   const todo = `start its service, or run: ${config.mode.startCommand}`;
   return [{ check: 'server', detail: "the server isn't running, so agents' calls fail", todo }];
 }
 
-async function askServer(address: string | undefined): Promise<Outage[]> {
-  if (address === undefined) return [];
+async function askServer(address: string | undefined): Promise<KnownHealth['checks']> {
+  if (address === undefined) return undefined;
   // The page may be behind a proxy that does not pass this path.
   const ask = () => fetchReadiness(address).catch(() => undefined);
   const first = await ask();
   // On a busy machine, a check can miss its time once.
-  const { checks = {} } = (first?.ready === false ? await ask() : first) ?? {};
-  return Object.entries(checks)
-    .filter(([, isPassed]) => !isPassed)
-    .map(([check]) => ({
-      check,
-      ...(ownValue(NOT_READY, check) ?? { detail: `the server's "${check}" health check is failing`, todo: READ_LOG }),
-    }));
+  return (first?.ready === false ? await ask() : first)?.checks;
 }
 
-function checkGlobalStop(stop: GlobalStop | undefined): Outage[] {
+function checkGlobalStop(stop: GlobalStop | undefined): HealthProblem[] {
   if (stop?.by !== SET_BACK_BY) return [];
-  const detail = `Mandate automatically stopped ${stop.still.join(', ')} at ${stop.since}: ${stop.reason}`;
-  return [{ check: 'stop', detail, todo: 'review "mandate restored", then resume with: mandate start-again' }];
+  const { subject, since, reason, resumeCommand } = getStopStanding(stop);
+  const detail = `Mandate automatically stopped ${subject} at ${since}: ${reason}`;
+  return [{ check: 'stop', detail, todo: `review "mandate restored", then resume with: ${resumeCommand}` }];
 }
 
-function checkGap(gap: Gap | undefined): Outage[] {
+function checkGap(gap: Gap | undefined): HealthProblem[] {
   if (gap === undefined) return [];
   const detail = `${describeGap(gap)}, so all calls and actions need approval`;
   return [{ check: 'gap', detail, todo: `check what agents did in that time, then run: ${CLOSE_GAP}` }];

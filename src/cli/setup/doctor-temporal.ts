@@ -1,6 +1,7 @@
 import type { Config } from '../../config/config.ts';
 import { findEnvironment, type TemporalEnvironment } from '../../dev/environment.ts';
 import { requireTemporalBinary } from '../../dev/temporal-binary.ts';
+import { describeMissingRole } from '../../display/operations/health.ts';
 import { countQueuePollers } from '../../lib/pollers.ts';
 import { requireNamespace } from '../../temporal/namespace.ts';
 import { areAttributesUsable, findMissingSearchAttributes } from '../../temporal/registration.ts';
@@ -21,12 +22,6 @@ import {
 } from './diagnosis.ts';
 
 const WORKING_ROLES = ['worker', 'executor', 'agents', 'models'] as const;
-const WAITING = {
-  worker: 'runs and requests are stalled',
-  executor: "approved actions won't run",
-  agents: "agents won't start",
-  models: "agents can't call their model",
-} as const;
 
 export async function checkTemporalCliPath(env: NodeJS.ProcessEnv): Promise<CheckOutcome> {
   const { TEMPORAL_CLI_PATH: given } = env;
@@ -112,9 +107,8 @@ async function checkRoleIsRunning(
     const outcome = mode.supportsAgentsRole ? 'wait for a separate agents worker' : 'are refused';
     return unusedFeature(`stages with an agent's program, checks or a task lock ${outcome}`);
   }
-  const todo =
-    source === 'given' ? `run: mandate worker --roles ${role}` : `restart Mandate with: ${mode.startCommand}`;
-  return warningWithFix(`no process is running the ${role} role, so ${WAITING[role]}`, todo);
+  const { detail, todo } = describeMissingRole(role);
+  return warningWithFix(detail, source === 'given' ? todo : `restart Mandate with: ${mode.startCommand}`);
 }
 
 async function checkUserWorker(

@@ -20,6 +20,7 @@ import * as rules from '../../contract/rules.ts';
 import * as run from '../../contract/run/run.ts';
 import * as pause from '../../contract/pause.ts';
 import * as globalStop from '../../contract/global-stop.ts';
+import * as health from '../../contract/health.ts';
 import { ORDERS } from '../../contract/orders.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 
@@ -42,6 +43,7 @@ const MODULES = [
   run,
   pause,
   globalStop,
+  health,
 ];
 
 type Schema = Readonly<Record<string, unknown>>;

@@ -37,8 +37,7 @@ export function addOverviewRoute(app: Page, server: ServerOptions, readReadiness
       store.roster.listByActivity({ nowMs: clock.nowMs, limit: MAX_ROWS, isBusy: true }),
       // The figures add up everyone's work.
       isOnlyApprover(viewer) ? undefined : readActivity(DAYS[shown.query.period] ?? 7, clock, store),
-      // An open page does not replace them, so that a selected line stays selected.
-      viewer.isOperator && context.req.header('X-Live-Update') === undefined ? suggestRules(clock) : [],
+      viewer.isOperator ? suggestRules(clock) : [],
       createVisitNotice(context, store, 'overview'),
     ]);
     const items = await loadItems(store, waiting, context.get('viewer').clock);

@@ -181,7 +181,7 @@ describeOnEachDatabase('the overview', (fresh) => {
     await executeAction(store, {}, { proposed: time });
 
     const alarmed = await read();
-    expect(alarmed).toMatch(/No executor is running for 1 approved action.*1 action may or may not/);
+    expect(alarmed).toMatch(/No executor is running.*1 action may or may not/);
     expect(alarmed).not.toContain('running normally');
   });
 });

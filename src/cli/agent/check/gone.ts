@@ -7,10 +7,10 @@ import { loadHookRules } from '../../../integrations/project-rules/hook-rules.ts
 import { CLIENT_FORMATS, isUngoverned } from '../../mcp/clients.ts';
 import { listReplacedServers } from '../../mcp/local-settings.ts';
 import { readUsableEntries } from '../../mcp/settings-file.ts';
-import type { Outage } from '../../operations/outages.ts';
+import type { HealthProblem } from '../../../display/operations/health.ts';
 
 /** Names the rules file and the wrapped servers that have gone from the project of a folder, as after `git stash`. */
-export function listGone(folder: string, dataFolder: string): readonly Outage[] {
+export function listGone(folder: string, dataFolder: string): readonly HealthProblem[] {
   const project = findProjectFolder(folder);
   const { goneFile } = loadHookRules(folder, dataFolder);
   const main = readRepository(project)?.main;
@@ -24,12 +24,12 @@ export function listGone(folder: string, dataFolder: string): readonly Outage[] 
   ];
 }
 
-function listGoneServers(wrapped: WrappedFile, project: string): readonly Outage[] {
+function listGoneServers(wrapped: WrappedFile, project: string): readonly HealthProblem[] {
   const file = join(project, relative(wrapped.project, wrapped.file));
   const field = CLIENT_FORMATS.find(({ client }) => client === wrapped.client)?.field ?? '';
   const entries = readUsableEntries({ file, field });
   const replaced = listReplacedServers(wrapped);
-  return wrapped.servers.flatMap(({ name }): Outage[] => {
+  return wrapped.servers.flatMap(({ name }): HealthProblem[] => {
     const entry = entries.get(name);
     const check = `server ${name}`;
     if (replaced.includes(name)) {

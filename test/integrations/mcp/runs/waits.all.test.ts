@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { checkWaitingActions } from '../../../../src/cli/setup/doctor-waits.ts';
+import { checkWaitingWork } from '../../../../src/cli/setup/doctor-waits.ts';
 import { changeTurn } from '../../../../src/policy/agent/workflow-turn.ts';
 import { until } from '../../../support/until.ts';
 import type { Run } from '../../../workflows/workflow-agent/world.ts';
@@ -43,7 +43,7 @@ async function expectCompletion(run: Run): Promise<void> {
 }
 
 const findWait = async (run: Run) => (await world.mandate.store.runs.getState(run.id))?.waits?.[0];
-const diagnose = async () => (await checkWaitingActions(world.mandate.config)).map(({ detail }) => detail);
+const diagnose = async () => (await checkWaitingWork(world.mandate.config)).map(({ detail }) => detail);
 
 describe('an approved step', () => {
   it('waits as long as its server asks, for more attempts and longer than its timeout', async () => {
