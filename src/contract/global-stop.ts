@@ -5,7 +5,7 @@ export const GlobalStopStep = z.enum(['decisions', 'effects', 'runs']).meta({ id
 export type GlobalStopStep = z.infer<typeof GlobalStopStep>;
 
 /** The operator who stopped everything, and what is still stopped. */
-const GlobalStop = z.object({
+export const GlobalStop = z.object({
   by: z.string(),
   reason: z.string(),
   since: z.string(),

@@ -43,9 +43,7 @@ export interface AgentSessionsQuery {
   readonly after?: Pick<AgentSession, 'startedAt' | 'sessionId'> | undefined;
 }
 
-/**
- * Selects runs. `waiting`: a person must decide or settle an outcome. `running`: all other runs that have not ended.
- */
+/** Selects runs. `waiting`: something holds up an open run. `running`: all other open runs. */
 export type RunFilter = 'running' | 'waiting' | 'failed';
 
 /** One page of runs, the newest first. */

@@ -1,3 +1,4 @@
+import { hasOneAgent } from '../../display/run/stage-standing.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { errorColors as colors } from '../output.ts';
 import { formatDuration } from '../times.ts';
@@ -8,14 +9,15 @@ import type { LiveRun, LiveStage, ShownWait } from './live-run.ts';
 export function runTreeLines(run: LiveRun, nowMs: number, height: number): string[] {
   const { startedAt, pipeline, pausedBy, stages, waits } = run;
   if (startedAt === '') return [];
+  const isSimple = hasOneAgent(run);
   const lines = [...stages].sort(compareStagePaths).flatMap((stage) => {
-    const indent = '  '.repeat(stage.path.split('.').length);
+    const indent = isSimple ? '' : '  '.repeat(stage.path.split('.').length);
     const its = stage.status === 'running' ? waits.filter((wait) => wait.stage === stage.name) : [];
     const step = run.steps.findLast(({ plan }) => plan.stage === stage.name)?.runningAs;
     const work = step === undefined ? activityText(stage.activity) : `${step}: running`;
     const doing = stage.status === 'running' && its.length === 0 ? escapeControls(work) : '';
     return [
-      { text: `${indent}${stageLine(stage, nowMs)}`, isQuiet: stage.status !== 'running' },
+      ...(isSimple ? [] : [{ text: `${indent}${stageLine(stage, nowMs)}`, isQuiet: stage.status !== 'running' }]),
       ...(doing === '' ? [] : [{ text: `${indent}  ${colors.dim(doing)}`, isQuiet: false }]),
       ...its.map((wait) => ({ text: `${indent}  ${waitLine(wait, nowMs)}`, isQuiet: false })),
     ];

@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { Cost } from '../agent/model-cost.ts';
+import { GlobalStop } from '../global-stop.ts';
 import { RequestRowsQuery } from '../request-table.ts';
-import { EndCause, RunStatus } from './run.ts';
+import { EndCause, RunCondition, RunStatus } from './run.ts';
 
 /** How many of a run's actions have come to each end. */
 const ActionCounts = z.object({
@@ -26,6 +27,9 @@ export const RunRow = z.object({
   status: RunStatus.exclude(['paused']),
   /** Set if it has the status `failed` because a person said no, or nobody decided in time. */
   endCause: EndCause.exactOptional(),
+  condition: RunCondition,
+  /** Set for an open run during a global stop. */
+  standstill: GlobalStop.exactOptional(),
   startedAt: z.string(),
   endedAt: z.string().exactOptional(),
   /** Who started it. */

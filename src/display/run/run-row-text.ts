@@ -1,9 +1,9 @@
 import type { Cost } from '../../contract/agent/model-cost.ts';
 import type { ActionCounts, RunRow } from '../../contract/run/run-table.ts';
 import type { JobTotal } from '../../policy/run/job-totals.ts';
-import { nameStageStatus } from '../../policy/run/status-text.ts';
 import { countText } from '../../values/count-text.ts';
 import { costText } from './cost-text.ts';
+import { getConditionLook } from './standing.ts';
 
 const OUTCOMES = [
   ['done', 'done'],
@@ -13,8 +13,8 @@ const OUTCOMES = [
   ['open', 'open'],
 ] as const;
 
-export function rowStatusText({ status, endCause, dryRun }: RunRow): string {
-  const text = status === 'failed' ? nameStageStatus({ status, ...(endCause && { endCause }) }) : status;
+export function rowStatusText({ condition, standstill, dryRun }: RunRow): string {
+  const text = getConditionLook(condition, standstill).label.toLowerCase();
   return dryRun ? `dry run, ${text}` : text;
 }
 

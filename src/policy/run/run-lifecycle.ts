@@ -3,7 +3,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunOrderAnswer, Redirection } from '../../contract/run/order.ts';
-import type { RunReport, RunWarning } from '../../contract/run/run.ts';
+import type { EndCause, RunReport, RunWarning } from '../../contract/run/run.ts';
 import type { RefusedMessage } from '../approval/refused-signal.ts';
 import type { Fact } from '../approval/request-state.ts';
 import { appendNewReasonWithinLimit, type Pause } from '../pause.ts';
@@ -24,7 +24,7 @@ import {
 import { restartStageCommand } from './stage-end.ts';
 import { quoteIdForShell } from '../../values/plain-text.ts';
 import { applyRunActions, failOnMissedActions, type RunActions } from './stage-actions.ts';
-import { findRunEndCause, hasOnlyIdleAgents, NOTHING_EXECUTED } from './status-text.ts';
+import { findRunEndCause, hasOnlyIdleAgents, NOTHING_EXECUTED, readEndCause } from './status-text.ts';
 
 type OrderResult = Pick<RunOrderAnswer, 'outcome' | 'message'>;
 
@@ -86,6 +86,7 @@ export class RunLifecycle {
       return this.endStageSkippingAfterFailure(stage, {
         ...end,
         error: `Stopped because stage ${around.name} failed.`,
+        endCause: 'cancelled',
       });
     }
     const judged = actions === undefined ? end : failOnMissedActions(end, stage, this.run, actions);
@@ -279,7 +280,7 @@ export class RunLifecycle {
       this.addFact('stage.ended', { path, name, status, ...note });
     } else {
       const { error, errorCode = 'other', run: endsRun } = end;
-      const cause = omitUndefined({ endCause: end.endCause });
+      const cause = omitUndefined({ endCause: findStageEndCause(end, this.run.stopping) });
       this.replaceStage({ ...ended, error, errorCode, endsRun, ...cause });
       this.addFact('stage.ended', { path, name, status, error, errorCode, ...cause });
       this.skipPendingStages((other) => isInsideStage(other.path, path) || followsStage(other.path, path));
@@ -322,6 +323,15 @@ export function describePauseResult(runId: string, earlierPause?: Pause): string
   const message = `The run won't start any stages or actions until you resume it with: mandate resume ${quoteIdForShell(runId)}`;
   if (earlierPause === undefined) return message;
   return `${earlierPause.by} already paused the run at ${earlierPause.since}: ${earlierPause.reason}. ${message}`;
+}
+
+/** A gate whose request was rejected or has expired says so in its `errorCode`. */
+function findStageEndCause(
+  end: Extract<StageEnd, { status: 'failed' }>,
+  stopping: RunTermination | undefined,
+): EndCause | undefined {
+  if (readEndCause(end) !== undefined) return end.endCause;
+  return stopping?.as ?? (end.run === 'cancelled' || end.run === 'revoked' ? end.run : undefined);
 }
 
 function toPlannedStage({ path, name, kind, agentId }: StageRecord): JsonObject {

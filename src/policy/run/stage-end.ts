@@ -1,6 +1,7 @@
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { AgentOutcome } from '../../contract/agent/agent.ts';
 import type { StepEnd } from '../../contract/run/run-progress.ts';
+import type { EndCause } from '../../contract/run/run.ts';
 import { objectionSuffix } from '../approval/objection.ts';
 import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
 import type { StageEnd } from './record.ts';
@@ -35,10 +36,13 @@ function classifyAgentOutcome(outcome: AgentOutcome): StageEnd {
   // An agent that stopped because people rejected its proposals has not failed itself.
   const wasDenied =
     outcome.wasDenied ?? outcome.effects.some(({ status }) => status === 'rejected' || status === 'expired');
-  return {
-    ...createFailedEnd(wasDenied ? 'rejected' : 'failed', why),
-    ...omitUndefined({ endCause: outcome.endCause }),
-  };
+  const endCause = outcome.endCause ?? (wasDenied ? findDenialCause(outcome) : undefined);
+  return { ...createFailedEnd(wasDenied ? 'rejected' : 'failed', why), ...omitUndefined({ endCause }) };
+}
+
+function findDenialCause({ effects }: AgentOutcome): EndCause {
+  const statuses = effects.map(({ status }) => status);
+  return statuses.includes('expired') && !statuses.includes('rejected') ? 'expired' : 'rejected';
 }
 
 /**

@@ -3,12 +3,14 @@ import type { StageUsage } from '../../contract/run/evidence.ts';
 import type { ActionCounts, RunRow } from '../../contract/run/run-table.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import { sumCost } from '../../policy/agent/cost.ts';
+import { classifyRun, type RunFacts } from '../../policy/run/classify.ts';
 import { JobTotals } from '../../policy/run/job-totals.ts';
-import type { RunRecord } from '../../policy/run/record.ts';
+import { listRunWarnings, type RunRecord } from '../../policy/run/record.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { readPages } from '../operations/pages.ts';
+import { readActionStatuses, readRunStates } from './run-rows.ts';
 import { readRunUsage } from './run-usage.ts';
 import { sqlIsWatched } from './watched-runs.ts';
 
@@ -56,7 +58,17 @@ export function createRunTable(database: Database) {
       query = query.where(sql<boolean>`(started_at, id) ${follows} (${after.startedAt}, ${after.runId})`);
     }
     return query
-      .select(['id as runId', 'pipeline', 'isDry', 'status', 'startedAt', 'endedAt', 'request', 'state'])
+      .select([
+        'id as runId',
+        'pipeline',
+        'isDry',
+        'status',
+        'hasFailedAction',
+        'startedAt',
+        'endedAt',
+        'request',
+        'state',
+      ])
       .orderBy('startedAt', order)
       .orderBy('id', order)
       .limit(limit);
@@ -70,23 +82,37 @@ export function createRunTable(database: Database) {
       const approvers = await readApprovers(db, ids);
       const actions = await countActions(db, ids);
       const usage = await readRunUsage(db, ids);
-      return runs.map(({ runId, pipeline, isDry, status, startedAt, endedAt, request, state }): RunRow => {
-        const { label, endCause } = JSON.parse(state) as Pick<RunRecord, 'label' | 'endCause'>;
-        return {
-          runId,
-          pipeline,
-          ...omitUndefined({ title: label?.title ?? label?.objective }),
-          ...(isDry === 1 && { dryRun: true }),
-          status,
-          ...omitUndefined({ endCause }),
-          startedAt,
-          ...omitUndefined({ endedAt: endedAt ?? undefined }),
-          requester: (JSON.parse(request) as RunInput).requester,
-          approvers: [...(approvers.get(runId) ?? [])].sort(),
-          actions: actions.get(runId) ?? createCounts(),
-          ...omitUndefined({ cost: sumCost(usage.get(runId) ?? []) }),
-        };
-      });
+      const statuses = await readActionStatuses(db, ids);
+      const openIds = runs.filter(({ endedAt }) => endedAt === null).map(({ runId }) => runId);
+      const open = new Map((await readRunStates(database.kind, db, openIds)).map((run) => [run.runId, run]));
+      return runs.map(
+        ({ runId, pipeline, isDry, status, hasFailedAction, startedAt, endedAt, request, state }): RunRow => {
+          const { label, endCause, stages } = JSON.parse(state) as Pick<RunRecord, 'label' | 'endCause' | 'stages'>;
+          // A finished run waits for nothing, which spares an export most of the queries.
+          const facts: RunFacts = open.get(runId) ?? {
+            status,
+            stages,
+            warnings: listRunWarnings({ stages }),
+            actionStatuses: statuses.get(runId) ?? [],
+            ...(hasFailedAction === 1 && { hasFailedAction: true }),
+          };
+          return {
+            runId,
+            pipeline,
+            ...omitUndefined({ title: label?.title ?? label?.objective }),
+            ...(isDry === 1 && { dryRun: true }),
+            status,
+            ...omitUndefined({ endCause, standstill: facts.standstill }),
+            condition: classifyRun(facts),
+            startedAt,
+            ...omitUndefined({ endedAt: endedAt ?? undefined }),
+            requester: (JSON.parse(request) as RunInput).requester,
+            approvers: [...(approvers.get(runId) ?? [])].sort(),
+            actions: actions.get(runId) ?? createCounts(),
+            ...omitUndefined({ cost: sumCost(usage.get(runId) ?? []) }),
+          };
+        },
+      );
     });
   }
 

@@ -2,8 +2,11 @@ import { sql, type Kysely, type RawBuilder } from 'kysely';
 import type { RunWait } from '../../contract/run/run.ts';
 import type { AgentRecord, Stall } from '../../policy/agent/record.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { needsOperator } from '../../policy/run/classify.ts';
 import { findWait } from '../../policy/run/waits.ts';
 import { ownValue } from '../../values/own-value.ts';
+import type { DatabaseKind } from '../database/database.ts';
+import { readStateField } from '../database/state-field.ts';
 import type { Tables } from '../database/tables.ts';
 
 // A run's state has to fit into one of Temporal's payloads.
@@ -31,45 +34,71 @@ const MARKS = [
 ];
 const hasMark = (mark: string): RawBuilder<boolean> => sql`agents.state like ${sql.lit(`%${mark}%`)}`;
 
-/** Selects the open agents that wait for something other than a request or an action. */
-export const IS_STALLED = sql<boolean>`agents.status not in ('COMPLETED', 'FAILED', 'REVOKED')
-  and (${sql.join(MARKS.map(hasMark), sql` or `)})`;
+// Literal conditions, because databases do not use a partial index for parameters.
+const IS_AGENT_PAUSED = sql<boolean>`exists (select 1 from pauses where pauses.what = 'agent/' || agents.agent)`;
 
-/** Returns what each of these runs waits for, oldest first, with one wait for each stage and cause. */
-export async function readRunWaits(db: Kysely<Tables>, runs: readonly string[]): Promise<Map<string, RunWait[]>> {
+/** Selects the open agents that wait for something other than a request or an action. */
+const IS_STALLED = sql<boolean>`agents.status not in ('COMPLETED', 'FAILED', 'REVOKED')
+  and (${sql.join([...MARKS.map(hasMark), IS_AGENT_PAUSED], sql` or `)})`;
+
+/** Selects the requests that people must decide or reconcile. */
+export const NEEDS_PERSON = sql<boolean>`(requests.status in ('suspended', 'needs_reconciliation')
+  or (requests.status = 'pending' and requests.summary is not null)
+  or (requests.status = 'approved' and requests.restored_from is not null))`;
+
+function sqlHoldsUp(kind: DatabaseKind): RawBuilder<boolean> {
+  const isDeferred = sql`requests.status in ('pending', 'approved', 'executing')
+    and ${readStateField(kind, ['draft', 'deferred', 'result'])} is not null`;
+  return sql`requests.ended = 0 and case when ${NEEDS_PERSON} then true else ${isDeferred} end`;
+}
+
+/** Selects the runs for which `readRunWaits` finds something. */
+export function sqlHasWaits(kind: DatabaseKind): RawBuilder<boolean> {
+  return sql`(exists (select 1 from requests where requests.run = runs.id and ${sqlHoldsUp(kind)})
+    or exists (select 1 from agents where agents.run = runs.id and ${IS_STALLED}))`;
+}
+
+/** Returns what each of these runs waits for, oldest first: every action to reconcile, and one other wait for each stage and cause. */
+export async function readRunWaits(
+  kind: DatabaseKind,
+  db: Kysely<Tables>,
+  runs: readonly string[],
+): Promise<Map<string, RunWait[]>> {
   const byRun = new Map<string, RunWait[]>();
   if (runs.length === 0) return byRun;
   const rows = await db
     .selectFrom('requests')
     .select(['run', 'state'])
     .where('run', 'in', runs)
-    // A literal condition, because databases do not use a partial index for parameters.
-    .where(sql<boolean>`ended = 0`)
+    .where(sqlHoldsUp(kind))
     .orderBy('createdAt')
     .orderBy('id')
     .execute();
   const stalled = await db
     .selectFrom('agents')
     .select(['run', 'stage', 'state'])
+    .select(sql<number>`case when ${IS_AGENT_PAUSED} then 1 else 0 end`.as('isPaused'))
     .where('run', 'in', runs)
     .where(IS_STALLED)
     .execute();
   const waits = [
     ...rows.map(({ run, state }) => ({ run, wait: findWait(JSON.parse(state) as RequestState) })),
-    ...stalled.map(({ run, stage, state }) => ({ run, wait: findStallWait(stage, JSON.parse(state) as AgentRecord) })),
+    ...stalled.map(({ run, stage, state, isPaused }) => {
+      const cause = isPaused === 1 ? 'frozen' : findStallCause(JSON.parse(state) as AgentRecord);
+      return { run, wait: cause && { cause, stage } };
+    }),
   ];
   for (const { run, wait } of waits) {
     if (run === null || wait === undefined) continue;
     const known = byRun.get(run) ?? [];
-    const isNew = !known.some(({ stage, cause }) => stage === wait.stage && cause === wait.cause);
+    const isNew =
+      needsOperator(wait) || !known.some(({ stage, cause }) => stage === wait.stage && cause === wait.cause);
     if (isNew && known.length < MAX_WAITS) byRun.set(run, [...known, wait]);
   }
   return byRun;
 }
 
-function findStallWait(stage: string, { workflowTurn, program, resumeAt }: AgentRecord): RunWait | undefined {
+function findStallCause({ workflowTurn, program, resumeAt }: AgentRecord): RunWait['cause'] | undefined {
   const limit = resumeAt === undefined ? undefined : 'usage_limit';
-  const cause =
-    ownValue(STALLS, workflowTurn?.stall ?? '') ?? ownValue(PROGRAM_WAITS, program?.wait?.code ?? '') ?? limit;
-  return cause && { cause, stage };
+  return ownValue(STALLS, workflowTurn?.stall ?? '') ?? ownValue(PROGRAM_WAITS, program?.wait?.code ?? '') ?? limit;
 }
