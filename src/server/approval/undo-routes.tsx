@@ -1,6 +1,7 @@
 import type { OrderResult } from '../../contract/orders.ts';
-import { INCOMPLETE } from '../frame/message.tsx';
+import { INCOMPLETE, readReason } from '../frame/message.tsx';
 import { giveOrderWithNotice, type OrderWords } from '../frame/order-notice.tsx';
+import { refuseBlankReason } from '../frame/required-reason.tsx';
 import { ordersOf } from '../orders.ts';
 import type { Page } from '../routes.ts';
 import { showRequest } from './show-request.tsx';
@@ -40,8 +41,11 @@ export function addUndoRoutes(app: Page): void {
     const { receipt, reason } = await context.req.parseBody();
     if (typeof receipt !== 'string' || typeof reason !== 'string')
       return showRequest(context, options, requestId, INCOMPLETE);
+    const blank = refuseBlankReason(reason);
+    if (blank !== undefined) return showRequest(context, options, requestId, blank);
     const orders = ordersOf(context.get('session'), options);
-    const reply = await giveOrderWithNotice(context, () => orders.correct({ requestId, receipt, reason }), CORRECT);
+    const correction = { requestId, receipt, reason: readReason(reason) };
+    const reply = await giveOrderWithNotice(context, () => orders.correct(correction), CORRECT);
     return showRequest(context, options, requestId, reply);
   });
 

@@ -74,9 +74,9 @@ export function RefusalNotice({ refusal, isBad = true }: { refusal: PageRefusal;
   );
 }
 
-/** Returns the reason in a form. Every order needs one, so an empty field gets a placeholder. */
+/** Returns the reason in a form as one line. Every order needs one, so an empty field gets a placeholder. */
 export function readReason(given: unknown): string {
-  return typeof given === 'string' && given.trim() !== '' ? given.trim() : NO_REASON;
+  return (typeof given === 'string' && given.replaceAll(/\s+/g, ' ').trim()) || NO_REASON;
 }
 
 /** Returns the end of a sentence about an order: its reason, or a full stop if the form had none. */

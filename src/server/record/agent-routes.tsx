@@ -4,6 +4,7 @@ import { createCursor, splitCursor, TIMELINE_ORDER } from '../cursor.ts';
 import { listFirstSteps } from '../frame/first-steps.ts';
 import { INCOMPLETE, readReason, type PageNotice } from '../frame/message.tsx';
 import { giveOrderWithNotice, wordAgentOrder } from '../frame/order-notice.tsx';
+import { refuseBlankReason } from '../frame/required-reason.tsx';
 import { ordersOf } from '../orders.ts';
 import type { PageEnv, Page } from '../routes.ts';
 import { CSV_HEAD, listActionCsvRows } from './agent-actions.ts';
@@ -67,6 +68,8 @@ export function addAgentRoutes(app: Page): void {
   app.post('/agents/:id', async (context) => {
     const { order, reason } = await context.req.parseBody();
     if (order !== 'revoke' && order !== 'reinstate') return showAgent(context, INCOMPLETE);
+    const blank = refuseBlankReason(reason);
+    if (blank !== undefined) return showAgent(context, blank);
     const agent = context.req.param('id');
     const given = { agent, order, reason: readReason(reason) } as const;
     const result = await giveOrderWithNotice(

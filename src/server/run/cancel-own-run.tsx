@@ -14,7 +14,7 @@ export function CancelOwnRun({ runId, viewer }: { runId: string; viewer: Viewer 
         <input type="hidden" name="form" value={viewer.formToken} />
         <h2 id="end-title">Cancel this run?</h2>
         <label class="field">
-          Reason (optional) <textarea name="reason" rows={2} autofocus maxlength={2_000}></textarea>
+          Reason (optional) <textarea name="reason" rows={2} autofocus maxlength={200}></textarea>
         </label>
         <p class="small">
           Nothing that has already happened is undone. Actions that have started will finish, and everything else is

@@ -6,6 +6,7 @@ import { createCursor, splitCursor, SESSIONS_ORDER, TIMELINE_ORDER } from '../cu
 import { listFirstSteps, START_TASK } from '../frame/first-steps.ts';
 import { INCOMPLETE, readReason, sendNotFound, type PageNotice } from '../frame/message.tsx';
 import { giveOrderWithNotice, wordAgentOrder } from '../frame/order-notice.tsx';
+import { refuseBlankReason } from '../frame/required-reason.tsx';
 import { ordersOf } from '../orders.ts';
 import { readTimelineEvents } from '../record/timeline-event.ts';
 import type { PageEnv, Page } from '../routes.ts';
@@ -40,6 +41,8 @@ export function addCodingAgentSessionRoutes(app: Page): void {
     const { order: given, reason } = await context.req.parseBody();
     const [, order, scope] = /^(revoke|reinstate) (session|client)$/.exec(asText(given) ?? '') ?? [];
     if (order === undefined) return showCodingAgentSession(context, INCOMPLETE);
+    const blank = refuseBlankReason(reason);
+    if (blank !== undefined) return showCodingAgentSession(context, blank);
     const agent = scope === 'client' ? client : `${client}/${id}`;
     const wanted = { agent, order: order as 'revoke' | 'reinstate', reason: readReason(reason) };
     const result = await giveOrderWithNotice(
