@@ -1,4 +1,4 @@
-import { truncate } from '../contract/text.ts';
+import { truncateWithEllipsis } from '../values/truncate.ts';
 import { listDuplicateLinks } from '../display/message/message-request.ts';
 import { labelLink, type Message } from './channel.ts';
 import { truncateWithNote, type WebhookFormat } from './webhook-format.ts';
@@ -28,9 +28,9 @@ export interface SlackContent {
 /** Formats a message in Slack's blocks. Untrusted text is `plain_text`, where Slack ignores mentions and links. */
 export function createSlackBlocks({ type, title, text, summary, link, request }: Message): SlackContent {
   return {
-    text: escapeSlackMarkup(truncate(summary, MAX_SECTION / 5)),
+    text: escapeSlackMarkup(truncateWithEllipsis(summary, MAX_SECTION / 5)),
     blocks: [
-      { type: 'header', text: createPlainText(truncate(title, MAX_HEADER)) },
+      { type: 'header', text: createPlainText(truncateWithEllipsis(title, MAX_HEADER)) },
       ...splitIntoSections(truncateWithNote(text, MAX_SLACK_TEXT)).map(createPlainSection),
       ...(link === undefined ? [] : [createMarkupSection(`<${escapeSlackMarkup(link)}|${labelLink({ type })}>`)]),
       ...listDuplicateLinks(request).map(({ label, url }) =>

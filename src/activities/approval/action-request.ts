@@ -5,7 +5,7 @@ import type { Draft } from '../../contract/dispatch/draft.ts';
 import { getReversibility } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { ActionApproval } from '../../contract/run/pipeline.ts';
-import { truncate } from '../../contract/text.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { coversPath } from '../../contract/value-path.ts';
 import { toCodedReason, citeApprovalRules, MAY_BE_DUPLICATE } from '../../judge/grounds.ts';
 import { toNamedSets } from '../../judge/terms.ts';
@@ -209,7 +209,7 @@ function toApprovalRequest(
       ...(risks.length > MAX_RISK && omitUndefined({ details })),
     },
     run,
-    ...omitUndefined({ stage, risk: risks === '' ? undefined : truncate(risks, MAX_RISK) }),
+    ...omitUndefined({ stage, risk: risks === '' ? undefined : truncateWithEllipsis(risks, MAX_RISK) }),
   };
 }
 

@@ -2,7 +2,7 @@ import { LRUCache } from 'lru-cache';
 import type { AgentDeps } from '../../agent-runtime/agent-deps.ts';
 import { detectUnknownIdentifiers } from '../../agent-runtime/enforcement/enforce.ts';
 import type { StepWarning } from '../../contract/agent/exact-plan.ts';
-import { truncate } from '../../contract/text.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { isNewFileName, toSourceText, type SourceText } from '../../policy/enforcement/provenance.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import { listToldData } from '../agent/turn/told-data.ts';
@@ -40,7 +40,7 @@ export async function warnOfUnseenIds(
   // Redaction can't recognize a password once it's quoted without its field.
   const visible = JSON.stringify(redactSecretsIn(event.action)).toLowerCase();
   const named = ids.filter((each) => visible.includes(each.toLowerCase())).join(', ') || 'an ID';
-  const text = `The agent may have made up ${truncate(named, MAX_WARNING)}, which Mandate didn't find in its inputs or results.`;
+  const text = `The agent may have made up ${truncateWithEllipsis(named, MAX_WARNING)}, which Mandate didn't find in its inputs or results.`;
   // An approver's correction removes the warning along with the last of these IDs.
   const isTraceable = ids.join().length <= MAX_WARNING && ids.every((each) => visible.includes(each.toLowerCase()));
   return [{ code: 'unseen_id', text, ...(isTraceable && { ids }) }];

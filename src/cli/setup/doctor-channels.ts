@@ -8,6 +8,7 @@ import type { Store } from '../../store/open.ts';
 import { withOptionalStore } from '../access/store.ts';
 import { abbreviateNameList } from '../output.ts';
 import { failureWithFix, passedCheck, unusedFeature, warningWithFix, type CheckOutcome } from './diagnosis.ts';
+import { limitList } from '../../values/limit-list.ts';
 
 export async function listLinkedPhones(config: Config): Promise<CheckOutcome> {
   const linked =
@@ -55,7 +56,7 @@ export async function checkPendingRetries(config: Config): Promise<CheckOutcome>
     (await withOptionalStore(config, ({ notifications }) => notifications.listDeliveriesAwaitingRetry())) ?? [];
   if (failing.length === 0) return passedCheck('no notifications are waiting to be retried');
   const reasons = [...new Set(failing.map(({ channel, error }) => `${channel}: ${error}`))];
-  const detail = `${failing.length} failed ${failing.length === 1 ? 'delivery' : 'deliveries'} will be retried: ${reasons.slice(0, 3).join(' ')}`;
+  const detail = `${failing.length} failed ${failing.length === 1 ? 'delivery' : 'deliveries'} will be retried: ${limitList(reasons, 3).join(' ')}`;
   return warningWithFix(detail, 'check the channel, and see the failed attempts with: mandate calls');
 }
 

@@ -1,6 +1,6 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { NotificationClass } from '../../contract/notification.ts';
-import { truncate } from '../../contract/text.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { explainComment } from '../../policy/approval/comments.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
@@ -20,7 +20,7 @@ const MAX_BEFORE_CODE = 10_000;
 
 export function createMailText(tag: string, title: string, paragraphs: readonly string[]): MailText {
   return {
-    subject: `[${tag}] ${escapeControls(truncate(title, MAX_MAIL_TITLE))}`,
+    subject: `[${tag}] ${escapeControls(truncateWithEllipsis(title, MAX_MAIL_TITLE))}`,
     text: `${paragraphs.join('\n\n')}\n`,
   };
 }

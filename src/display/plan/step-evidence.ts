@@ -3,8 +3,9 @@ import type { ShownRead } from '../../contract/agent/shown-reads.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { countText } from '../../values/count-text.ts';
 import { MAX_RELATED, relateReads, type RelatedRead } from './related-reads.ts';
-import { summarizeResult } from '../../policy/review/result-line.ts';
+import { summarizeRecord } from '../../policy/review/result-line.ts';
 import { toLabel } from '../../values/label.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { asText, isRecord } from '../../values/own-value.ts';
 import { truncateWithEllipsis } from '../../values/truncate.ts';
 
@@ -14,6 +15,8 @@ const MAX_WHOLE_TEXT = 480;
 const MAX_COMMENTS = 4;
 // A row of a table is shown whole.
 const MAX_ROW_FIELDS = 8;
+// Hundreds of steps can quote the same long read. Past this, a quote only links to it.
+const MAX_UNFOLDED_CHARACTERS = 1_000_000;
 const BOOKKEEPING = /^(?:created|updated)_?at$/i;
 const DISCUSSION = /comment|review|note|repl|message/i;
 
@@ -21,7 +24,11 @@ interface Quotation {
   readonly line: string;
   /** The end of the subject's discussion, where an objection may follow an approval. */
   readonly comments?: readonly string[];
+  /** The subject in full, if the quote leaves anything out. */
+  readonly whole?: string;
 }
+
+type Excerpt = Omit<Quotation, 'whole'> & { readonly isShortened: boolean };
 
 /** The step replaces a text that the agent has read. */
 interface Rewrite {
@@ -35,22 +42,30 @@ export type StepEvidence = Pick<RelatedRead, 'index' | 'source'> & (Quotation | 
 /** `reads` must be those that the viewer may see. `index` is a read's position among them. */
 export function listEvidence(actions: readonly Action[], reads: readonly ShownRead[]): StepEvidence[][] {
   const related = relateReads(actions, reads);
+  let room = MAX_UNFOLDED_CHARACTERS;
   return actions.map(({ payload }, at) =>
-    (related[at] ?? []).map(({ subject, ...read }, position) => ({
-      ...read,
-      ...(position < MAX_RELATED ? showSubject(subject, payload) : { line: 'The reads have more on this step.' }),
-    })),
+    (related[at] ?? []).map(({ subject, ...read }, position) => {
+      if (position >= MAX_RELATED) return { ...read, line: 'The reads have more on this step.' };
+      const shown = showSubject(subject, payload);
+      if (!('line' in shown)) return { ...read, ...shown };
+      const { isShortened, ...quote } = shown;
+      const whole = isShortened && room > 0 ? formatWhole(subject) : undefined;
+      room -= whole?.length ?? 0;
+      return { ...read, ...quote, ...omitUndefined({ whole }) };
+    }),
   );
 }
 
-function showSubject(subject: RelatedRead['subject'], payload: JsonObject): Quotation | Rewrite {
+function showSubject(subject: RelatedRead['subject'], payload: JsonObject): Excerpt | Rewrite {
   if (typeof subject !== 'string') {
     const comments = quoteDiscussion(subject);
-    return { line: describeRecord(subject), ...(comments.length > 0 && { comments }) };
+    return { ...describeRecord(subject), ...(comments.length > 0 && { comments }) };
   }
   const [name, willBe] = Object.entries(payload).find(([, value]) => isRewrite(subject, value)) ?? [];
-  if (name === undefined || typeof willBe !== 'string')
-    return { line: shorten(subject, subject.length <= MAX_WHOLE_TEXT ? MAX_WHOLE_TEXT : MAX_TEXT) };
+  if (name === undefined || typeof willBe !== 'string') {
+    const line = shorten(subject, subject.length <= MAX_WHOLE_TEXT ? MAX_WHOLE_TEXT : MAX_TEXT);
+    return { line, isShortened: line !== shorten(subject, Infinity) };
+  }
   return { label: toLabel(name), change: { was: subject, willBe } };
 }
 
@@ -61,13 +76,30 @@ function isRewrite(old: string, value: Json): boolean {
   return oldLines.filter((line) => lines.has(line)).length >= oldLines.length / 3;
 }
 
-function describeRecord(record: JsonObject): string {
-  const fields = Object.entries(record).filter(
-    ([name, value]) => value !== null && value !== '' && !BOOKKEEPING.test(name),
-  );
+function describeRecord(record: JsonObject): Excerpt {
+  const filled = Object.entries(record).filter(([, value]) => value !== null && value !== '');
+  const fields = filled.filter(([name]) => !BOOKKEEPING.test(name));
   const isRow = fields.length <= MAX_ROW_FIELDS && fields.every(([, value]) => typeof value === 'string');
-  if (!isRow) return summarizeResult(record).line;
-  return shorten(fields.map(([name, value]) => `${toLabel(name)}: ${asText(value)}`).join('; '));
+  if (!isRow) {
+    const { line, link, rest } = summarizeRecord(record);
+    return { line, isShortened: (rest ?? link) !== undefined };
+  }
+  const text = fields.map(formatField).join('; ');
+  const omitted = filled.length - fields.length;
+  const line = shorten(text) + (omitted === 0 ? '' : ` (and ${countText(omitted, 'more field')})`);
+  return { line, isShortened: line !== shorten(text, Infinity) };
+}
+
+function formatWhole(subject: RelatedRead['subject']): string {
+  if (typeof subject === 'string') return subject;
+  // A value's own lines are indented, so that they can't pass for fields.
+  return Object.entries(subject)
+    .map((field) => formatField(field).replaceAll('\n', '\n  '))
+    .join('\n');
+}
+
+function formatField([name, value]: [string, Json]): string {
+  return `${toLabel(name)}: ${asText(value) ?? JSON.stringify(value, undefined, 2)}`;
 }
 
 function quoteDiscussion(record: JsonObject): string[] {

@@ -1,6 +1,6 @@
 import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { truncate } from '../../contract/text.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
 import type { Warning } from '../../contract/warning.ts';
 import { formatMinute } from '../../values/format-minute.ts';
 import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
@@ -110,7 +110,7 @@ function quoteCall(other: CallRequest, own: CallQuestion): string {
   const quoted = input.map(([name, value]) => `${escapeControls(name)}: ${toEscapedJson(value)}`);
   return input.length === 0
     ? 'A call without arguments'
-    : `A call with ${truncate(quoted.join(', '), MAX_ARGUMENTS_LENGTH)}`;
+    : `A call with ${truncateWithEllipsis(quoted.join(', '), MAX_ARGUMENTS_LENGTH)}`;
 }
 
 function describeState(other: CallRequest): string {

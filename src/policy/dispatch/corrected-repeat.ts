@@ -2,6 +2,7 @@
 // needs an approver, who is told of the correction. Within one job, they also see the receipt and the reason.
 
 import type { Adjustments } from '../../contract/dispatch/adjustments.ts';
+import { countText } from '../../values/count-text.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { ActionRequest } from '../approval/request-state.ts';
 import { summarizeResult } from '../review/result-line.ts';
@@ -40,6 +41,8 @@ export function selectRepeated(own: ComparedAction, corrected: readonly ActionRe
 
 export function warnOfCorrected(corrected: readonly MentionedAction[]): string {
   const sentences = corrected.slice(0, MAX_NAMED).flatMap((other) => describeCorrection(other) ?? []);
+  const more = corrected.length - MAX_NAMED;
+  if (more > 0) sentences.push(`The same goes for ${countText(more, 'more action')}.`);
   return `${sentences.join(' ')} If that finding is wrong and you approve, it happens twice.`;
 }
 

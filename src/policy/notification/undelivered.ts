@@ -8,6 +8,7 @@ import {
   type PendingDelivery,
 } from '../../contract/notification.ts';
 import { asText } from '../../values/own-value.ts';
+import { limitList } from '../../values/limit-list.ts';
 
 /** The deliveries of a notification. */
 export interface NoticeProgress {
@@ -39,7 +40,7 @@ export function unreachedApproversWarning(notices: readonly NoticeProgress[]): s
   const reasons = [...new Set(failed.map(({ channel, error = '' }) => `${channel}: ${error.replace(/\.$/, '')}`))];
   const who = missed.join(', ') || 'the approvers';
   const next = pending.length > 0 ? 'Delivery is retried while the request is open.' : `Contact ${who} another way.`;
-  return `No message about this request has reached ${who} (${reasons.slice(0, MOST_REASONS).join('; ')}). ${next}`;
+  return `No message about this request has reached ${who} (${limitList(reasons, MOST_REASONS).join('; ')}). ${next}`;
 }
 
 /** Returns the start of every alert about an undelivered request. */

@@ -1,6 +1,6 @@
 // Why a step didn't complete, from the end of its action.
 import type { ActionErrorCode } from '../../contract/dispatch/error-cause.ts';
-import { truncate } from '../../contract/text.ts';
+import { truncateWithEllipsis } from '../../values/truncate.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
@@ -57,7 +57,8 @@ export function explainFailure({ step, cause }: ItemFailure, end: ActionEnd | un
 }
 
 export function toStoredStop(step: number, { cause, reason, plainReason }: StopCause): PlanStop {
-  const toStored = (text: string): string => ensureEndPunctuation(truncate(redactSecrets(text), MAX_REASON));
+  const toStored = (text: string): string =>
+    ensureEndPunctuation(truncateWithEllipsis(redactSecrets(text), MAX_REASON));
   return {
     step,
     cause,

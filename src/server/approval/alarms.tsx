@@ -4,6 +4,7 @@ import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
+import { countText } from '../../values/count-text.ts';
 import { nameToolInWords } from '../../values/label.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { nameAgent } from '../../policy/display-names.ts';
@@ -87,11 +88,7 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
                 since {viewer.clock.formatDateTime(pause.since)}. <a href="/stop">Show</a>
               </Alarm>
             ))}
-            {pauses.length > MAX_SHOWN && (
-              <Alarm>
-                <a href="/stop">{pauses.length - MAX_SHOWN} more pauses</a>
-              </Alarm>
-            )}
+            <MoreAlarms all={pauses} noun="more pause" href="/stop" />
             {breakers.slice(0, MAX_SHOWN).map(({ tool }) => (
               <Alarm>
                 <b>
@@ -101,22 +98,34 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
                 , after repeated failures. <a href="/limits">Show</a>
               </Alarm>
             ))}
+            <MoreAlarms all={breakers} noun="more hold" href="/limits" />
             {revoked.slice(0, MAX_SHOWN).map(({ agent, revocation }) => (
               <Alarm>
                 <b>Revoked: {escapeNonAscii(nameAgent(agent))}</b>
                 {revocation?.by && <>, by {escapeNonAscii(revocation.by)}</>}. <a href={agentPath(agent)}>Show</a>
               </Alarm>
             ))}
+            <MoreAlarms all={revoked} noun="more revoked agent" href="/agents" />
             {undelivered.slice(0, MAX_SHOWN).map(({ item }) => (
               <Alarm>
                 <b>Not every approver could be notified:</b>{' '}
                 <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>
               </Alarm>
             ))}
+            {undelivered.length > MAX_SHOWN && <Alarm>The same goes for other requests, whose pages say so.</Alarm>}
           </ul>
         </section>
       )}
     </div>
+  );
+}
+
+function MoreAlarms({ all, noun, href }: { all: readonly unknown[]; noun: string; href: string }): Html {
+  if (all.length <= MAX_SHOWN) return <></>;
+  return (
+    <Alarm>
+      <a href={href}>{countText(all.length - MAX_SHOWN, noun)}</a>
+    </Alarm>
   );
 }
 

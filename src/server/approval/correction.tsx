@@ -1,11 +1,11 @@
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { digestReceipt, isCorrectable } from '../../policy/dispatch/correction.ts';
 import { summarizeResult } from '../../policy/review/result-line.ts';
-import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Fold } from '../frame/fold.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { requestPath } from './request-summary.ts';
+import { ResultSummary } from './result-summary.tsx';
 
 interface CorrectionProps {
   readonly state: RequestState;
@@ -15,8 +15,13 @@ interface CorrectionProps {
 /** Shows the receipt of a corrected action, or lets an operator correct a completed one. */
 export function CorrectionSection({ state: { requestId, draft }, viewer }: CorrectionProps): Html {
   if (draft === undefined) return <></>;
-  const { line } = summarizeResult((draft.correction ?? draft).receipt ?? {});
-  const receipt = <p class="small">Its receipt said: {escapeMisleadingCharacters(line || 'nothing')}</p>;
+  const result = summarizeResult((draft.correction ?? draft).receipt ?? {});
+  const isEmpty = result.line === '' && (result.link ?? result.rest) === undefined;
+  const receipt = isEmpty ? (
+    <p class="small">Its receipt said: nothing</p>
+  ) : (
+    <ResultSummary result={result} label="Its receipt said:" />
+  );
   if (draft.correction !== undefined) return receipt;
   if (!viewer.isOperator || !isCorrectable(draft)) return <></>;
   return (

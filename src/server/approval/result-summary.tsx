@@ -4,11 +4,17 @@ import { Icon, type Html } from '../frame/icon.tsx';
 import { Values } from './values.tsx';
 
 /** Shows what an action has returned in one line, which unfolds to the rest. A server chose the link, so it's spelled out. */
-export function ResultSummary({ result: { line, link, rest } }: { result: ResultLine }): Html {
+export function ResultSummary({
+  result: { line, link, rest },
+  label = 'Result',
+}: {
+  result: ResultLine;
+  label?: string;
+}): Html {
   if (line === '' && link === undefined && rest === undefined) return <></>;
   const text = (
     <span>
-      <b>Result</b> {escapeMisleadingCharacters(line)}
+      <b>{label}</b> {escapeMisleadingCharacters(line)}
     </span>
   );
   return (
