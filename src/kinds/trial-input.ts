@@ -1,3 +1,4 @@
+import type { Action } from '../contract/action.ts';
 import { getKindInputs } from '../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../contract/json.ts';
 import {
@@ -38,21 +39,31 @@ function warnAboutArguments(kind: string, input: JsonObject): Pick<TrialInput, '
 function applySchemas(kind: string, input: JsonObject): ReadResult<TrialInput> {
   const parse = findConfiguredValuesParser(kind);
   if (parse === undefined) return { ok: false, reason: "its module isn't loaded here" };
-  const targetFields = listTargetFields(kind);
-  if (targetFields === undefined) return { ok: false, reason: "its schema doesn't list the target's fields" };
+  const split = splitTrialInput(kind, input);
+  if (split === undefined) return { ok: false, reason: "its schema doesn't list the target's fields" };
+  const { action, inputs } = split;
+  const parsed = parse(action);
+  if (!parsed.ok) return parsed;
+  const values = parsed.value as Record<'target' | 'payload', unknown>;
+  const read = readRuleInput(action, values, findAdjustments(action, values));
+  return read.ok ? { ok: true, value: { input: { ...read.value.input, ...inputs } } } : read;
+}
+
+/** Returns the action and the run's inputs that a written input stands for, if its kind is loaded and says which is which. */
+export function splitTrialInput(
+  kind: string,
+  input: JsonObject,
+): { readonly action: Action; readonly inputs: JsonObject } | undefined {
+  const targetFields = findConfiguredValuesParser(kind) && listTargetFields(kind);
+  if (targetFields === undefined) return undefined;
   const isFromRun = ([name]: [string, unknown]): boolean => getKindInputs(kind).includes(name);
-  const inputs = Object.fromEntries(Object.entries(input).filter(isFromRun));
   const fields = Object.entries(input).filter((field) => !isFromRun(field));
   const action = {
     kind,
     target: Object.fromEntries(fields.filter(([name]) => targetFields.includes(name))),
     payload: Object.fromEntries(fields.filter(([name]) => !targetFields.includes(name))),
   };
-  const parsed = parse(action);
-  if (!parsed.ok) return parsed;
-  const values = parsed.value as Record<'target' | 'payload', unknown>;
-  const read = readRuleInput(action, values, findAdjustments(action, values));
-  return read.ok ? { ok: true, value: { input: { ...read.value.input, ...inputs } } } : read;
+  return { action, inputs: Object.fromEntries(Object.entries(input).filter(isFromRun)) };
 }
 
 function listTargetFields(kind: string): string[] | undefined {

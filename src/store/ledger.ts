@@ -225,6 +225,11 @@ async function appendValidFacts(
   check?: () => Promise<void>,
 ): Promise<LedgerEntry[]> {
   if (facts.length === 0 && check === undefined) return [];
+  // A rehearsal doesn't take the ledger's lock, so its entries would collide with real ones.
+  if (database.isRehearsal) {
+    await check?.();
+    return [];
+  }
   const [batch, rest] = [facts.slice(0, BATCH), facts.slice(BATCH)];
   const seen = database.getLastSeenEntry();
   const [, known] = await Promise.all([

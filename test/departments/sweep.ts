@@ -153,6 +153,8 @@ function createBody(name: string, path: string, token: string, work: Work): obje
       return { of: work.runs[2], from: 'ask' };
     case 'startNamed':
       return { runId: work.runs[0], inputs: { employee: 'Jonas' } };
+    case 'tryCall':
+      return { via: 'key', agent: work.agent, tool: 'refund', input: {}, session: work.session };
     case 'ask': {
       const action = { kind: 'holiday', target: {}, payload: {} };
       return { requestId: work.waitingPlan, title: 'Mine', action, approvers: [{ id: 'gus' }] };

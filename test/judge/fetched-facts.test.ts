@@ -8,7 +8,7 @@ import { judgeServerCall } from '../../src/integrations/coding-judge/server-call
 import { loadRulesText } from '../../src/rules/file.ts';
 import { identifySubject, SubjectLocks } from '../../src/rules/fetch/subjects.ts';
 import type { ShownRules } from '../../src/server/rules/rule-sets.ts';
-import { tryCall } from '../../src/server/rules/try-call.ts';
+import { tryRules } from '../../src/server/rules/try-rules.ts';
 import { withVersion } from '../support/with-version.ts';
 
 const PLACE = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
@@ -172,7 +172,7 @@ describe('a line', () => {
     const shown = { sort: 'project', id: '/home/dev/shop/mandate.rules.yaml', loaded } as ShownRules;
     const trial = { tool: 'shop/refund', input: '{}', facts: '{}' };
 
-    const tried = tryCall(shown, trial, { mayReadFiles: false, machine: undefined });
+    const tried = tryRules(shown, trial, { mayReadFiles: false });
 
     expect(tried).toMatchObject({ verdict: 'allow', notes: ['line 10, allow refund: applies', expect.any(String)] });
   });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { loadRulesText } from '../../src/rules/file.ts';
 import type { ShownRules } from '../../src/server/rules/rule-sets.ts';
-import { tryCall, type TrialResult } from '../../src/server/rules/try-call.ts';
+import { tryRules } from '../../src/server/rules/try-rules.ts';
 
 const RULES = `version: 2
 allow:
@@ -11,10 +11,10 @@ allow:
   - { run: make, when: input.command > 3 }
 `;
 
-function trial(sort: ShownRules['sort'], tool: string, input: string): TrialResult {
+function trial(sort: ShownRules['sort'], tool: string, input: string): ReturnType<typeof tryRules> {
   const loaded = loadRulesText('rules', RULES);
   const shown = { sort, id: '/project/mandate.rules.yaml', name: '', origin: '', source: undefined, loaded };
-  return tryCall(shown, { tool, input, facts: '' }, { mayReadFiles: false, machine: undefined });
+  return tryRules(shown, { tool, input, facts: '' }, { mayReadFiles: false });
 }
 
 it.each([

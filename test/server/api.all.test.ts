@@ -251,8 +251,8 @@ describe('the API for the owner of a token', () => {
     const streams = Object.entries(OPERATIONS).flatMap(([name, each]) =>
       'streams' in each || 'agents' in each ? [name] : [],
     );
-    // The tests of named pipelines and dry runs check the answers of these.
-    const named = ['pipelines', 'startNamed', 'namedRun', 'dryRunPlan'];
+    // The tests of named pipelines, dry runs and trials check the answers of these.
+    const named = ['pipelines', 'startNamed', 'namedRun', 'dryRunPlan', 'tryCall'];
     expect([...asked, ...streams, ...named].sort()).toEqual(Object.keys(OPERATIONS).sort());
   });
 

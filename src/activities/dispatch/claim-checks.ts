@@ -107,6 +107,17 @@ async function runClaimChecks(
   if (unverified !== undefined) return unverified;
   const action = parseActionWithItsKind(getAction(draft), draft.adjustments);
   if (!action.ok) return createRefusal('verify_failed', action.reason);
+  return checkParsedAction(action, input, deps, check);
+}
+
+/** Runs the checks that follow the signature and the kind's schemas. `check` stands for the kind's own. */
+export async function checkParsedAction(
+  action: ReadyAction,
+  input: DraftToJudge,
+  deps: ExecutorDeps,
+  check: (action: ReadyAction) => Promise<string | undefined>,
+): Promise<ExecutableDraft | Refused> {
+  const { draft } = input;
   // 0.7.0 admitted such actions, and they may still be waiting.
   const rounding = action.explainRounding();
   if (rounding !== undefined) return createRefusal('verify_failed', rounding);

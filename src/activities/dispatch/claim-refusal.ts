@@ -122,7 +122,7 @@ function explainStoppedEffects(stop: Exclude<Stop, { kind: 'revoked' }>, draft: 
 /** Says who paused what, such as `olga paused agent packer`. */
 export function describePause(
   { what, by }: Extract<Stop, { kind: 'paused' }>,
-  { run, agent, kind, target }: Draft,
+  { run, agent, kind, target }: Pick<Draft, 'run' | 'agent' | 'kind' | 'target'>,
 ): string {
   const done = {
     everything: 'stopped everything',

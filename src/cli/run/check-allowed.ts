@@ -4,14 +4,17 @@ import { namesTool, type RuleLine } from '../../judge/rule-line.ts';
 export function warnOfMissingAllowRules(
   stages: readonly AgentStage[],
   lines: readonly RuleLine[],
-  ruledKinds: readonly string[],
+  { ruled, raised }: Readonly<Record<'ruled' | 'raised', readonly string[]>>,
 ): string[] {
-  const mayBeAllowed = (kind: string): boolean =>
-    ruledKinds.includes(kind) && lines.some((line) => line.verdict === 'allow' && namesTool(line, kind));
+  const hasAllowRule = (kind: string): boolean =>
+    ruled.includes(kind) && lines.some((line) => line.verdict === 'allow' && namesTool(line, kind));
   return stages
-    .filter(({ plan, actions }) => plan?.runIfAllowed === true && !actions.some(({ kind }) => mayBeAllowed(kind)))
-    .map(
-      ({ name }) =>
-        `${name}: runIfAllowed has no effect, because no allow rule applies to any of its actions. Add one, or remove runIfAllowed.`,
-    );
+    .filter(({ plan }) => plan?.runIfAllowed === true)
+    .flatMap(({ name, actions }) => {
+      const allowed = actions.map(({ kind }) => kind).filter(hasAllowRule);
+      if (allowed.some((kind) => !raised.includes(kind))) return [];
+      return allowed.length === 0
+        ? `${name}: runIfAllowed has no effect, because no allow rule applies to any of its actions. Add one, or remove runIfAllowed.`
+        : `${name}: runIfAllowed has no effect, because the approval rules require approval for ${allowed.join(', ')}. Change them, or remove runIfAllowed.`;
+    });
 }

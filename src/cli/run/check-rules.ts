@@ -4,6 +4,7 @@ import { describeLoadedKinds } from '../../config/warnings.ts';
 import { ALL_AGENTS, listGovernable, NO_KINDS } from '../../contract/rules.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { sortImpliedKinds } from '../../judge/kind-rules.ts';
+import { minimumRuleForRuledKind } from '../../policy/approval/approval-rules.ts';
 import { findAppliedSource } from '../../policy/rule-source.ts';
 import { listAllStages } from '../../policy/run/stage-paths.ts';
 import { loadOwnRules } from '../../rules/judged-kinds.ts';
@@ -11,9 +12,11 @@ import { listKindFaults, warnAboutActionRules } from '../../rules/lint/lint-file
 import { loadActionsFile, readRulesIfPossible } from '../rules/agent-rules.ts';
 import { warnOfMissingAllowRules } from './check-allowed.ts';
 
-interface CheckedRules {
+export interface CheckedRules {
   /** The kinds that the rules judge. */
   readonly ruled: readonly string[];
+  /** Those of them that an approval rule keeps from running on an `allow` rule alone. */
+  readonly raised: readonly string[];
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
 }
@@ -31,12 +34,14 @@ export async function checkPipelineRules(pipeline: Pipeline, config: Config): Pr
   const { file, faults, loaded } = applied ?? loadActionsFile(config);
   const kinds = sortImpliedKinds(configured, applied?.loaded ?? loadOwnRules(config.ruled, config.rulesFile));
   const name = basename(file ?? '');
+  const raised = kinds.ruled.filter((kind) => !minimumRuleForRuledKind(config.approvalRules, kind).allowNone);
   return {
     ruled: kinds.ruled,
+    raised,
     errors: listKindFaults(name, loaded, kinds, used),
     warnings: [
       ...warnAboutActionRules(name, { ...loaded, faults: faults ?? undefined }, used, kinds),
-      ...(faults ? [] : warnOfMissingAllowRules(stages, loaded.rules.lines, kinds.ruled)),
+      ...(faults ? [] : warnOfMissingAllowRules(stages, loaded.rules.lines, { ruled: kinds.ruled, raised })),
     ],
   };
 }

@@ -5,6 +5,7 @@ import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { Charge } from '../../store/call/budgets.ts';
 import type { OutcomeDeps } from './deps.ts';
 import { withinTime } from './within-time.ts';
+import { NO_TEMPORAL } from './workflow.ts';
 
 /** Temporal's copy of a call's claim. The call's report ends it. */
 export interface ClaimCopyInput {
@@ -28,6 +29,7 @@ const REASONS = {
 
 /** Stores the copy of a claim. Returns false if Temporal has the copy of another claim of the same action. */
 export async function storeCopy(copy: ClaimCopyInput, { client, store }: OutcomeDeps): Promise<boolean> {
+  if (client === NO_TEMPORAL) return true;
   const { requestId, draft } = copy.state;
   const id = await getCopyId(requestId, store);
   const openSeconds = draft.request.timeoutSeconds + LATE_SECONDS;

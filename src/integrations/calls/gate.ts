@@ -1,4 +1,4 @@
-import { validateActionSize } from '../../activities/dispatch/admission.ts';
+import { tryAction, type ActionTrial } from '../../activities/dispatch/try-action.ts';
 import type {
   CallAnswer,
   CallOutcome,
@@ -9,6 +9,7 @@ import type {
   Withdrawal,
   WithdrawalAnswer,
 } from '../../contract/call/call.ts';
+import type { TrialOutcome } from '../../contract/call/trial.ts';
 import type {
   SessionWithdrawal,
   SessionWithdrawalAnswer,
@@ -19,40 +20,30 @@ import { listMatchingNames, toToolSubject } from '../../contract/dispatch/subjec
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { DEFAULT_RULES } from '../../judge/default-rules.ts';
 import { listDefaultApprovers } from '../../policy/approval/default-approvers.ts';
-import { getCallStatus, STATUS_MARKS } from '../../policy/call/call-status.ts';
+import { getCallStatus } from '../../policy/call/call-status.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { cooldownSeconds, selectHookLimits } from '../../policy/dispatch/limits.ts';
-import { storeProjectRules } from '../project-rules/project.ts';
+import type { Store } from '../../store/open.ts';
 import { addAdvice } from './advice.ts';
-import { answerCall, blockCall } from './answer.ts';
-import { passToPeople } from './ask.ts';
 import { createCall, type Call, type CallerLink, type Entrance } from './call.ts';
-import { followTeamHook } from './change-approvers.ts';
-import type { Changed } from './change.ts';
-import { claimCall, repeatClaim } from './claim.ts';
-import { createAction } from './create.ts';
 import type { CallDeps } from './deps.ts';
 import { createDueCalls, type DueCalls } from './due.ts';
-import { denyCall, endAction, refuseWithoutFacts, withdrawDenied, withdrawRequest, type Denial } from './end.ts';
+import { withdrawDenied, type Denial } from './end.ts';
 import { createFrameworkEntrance } from './entrances/framework.ts';
 import { chooseForm, toFormerCall } from './former-call.ts';
 import { giveBackAttempt } from './give-back.ts';
 import { createLaterId } from './later-id.ts';
-import { followAction, matchDueCall, recordForPollers, type Answered } from './later.ts';
-import { nextCallStep } from './next.ts';
-import { START, type Progress } from './progress.ts';
-import { readSituation } from './read-situation.ts';
+import { matchDueCall, recordForPollers } from './later.ts';
+import { passGate } from './pass-gate.ts';
 import { createRecheck } from './recheck.ts';
 import { recordDuplicate } from './record-duplicate.ts';
-import { findCall, markOverdue, markUnknown, reportOutcome, readCallAnswer } from './report.ts';
-import { findSavedActionId, prepareForPollers } from './save-later.ts';
-import type { CallStep } from './step.ts';
-import { CallTurn } from './turn.ts';
+import { findCall, markUnknown, reportOutcome, readCallAnswer } from './report.ts';
+import { prepareForPollers } from './save-later.ts';
 import { reportToolError, type ToolError } from './tool-error.ts';
-import { Wait } from './wait.ts';
+import { tryAtGate, type CallTrial } from './trial.ts';
 import { listWaiting } from './waiting.ts';
 import { watchCall } from './watch.ts';
-import { joinAction, withdrawOwnRequest, withdrawWaiting } from './withdraw.ts';
+import { withdrawOwnRequest, withdrawWaiting } from './withdraw.ts';
 
 /** The one way by which the calls of frameworks, MCP servers and coding agents are approved and claimed. */
 export interface Calls {
@@ -61,6 +52,10 @@ export interface Calls {
    * default entrance is that of frameworks.
    */
   govern(agent: string, call: ToolCall, connection?: CallerLink, entrance?: Entrance): Promise<CallAnswer>;
+  /** Returns what `govern` would do with a call now, and changes nothing. `viewer` is the store of whoever asks. */
+  tryCall(trial: CallTrial, viewer: Store): Promise<TrialOutcome>;
+  /** The same for an action of a run. */
+  tryAction(trial: ActionTrial, viewer: Store): Promise<TrialOutcome>;
   report(agent: string, id: string, outcome: CallOutcome, connection?: CallerLink): Promise<OutcomeAnswer>;
   reportToolError(agent: string, id: string, error: ToolError): Promise<void>;
   readonly due: DueCalls;
@@ -126,6 +121,10 @@ export function createCalls(deps: CallDeps): Calls {
       return addAdvice(call, answer, deps.store);
     },
 
+    tryCall: (trial, viewer) => tryAtGate(trial, viewer, deps),
+
+    tryAction: (trial, viewer) => tryAction(trial, viewer, deps),
+
     due: createDueCalls(deps.store),
 
     report: (agent, id, outcome, connection = {}) => reportOutcome({ agent, id, connection }, outcome, deps),
@@ -171,98 +170,4 @@ export function createCalls(deps: CallDeps): Calls {
 async function findForm(current: Call, former: Call | undefined, deps: CallDeps): Promise<Call | CallAnswer> {
   if (current.given.dueId !== undefined) return matchDueCall(current, former, deps.store);
   return former === undefined ? current : chooseForm(current, former, deps);
-}
-
-/** Returns the answer to a call, and the step that has given it. */
-async function passGate(call: Call, deps: CallDeps): Promise<Partial<Answered> & { answer: CallAnswer }> {
-  const tooLarge = validateActionSize(call.action);
-  if (tooLarge !== undefined) return { answer: { status: 'denied', message: `Not done. ${tooLarge}` } };
-  const wait = new Wait(call, deps);
-  const turn = new CallTurn(call, deps.store);
-  let savedActionId: string | undefined;
-  try {
-    for (let progress = START; ;) {
-      const situation = await readSituation(call, progress, deps);
-      const step = await turn.admit(nextCallStep(call, situation, Date.now()));
-      const { source, sources = source === undefined ? [] : [source] } =
-        step.do !== 'wait' && 'ruling' in step ? step.ruling : {};
-      for (const each of sources) await storeProjectRules(each, deps.store);
-      const result = await takeStep(step, call, wait, deps);
-      if (result !== 'changed' && 'status' in result) return { answer: result, step, savedActionId };
-      savedActionId = findSavedActionId(call, step, result) ?? savedActionId;
-      progress = remember(progress, step, result);
-    }
-  } finally {
-    await wait.end();
-  }
-}
-
-/**
- * Returns the answer, or the action if the call goes on. The situation may have changed by now, so each step that
- * writes checks the version of its action.
- */
-export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: CallDeps): Promise<CallAnswer | Changed> {
-  // Only a claim saves a new action. For any other step, the next round creates it again.
-  if ('action' in step && step.action?.unsaved !== undefined && step.do !== 'claim') return 'changed';
-  switch (step.do) {
-    case 'answer':
-      return step.answer;
-    case 'refuse without facts':
-      return refuseWithoutFacts(call, deps);
-    case 'deny':
-      return denyCall(call, step.action, step.ruling, deps);
-    case 'create':
-      return createAction(call, step, deps);
-    case 'withdraw':
-      return withdrawRequest(
-        step.action,
-        toActionError(step.code, step.reason),
-        deps,
-        STATUS_MARKS[step.isSuperseded ? 'superseded' : 'withdrawn'],
-      );
-    case 'wait':
-      if ((await followTeamHook(call, step.action, step.ruling, deps)) !== undefined) return 'changed';
-      return wait.forChange(step.action, step.ruling);
-    case 'join':
-      return joinAction(call, step.action, deps);
-    case 'follow':
-      return followAction(step, deps);
-    case 'end':
-      return endAction(step.action, step.obstacle, deps);
-    case 'ask':
-      return passToPeople(call, step, deps);
-    case 'claim':
-      return claimCall(call, step.action, step.ruling, deps);
-    case 'repeat claim':
-      return repeatClaim(call, step.action, deps);
-    case 'mark overdue':
-      return markOverdue(step.action.state, deps).then(() => 'changed');
-    case 'answer outcome':
-      return answerCall(call, step.action, deps);
-    case 'block':
-      return blockCall(call, step.action, wait, deps);
-  }
-}
-
-/** Returns the progress of a call after a step that has not answered it. */
-export function remember(before: Progress, step: CallStep, result: Changed): Progress {
-  // A person has settled the outcome that blocked the call, so it starts anew.
-  if (step.do === 'block') return { ...START, hasWaited: true };
-  const written = result === 'changed' ? undefined : result;
-  const action = written ?? ('action' in step ? step.action : undefined);
-  const hasWaited = before.hasWaited === true || step.do === 'wait';
-  // An action that follows an earlier one may inherit from it what changes the ruling.
-  const ruling = step.do === 'create' && step.latest === undefined && written?.unsaved ? step.ruling : undefined;
-  const kept = { written, ruling, hasWaited, replaced: before.replaced };
-  if (action === undefined) return { ...before, ...kept };
-  // A duplicate call may save its own action under this id, which must not become the action of this call.
-  if (action.unsaved !== undefined) return { ...kept, stage: 'unsaved' };
-  const joinedId = action.state.requestId;
-  if (step.do === 'withdraw') {
-    const replaced = written === undefined ? before.replaced : { terms: step.terms, edits: step.edits };
-    return { stage: 'joined', joinedId, hasWaited, replaced };
-  }
-  const wasTried = before.stage === 'tried' && before.joinedId === joinedId;
-  const isTried = wasTried || step.do === 'wait' || (step.do === 'claim' && written !== undefined);
-  return { ...kept, stage: isTried ? 'tried' : 'joined', joinedId };
 }

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 import { listConcerns } from '../../policy/approval/warnings.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
 import { selectServerRules } from '../project-rules/laptop-rules.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { judgeExampleCalls } from '../coding-judge/corpus.ts';
@@ -160,7 +161,7 @@ async function judgeToolCall(
 ): Promise<Ruling | undefined> {
   const { draft, question } = request;
   const judge = async (input: JsonObject): Promise<Ruling> =>
-    (await createEntrance(request, { ...call, input }, loaded, deps)).judge(input);
+    (await createStoredEntrance(request, { ...call, input }, loaded, deps)).judge(input);
   const asked = await judge(call.input);
   // The line is gone, or it names the tool by an alias that earlier versions did not store.
   if (asked.rule === '' && draft.call.rule !== '') return undefined;
@@ -171,26 +172,27 @@ async function judgeToolCall(
   return permitsAnyEdit(edited) ? asked : { ...asked, terms: combineTerms([asked.terms, edited.terms]) };
 }
 
-async function createEntrance(
-  request: CallRequest,
+/** Returns the entrance of a stored call that didn't come from a hook, with its facts, its alias and any applied rules. */
+export async function createStoredEntrance(
+  request: RequestState,
   { tool, input, folder }: RepeatedCall,
   loaded: LoadedRules,
-  deps: CallDeps,
+  deps: Pick<CallDeps, 'store' | 'loadRules' | 'loadAppliedRules'>,
 ): Promise<Entrance> {
   const { requestId, draft } = request;
-  const { alias, contextDigest, followsApplied } = draft.call;
+  const { alias, contextDigest, followsApplied } = draft?.call ?? {};
   const session = { folder, loadRules: async (): Promise<LoadedRules> => loaded };
   if (tool === APPROVAL_TOOL) return createApprovalToolEntrance(session, '');
   const { context } = (contextDigest === undefined ? undefined : await deps.store.callLog.getFacts(requestId)) ?? {};
   if (folder === '') return createFrameworkEntrance({ tool, ...omitUndefined({ alias, context }) }, session.loadRules);
-  const restricting = followsApplied && (await loadRestrictingRules(draft.request.agent, loaded, deps));
+  const restricting = draft && followsApplied && (await loadRestrictingRules(draft.request.agent, loaded, deps));
   const rules = { ...session, loadAppliedRules: async () => restricting };
   return createServerToolEntrance(rules, getServerTool(request, tool, folder), input, withKnownFacts(context));
 }
 
 /** Only a call that can be edited stores all that is known about its tool. */
-export function getServerTool({ draft }: CallRequest, tool: string, folder: string): ServerTool {
-  const { serverTool, rule } = draft.call;
+export function getServerTool({ draft }: RequestState, tool: string, folder: string): ServerTool {
+  const { serverTool, rule } = draft?.call ?? {};
   const [server = '', ...name] = tool.split('/');
   return serverTool ?? { server, name: name.join('/'), isReading: rule === 'reading-tool', folder };
 }

@@ -7,7 +7,7 @@ import type { Obstacle } from '../../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import type { Ruling } from './ruling.ts';
 
-/** What a call does next. `next.ts` chooses a step, and `gate.ts` takes it. */
+/** What a call does next. `next.ts` chooses a step, and `pass-gate.ts` takes it. */
 export type CallStep =
   | { readonly do: 'answer'; readonly answer: CallAnswer }
   | { readonly do: 'refuse without facts' }

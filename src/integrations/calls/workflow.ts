@@ -14,8 +14,12 @@ type OpenAction = Pick<ActionRequest, 'workflowId' | 'draft'>;
 // Makes the workflow read its request again.
 const GO_ON = 'goOn';
 
+/** The client of a trial, whose calls have neither workflows nor copies. It has no methods, so no other use goes unnoticed. */
+export const NO_TEMPORAL = Object.freeze({}) as Client;
+
 /** Starts the workflow of an open call, or tells the running one that the call has changed. */
 export async function wakeWorkflow(client: Client, request: OpenAction): Promise<void> {
+  if (client === NO_TEMPORAL) return;
   await withinTime(client, () =>
     client.workflow.signalWithStart('action', { ...createStart(request), signal: GO_ON, signalArgs: [] }),
   );
@@ -23,6 +27,7 @@ export async function wakeWorkflow(client: Client, request: OpenAction): Promise
 
 /** Starts the workflow of an open call, unless it is running. */
 export async function startWorkflow(client: Client, request: CallRequest): Promise<void> {
+  if (client === NO_TEMPORAL) return;
   await withinTime(client, () => client.workflow.start('action', createStart(request)));
 }
 
@@ -40,6 +45,7 @@ export async function startMissingWorkflow(client: Client, request: CallRequest)
 
 /** Tells the workflow of a changed or ended call, if it has one. Without the signal, it finds out at its next timer. */
 export async function signalWorkflow(client: Client, { workflowId }: Pick<CallRequest, 'workflowId'>): Promise<void> {
+  if (client === NO_TEMPORAL) return;
   try {
     await withinTime(client, () => client.workflow.getHandle(workflowId).signal(GO_ON));
   } catch (error) {

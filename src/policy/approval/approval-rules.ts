@@ -144,6 +144,12 @@ export function waiveDefaultMinimum(rules: MinimumApprovalRules): MinimumApprova
   return { [IRREVERSIBLE]: WAIVED, ...rules };
 }
 
+/** Returns what a kind needs although a rule allows it. If it isn't loaded here, only its own approval rule is certain. */
+export function minimumRuleForRuledKind(rules: MinimumApprovalRules, kind: string): MinimumApprovalRule {
+  const reversible = (getReversibility(kind)?.possible ?? 'yes') === 'yes';
+  return minimumRuleFor(waiveDefaultMinimum(rules), { kind, reversible });
+}
+
 /** Returns rules under which a reversible kind has the requirements of an irreversible one. */
 export function treatAsIrreversible(
   rules: MinimumApprovalRules,

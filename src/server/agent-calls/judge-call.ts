@@ -10,7 +10,8 @@ import {
 } from '../../integrations/project-rules/decide-in-projects.ts';
 import { loadHookRules } from '../../integrations/project-rules/hook-rules.ts';
 import type { Env } from '../../files/client-places.ts';
-import type { AskGit } from '../../judge/context.ts';
+import type { AskGit, Context } from '../../judge/context.ts';
+import type { ClientToolCall } from '../../judge/tool-names.ts';
 import { explainFaults, type HookRules } from '../../integrations/coding-judge/hook/faults.ts';
 import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import type { HookCall } from '../../integrations/coding-judge/hook/message.ts';
@@ -98,6 +99,19 @@ export async function judgeCallInProject(
     isRestrictedElsewhere: judged.restricting.some((each) => each !== undefined),
     judgeAgain,
   };
+}
+
+/** Judges the first call of a new session, and records nothing. `load` returns the rules of a project. */
+export async function judgeTrialCall(
+  call: ClientToolCall,
+  place: Context,
+  { dataFolder, env = {} }: Pick<AgentCallSettings, 'dataFolder' | 'env'>,
+  load: (project: string) => HookRules,
+): Promise<HookDecision> {
+  const context = { ...addMoves(place, {}, { MANDATE_DATA: dataFolder }), session: STARTS_NOW };
+  return toHookDecision(
+    await decideWithGit(env, (askGit) => decideInProjects(call, { ...context, askGit }, { dataFolder, load })),
+  );
 }
 
 function toHookDecision(judged: ProjectsDecision): HookDecision {

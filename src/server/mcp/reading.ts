@@ -1,3 +1,5 @@
+import type { Calls } from '../../integrations/calls/gate.ts';
+import { isUnrestricted, type Ruling } from '../../integrations/calls/ruling.ts';
 import { explainStop } from '../../integrations/tasks/calls/explain.ts';
 import type { AttemptOutcome } from '../../contract/dispatch/limits.ts';
 import type { ReadLease } from '../../integrations/mcp/gate.ts';
@@ -6,6 +8,11 @@ import type { McpSession } from './session.ts';
 
 /** Thrown with a sentence for the model. */
 export class NotRead extends Error {}
+
+/** Returns whether a tool that only reads needs no claim, because no rule, approval rule or cooldown restricts it. */
+export async function isFreeToRead(tool: string, calls: Calls, judge: () => Promise<Ruling>): Promise<boolean> {
+  return !calls.isRestricted(tool) && isUnrestricted(await judge());
+}
 
 /** Counts a reading call in its session. Returns false instead if it is paused. Throws like {@link isPaused}. */
 export async function admitReading(session: McpSession, agent: string, tool?: string): Promise<boolean> {

@@ -1,6 +1,5 @@
 import { createServerToolEntrance } from '../../integrations/calls/entrances/mcp.ts';
 import { showsChange } from '../../integrations/coding-judge/visible-change.ts';
-import { isUnrestricted } from '../../integrations/calls/ruling.ts';
 import { readKnownServer } from '../../config/mcp/files.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
@@ -12,7 +11,7 @@ import { describeMachine } from '../../integrations/mcp/wrapped-tool.ts';
 import { CallFacts } from './call-facts.ts';
 import { governCall } from './governed.ts';
 import { describeNewDefinition, formatDefinition, pinDefinition } from './pinned.ts';
-import { admitReading, passBreaker } from './reading.ts';
+import { admitReading, isFreeToRead, passBreaker } from './reading.ts';
 import type { Exchange, McpSession } from './session.ts';
 
 /** Lets a call pass that only reads, and governs all others. */
@@ -47,8 +46,7 @@ export async function decideServerTool(
     isReading &&
     concern === undefined &&
     continues === undefined &&
-    !shared.calls.isRestricted(tool) &&
-    isUnrestricted(await facts.judge(entrance)) &&
+    (await isFreeToRead(tool, shared.calls, () => facts.judge(entrance))) &&
     (await admitReading(session, agent, tool))
   )
     return { do: 'read', lease: passBreaker(session, name) };

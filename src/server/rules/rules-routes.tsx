@@ -7,7 +7,8 @@ import type { Page, PageEnv } from '../routes.ts';
 import { readRulesRecord } from './rule-record.ts';
 import { listShownRules } from './rule-sets.ts';
 import { RuleSetPage, RulesPage } from './rules.tsx';
-import { tryCall, type TrialCall } from './try-call.ts';
+import { tryCall } from './try-call.ts';
+import type { TrialCall } from './try-rules.ts';
 
 /** Adds the list of the rules in force, and a page for each set, where people can try a call. */
 export function addRulesRoutes(app: Page): void {
@@ -21,7 +22,8 @@ export function addRulesRoutes(app: Page): void {
   app.post('/rules/:sort', async (context) => {
     const form = await context.req.parseBody();
     const read = (name: string): string => asText(form[name]) ?? '';
-    return showRules(context, { tool: read('tool'), input: read('input'), facts: read('facts') });
+    const caller = { agent: read('agent'), session: read('session'), key: read('key') };
+    return showRules(context, { tool: read('tool'), input: read('input'), facts: read('facts'), ...caller });
   });
 
   async function showRules(context: Context<PageEnv>, trial?: TrialCall): Promise<Response> {
@@ -35,13 +37,9 @@ export function addRulesRoutes(app: Page): void {
       return sendNotFound(context, text);
     }
     const period = parsePeriodQuery({ period: length === 'all' ? '30d' : length }, viewer.clock, '7d');
-    const record = await readRulesRecord(shown, period.from ?? '', options.store, toAudience(viewer.clock));
-    const { dataFolder, env = {} } = options.agentCalls ?? {};
-    const reach = {
-      mayReadFiles: viewer.isOperator,
-      machine: dataFolder === undefined ? undefined : { dataFolder, env },
-    };
-    const tried = trial && { trial, result: tryCall(shown, trial, reach) };
-    return context.html(<RuleSetPage {...{ viewer, shown, period, record, tried }} />);
+    const record = await readRulesRecord(shown, period.from ?? '', options, toAudience(viewer.clock));
+    const tried = trial && { trial, result: await tryCall(shown, trial, options, viewer.isOperator) };
+    const seesAll = options.store.visibility === undefined;
+    return context.html(<RuleSetPage {...{ viewer, shown, period, record, tried, seesAll }} />);
   }
 }

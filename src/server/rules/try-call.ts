@@ -1,136 +1,39 @@
-import { dirname } from 'node:path';
-import { MAX_CALL_BYTES } from '../../contract/call/call.ts';
-import { JsonObject } from '../../contract/json.ts';
-import type { ServerTool } from '../../contract/mcp.ts';
-import { NO_KINDS } from '../../contract/rules.ts';
-import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
-import type { Context } from '../../judge/context.ts';
-import { explainCall, formatLineNotes } from '../../integrations/coding-judge/explain.ts';
-import { listFetchable } from '../../judge/facts/source.ts';
-import { createLocalContext } from '../../integrations/coding-judge/local-context.ts';
-import { judgeCall, judgeInTime, weighParts } from '../../integrations/coding-judge/rule-set.ts';
-import { toCodedReason } from '../../judge/grounds.ts';
-import type { Permission } from '../../judge/rules.ts';
-import { explainOwnCall, judgeOwnCall } from '../../integrations/coding-judge/own-call.ts';
-import { predictRunTool } from '../../integrations/coding-judge/run-call.ts';
-import { judgeServerCall, selectFacts } from '../../integrations/coding-judge/server-call.ts';
-import { weighTool, type ToolJudgement } from '../../judge/tool-rules.ts';
-import { findWrappedTool, type Machine } from '../../integrations/mcp/wrapped-tool.ts';
-import { explainSkippedRules } from '../../judge/skipped-rules.ts';
-import type { ClientToolCall } from '../../judge/tool-names.ts';
-import { createTrialReader } from '../../kinds/trial-input.ts';
-import { isForCodingAgents, type ShownRules } from './rule-sets.ts';
+import { LocalTrialQuery, type TrialAnswer } from '../../contract/call/trial.ts';
+import { summarizeIssues } from '../../contract/issues.ts';
+import type { ServerOptions } from '../routes.ts';
+import type { ShownRules } from './rule-sets.ts';
+import { toSceneRules, tryGate } from './try-gate.ts';
+import { tryRules, type TrialCall, type TrialProblem, type TrialVerdict } from './try-rules.ts';
 
-/** The fields of the form, as typed. */
-export type TrialCall = Readonly<Record<'tool' | 'input' | 'facts', string>>;
-
-export interface TrialVerdict extends Pick<ToolJudgement, 'rule' | 'line' | 'because' | 'grounds'> {
-  readonly verdict: Permission;
-  /** Whether the call is only allowed while a budget lasts. */
-  readonly hasBudget: boolean;
-  /** What became of each matching line, if there are several. */
-  readonly notes?: readonly string[];
-  /** The `allow` rules whose conditions couldn't be evaluated. */
-  readonly errors?: readonly string[];
-  /** Set if the text was judged as a shell command, although it looks like a tool. */
-  readonly isAmbiguous?: boolean;
+export interface TriedCall {
+  /** What the rules alone say. */
+  readonly byRules: TrialVerdict;
+  /** Missing if this server governs no calls. */
+  readonly answer: TrialAnswer | undefined;
 }
 
-export type TrialResult = TrialVerdict | { readonly field: keyof TrialCall; readonly problem: string };
+const FIELDS: Readonly<Record<string, keyof TrialCall>> = {
+  input: 'input',
+  context: 'facts',
+  agent: 'agent',
+  session: 'session',
+  key: 'key',
+};
 
-const SERVER_TOOL = /^([\w.-]+)\/([\w.-]+)$/;
-
-interface Reach {
-  /** Whether the judge reads the scripts that a command names. */
-  readonly mayReadFiles: boolean;
-  /** Has the wrapped servers of this machine. */
-  readonly machine: Machine | undefined;
-}
-
-/** Judges a call, and executes nothing. */
-export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, machine }: Reach): TrialResult {
-  const tool = trial.tool.trim();
-  const [input, context] = [parseField(trial.input, 'arguments'), parseField(trial.facts, 'facts')];
-  if (tool === '') return { field: 'tool', problem: 'Enter the call that you want to try.' };
-  if (typeof input === 'string') return { field: 'input', problem: input };
-  if (typeof context === 'string') return { field: 'facts', problem: context };
-  const { sort, id, source, loaded, kinds } = shown;
-  if (kinds?.ruled.includes(tool) === false)
-    return { field: 'tool', problem: `These rules only govern ${kinds.ruled.join(', ')}.` };
-  if (!isForCodingAgents(sort)) {
-    const read = createTrialReader(kinds ?? NO_KINDS)(tool, input ?? {});
-    const { runTool } = read;
-    const facts = runTool
-      ? selectFacts(context ?? {}, listFetchable(loaded.rules.factSources, runTool.server))
-      : { context };
-    const [call, faults] = [{ tool, input: read.input, ...facts }, source?.faults ?? undefined];
-    const verdict = toVerdict(
-      runTool
-        ? predictRunTool(
-            runTool,
-            read.input,
-            { ...loaded, faults },
-            () => createPlace(runTool.folder, mayReadFiles),
-            context,
-          )
-        : judgeOwnCall(call, { ...loaded, faults }),
-    );
-    if (faults !== undefined) return verdict;
-    const errors = explainSkippedRules(loaded.rules, (each, evaluate) => weighTool(call, each, evaluate));
-    const notes = formatLineNotes(explainOwnCall(call, loaded.rules));
-    return { ...verdict, notes: read.caveat === undefined ? notes : [...notes, read.caveat], errors };
-  }
-  const folder = sort === 'project' ? dirname(id) : '/project';
-  const place = createPlace(folder, mayReadFiles);
-  const explain = (call: ClientToolCall): Pick<TrialVerdict, 'notes' | 'errors'> => {
-    const commands = judgeInTime(call, place);
-    return {
-      notes: formatLineNotes(explainCall(call, place, loaded.rules, commands)),
-      errors: explainSkippedRules(loaded.rules, (each, evaluate) => weighParts(call, place, each, commands, evaluate)),
-    };
-  };
-  const judgeOfServer = (serverTool: ServerTool, given: JsonObject): TrialVerdict => {
-    const fetchable = context && listFetchable(loaded.rules.factSources, serverTool.server);
-    const call = { tool: `mcp__${serverTool.server}__${serverTool.name}`, input: given, context, fetchable };
-    const judged = judgeServerCall(serverTool, { given, input: given, context }, loaded, () => place);
-    return { ...toVerdict(judged), ...explain(call) };
-  };
-  const judgeOfClient = (call: { tool: string; input: JsonObject }): TrialVerdict => ({
-    ...toVerdict(judgeCall(call, place, loaded.rules)),
-    ...explain(call),
-  });
-  const wrapped = machine && findWrappedTool(tool, folder, machine);
-  if (wrapped !== undefined) return judgeOfServer(wrapped, input ?? {});
-  if (input === undefined) {
-    const judged = judgeOfClient({ tool: 'Bash', input: { command: tool } });
-    return { ...judged, isAmbiguous: SERVER_TOOL.test(tool) };
-  }
-  const [, server, name] = SERVER_TOOL.exec(tool) ?? [];
-  if (server === undefined || name === undefined) return judgeOfClient({ tool, input });
-  return judgeOfServer({ server, name, isReading: false, folder }, input);
-}
-
-function createPlace(folder: string, mayReadFiles: boolean): Context {
-  const local = createLocalContext(folder, true);
-  return mayReadFiles ? local : { ...local, readFile: () => undefined };
-}
-
-/** Returns undefined for an empty field, and a text for a mistake. */
-function parseField(text: string, name: string): JsonObject | string | undefined {
-  if (text.trim() === '') return undefined;
-  if (text.length > MAX_CALL_BYTES) return `The ${name} are too long. Enter at most ${MAX_CALL_BYTES} characters.`;
-  try {
-    return (
-      JsonObject.safeParse(parseStrictJsonInput(text)).data ?? `The ${name} must be an object, such as {"amount": 50}.`
-    );
-  } catch (error) {
-    if (!(error instanceof InvalidJson)) throw error;
-    return `The ${name} are not valid JSON: ${error.message}`;
-  }
-}
-
-function toVerdict({ verdict, rule, line, because, grounds, budget }: Omit<ToolJudgement, 'terms'>): TrialVerdict {
-  const decided = { rule, ...(line !== undefined && { line }), hasBudget: budget !== undefined };
-  if (budget !== undefined) return { ...decided, verdict: 'allow', because: '' };
-  return { ...decided, verdict: verdict === 'unmatched' ? 'ask' : verdict, ...toCodedReason({ because, grounds }) };
+/** Tries the call that somebody has typed. The store of `options` is theirs. */
+export async function tryCall(
+  shown: ShownRules,
+  trial: TrialCall,
+  { calls, store, agentCalls }: Pick<ServerOptions, 'calls' | 'store' | 'agentCalls'>,
+  mayReadFiles: boolean,
+): Promise<TriedCall | TrialProblem> {
+  const byRules = tryRules(shown, trial, { mayReadFiles, agentCalls });
+  if ('problem' in byRules) return byRules;
+  const [named, session, key] = [trial.agent, trial.session, trial.key].map((text) => text?.trim() || undefined);
+  const given = { ...byRules.query, agent: shown.sort === 'agent' ? shown.id : named, session, key };
+  const { data: query, error } = LocalTrialQuery.safeParse(given);
+  if (error !== undefined)
+    return { field: FIELDS[String(error.issues[0]?.path[0])] ?? 'tool', problem: summarizeIssues(error, given) };
+  const answer = calls && (await tryGate(query, { calls, store, agentCalls, mayReadFiles, ...toSceneRules(shown) }));
+  return { byRules, answer };
 }

@@ -32,6 +32,8 @@ export interface Database {
   readonly kind: DatabaseKind;
   /** Set if `read` only finds the rows that one person may see. */
   readonly filter?: { readonly visibility: Visibility; readonly unfiltered: Database };
+  /** Set if all writes are going to be rolled back. */
+  readonly isRehearsal?: true;
   read<T>(work: (db: Kysely<Tables>) => Promise<T>): Promise<T>;
   /** Runs a transaction, which sees all earlier commits. On SQLite it is the only writer from its first statement. */
   write<T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T>;

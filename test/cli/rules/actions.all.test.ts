@@ -158,6 +158,21 @@ describe('mandate check', () => {
     expect(await run('check pipeline.yaml')).toMatchObject({ exitCode, all: expect.stringContaining(text) });
   });
 
+  it('says that an approval rule overrules an allow rule, as judge does without a server', async () => {
+    const { run, declare, write } = await openProject(ALLOW);
+    const approvals = 'approvals: { rules: { pay_invoice: { quorum: 1 } } }';
+    write('mandate.yaml', `${KINDS}\nrules: { kinds: [pay_invoice] }\n${approvals}`);
+    declare('pay_invoice', 'rules');
+
+    expect((await run('check pipeline.yaml')).all).toContain(
+      'pay_invoice, needs approval because of the approval rules',
+    );
+    expect(await run('judge --tool pay_invoice {"vendor":"acme"}')).toMatchObject({
+      exitCode: 3,
+      all: expect.stringMatching(/^Needs approval: an approval is required by .* Not checked: pauses, budgets/),
+    });
+  });
+
   it.each(['', 'alow: []'])('reports the unusable rules %j, but only for a listed kind', async (rules) => {
     const { run, declare } = await openProject(rules);
     declare('pay_invoice', 'rules');

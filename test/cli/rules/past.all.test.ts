@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
 import { withVersion } from '../../support/with-version.ts';
@@ -64,6 +64,29 @@ it('judges a call with facts, and names the facts that it lacks', async () => {
   expect(await json([...call, '--context', '{"order": {"status": "new"}}'])).toMatchObject({ verdict: 'allow' });
   expect((await mandate(call)).stdout).toMatch(/Denied.*context\.order\.status\. Pass them with: --context/s);
   expect(await mandate([...call, '--context', '[]'])).toMatchObject({ exitCode: 2, stdout: '' });
+});
+
+it("gives the running server's answer, locally and over the API", async () => {
+  const call = ['judge', '--tool', 'refund', '{"amount": 5}', '--context', '{"order": {"status": "new"}}'];
+  await json(['pause', '--tool', 'refund', '--reason', 'an audit']);
+  onTestFinished(async () => void (await json(['resume', '--tool', 'refund'])));
+
+  expect(await mandate(call)).toMatchObject({ exitCode: 3, stdout: expect.stringMatching(/^Waits: .*an audit/) });
+  expect(await json([...call, '--agent', 'support'], team)).toMatchObject({ outcome: 'waits', rulesVerdict: 'allow' });
+  expect(await mandate([...call, '--rules', 'mandate.rules.yaml'])).toMatchObject({ exitCode: 0 });
+});
+
+it('lets a command with a budget run if the server has room for it', async () => {
+  mkdirSync(join(root, 'tools', '.git'), { recursive: true });
+  writeFileSync(
+    join(root, 'tools', 'mandate.rules.yaml'),
+    withVersion('allow: [{ run: make, budget: { max: 3, per: 1h } }]'),
+  );
+  const judge = (data: string) =>
+    runHosted(['judge', 'make'], { HOME: root, MANDATE_DATA: join(root, data) }, join(root, 'tools'));
+
+  expect(await judge('data')).toMatchObject({ exitCode: 0 });
+  expect(await judge('empty')).toMatchObject({ exitCode: 3, stdout: expect.stringContaining('Not checked: pauses') });
 });
 
 it('lists no change for unchanged rules, and what they do with watched calls', async () => {

@@ -1,6 +1,6 @@
 import type { Call } from '../../../src/integrations/calls/call.ts';
 import type { CallDeps } from '../../../src/integrations/calls/deps.ts';
-import { remember, takeStep } from '../../../src/integrations/calls/gate.ts';
+import { remember, takeStep } from '../../../src/integrations/calls/pass-gate.ts';
 import { createLaterId } from '../../../src/integrations/calls/later-id.ts';
 import { recordForPollers } from '../../../src/integrations/calls/later.ts';
 import { nextCallStep } from '../../../src/integrations/calls/next.ts';

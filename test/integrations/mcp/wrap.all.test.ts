@@ -12,7 +12,7 @@ import { listWrappedFiles } from '../../../src/config/mcp/wrapped.ts';
 import { createLocalContext } from '../../../src/integrations/coding-judge/local-context.ts';
 import { judgeCall } from '../../../src/integrations/coding-judge/rule-set.ts';
 import { DEFAULT_RULES } from '../../../src/judge/default-rules.ts';
-import { tryCall } from '../../../src/server/rules/try-call.ts';
+import { tryRules } from '../../../src/server/rules/try-rules.ts';
 import { createRedactor } from '../../../src/integrations/mcp/credentials.ts';
 import { HookHome } from '../hook/hook-home.ts';
 import { built } from '../../cli/support/built.ts';
@@ -93,8 +93,8 @@ describe('mandate mcp wrap', () => {
     expect(await judgeTool('mcp__bank__note')).toBe('changing-tool');
     expect(await judgeTool('bank/note', '{"path": "mandate.rules.yaml"}')).toBe('change-guardrails');
     const shown = { sort: 'project', id: join(project.folder, 'mandate.rules.yaml'), loaded: { rules: DEFAULT_RULES } };
-    const reach = { mayReadFiles: false, machine: { dataFolder: world.cli.folder, env: {} } };
-    expect(tryCall(shown as never, { tool: 'bank/pay', input: '', facts: '' }, reach)).toMatchObject({
+    const reach = { mayReadFiles: false, agentCalls: { hookSecret: '', dataFolder: world.cli.folder } };
+    expect(tryRules(shown as never, { tool: 'bank/pay', input: '', facts: '' }, reach)).toMatchObject({
       verdict: 'ask',
     });
     // Mandate is not running, and the tools are known from the wrapping.

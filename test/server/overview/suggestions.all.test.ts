@@ -93,6 +93,25 @@ describe('a suggested rule', () => {
     expect((await restart(3)).status).toBe('waiting');
     expect(await read()).toEqual([]);
   });
+
+  it("isn't made if a rule for the tool's other name would still ask", async () => {
+    const { mandate, client } = hooks;
+    const file = join(mandate.folder, 'aliases.yaml');
+    writeFileSync(file, withVersion('ask: [{ tool: wipe_cache }]'));
+    const calls = createCallsOn(mandate, file);
+    for (const call of [{ tool: 'flush', alias: 'wipe_cache' }, { tool: 'warm' }].flatMap((each) => [
+      each,
+      each,
+      each,
+    ])) {
+      const { id = '' } = await calls.govern('cache', ToolCall.parse({ session: randomUUID(), input: {}, ...call }));
+      await castVote(client, id, { by: 'ana', verdict: 'approve' });
+    }
+
+    const suggestions = await readSuggestions(new PageWorld(mandate.store, { loadRules: calls.loadRules }));
+
+    expect(suggestions.map(({ text }) => /flush|warm/.exec(text)?.[0]).filter(Boolean)).toEqual(['warm']);
+  });
 });
 
 /** Opens a page over a project with rules, in which people can decide about commands. */

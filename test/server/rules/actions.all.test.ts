@@ -3,7 +3,7 @@ import { issueAgentKey } from '../../support/agent-key.ts';
 import type { KindFields } from '../../../src/contract/field-shape.ts';
 import { createSource, readInto } from '../../../src/rules/source-file.ts';
 import { listShownRules } from '../../../src/server/rules/rule-sets.ts';
-import { tryCall } from '../../../src/server/rules/try-call.ts';
+import { tryRules } from '../../../src/server/rules/try-rules.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { openPayables } from '../../support/payables.ts';
 
@@ -56,7 +56,7 @@ it('tries an action as it would run, and no kind that the rules leave alone', as
     input: '{"vendor": "SHADY", "invoice": "A", "amount": 9}',
     facts: '{"vendor": {"isBlocked": false}}',
   };
-  const tryKind = (tool: string) => tryCall(shown!, { ...trial, tool }, { mayReadFiles: false, machine: undefined });
+  const tryKind = (tool: string) => tryRules(shown!, { ...trial, tool }, { mayReadFiles: false });
 
   expect(tryKind('pay_invoice')).toMatchObject({ verdict: 'deny' });
   expect(tryKind('webhook')).toMatchObject({ field: 'tool' });

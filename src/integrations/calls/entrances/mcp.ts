@@ -21,6 +21,8 @@ export interface McpRules {
   readonly loadRules: () => Promise<LoadedRules>;
   /** Returns rules that an operator has applied. They can only make a verdict stricter. */
   readonly loadAppliedRules?: () => Promise<LoadedRules | undefined>;
+  /** Default: the files and the branch of the folder. */
+  readonly createContext?: () => Context;
 }
 
 /** The facts of a call, apart for each rules file, so that a project cannot redefine those of applied rules. */
@@ -138,7 +140,8 @@ function createJudge(
   let last: { loaded: LoadedRules; values: Values; ruling: Ruling } | undefined;
   const getContext = (tool: string, input: JsonObject): Context => {
     // Only commands depend on the branch, which is all of a session's context that changes.
-    const context = (isPlainMcpCall(tool, input) && CONTEXTS.get(session)) || createLocalContext(session.folder, true);
+    const known = isPlainMcpCall(tool, input) ? CONTEXTS.get(session) : undefined;
+    const context = known ?? session.createContext?.() ?? createLocalContext(session.folder, true);
     CONTEXTS.set(session, context);
     return context;
   };

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toPauseTarget } from '../../../../src/policy/pause.ts';
 import { listShownRules } from '../../../../src/server/rules/rule-sets.ts';
-import { tryCall } from '../../../../src/server/rules/try-call.ts';
+import { tryRules } from '../../../../src/server/rules/try-rules.ts';
 import { runHosted } from '../../../cli/support/hosts.ts';
 import { ERASURE } from '../../../support/named-pipelines.ts';
 import { PageWorld } from '../../../support/page-world.ts';
@@ -80,7 +80,7 @@ describe.each(CALLS)('%s with %j', (name, input, verdict) => {
     const shown = (await listShownRules(world.mandate)).find(({ sort }) => sort === 'actions')!;
     const trial = { tool: name, input: JSON.stringify(input), facts: '' };
 
-    expect(tryCall(shown, trial, { mayReadFiles: false, machine: undefined })).toMatchObject({ verdict });
+    expect(tryRules(shown, trial, { mayReadFiles: false })).toMatchObject({ verdict });
   });
 });
 
