@@ -26,6 +26,7 @@ import { confirmHeldDraft } from '../dispatch/held-draft.ts';
 import { showOnRun } from './show-on-run.ts';
 import { omitNullFields } from '../../values/omit-null-fields.ts';
 import { explainExtraArguments } from '../../contract/message-arguments.ts';
+import { NO_REASON } from '../../policy/pause.ts';
 import { adviseOnSettled } from '../../policy/dispatch/settled-advice.ts';
 import { digestReceipt, isCorrectable } from '../../policy/dispatch/correction.ts';
 import { isRunOwner } from '../../store/read-visibility.ts';
@@ -117,7 +118,9 @@ async function reconcileAction(
       `The outcome was not recorded, because request ${id} is not in the database. If a backup was restored, list the missing results with: mandate restored`,
     );
   const { version, state } = existing;
-  const { status, restoredFrom, attemptError } = existing.state.draft;
+  const { status, restoredFrom, errorCause } = existing.state.draft;
+  // The quote lacks Mandate's doubts about the outcome, which an answer ends.
+  const attemptError = existing.state.draft.attemptError && (errorCause?.quote ?? existing.state.draft.attemptError);
   let nextStep = buildRequestUpdate(state, undefined, call.nowMs).createCallerAnswer(version);
   const given = omitNullFields(payload);
   const parsed = Reconciliation.safeParse(given);
@@ -160,7 +163,7 @@ async function reconcileAction(
     const acted: ExecutionResult =
       outcome === 'happened'
         ? { happened: { settledBy: by, ...omitUndefined({ url, reason }) } }
-        : { failed: reason === undefined ? finding : `${finding}: ${reason}` };
+        : { failed: reason === undefined || reason === NO_REASON ? finding : `${finding}: ${reason}` };
     const settled = await recordOutcome(name, acted, { kind: 'person', id: by, attemptError }, call.call, deps);
     nextStep = settled.nextStep;
     const now = (await deps.store.requests.get(id))?.state.draft?.status ?? status;

@@ -112,7 +112,7 @@ describe('an unknown outcome', () => {
     expect(await desk.outcome(draftId)).toMatchObject({ status: 'needs_reconciliation' });
     expect(await say(proven)).toBe('accepted');
     expect(await desk.outcome(draftId)).toMatchObject({
-      error: expect.stringMatching(/^ada found that the action did not happen\./),
+      error: expect.stringMatching(/\. ada found that the action did not happen\.$/),
     });
   });
 
@@ -147,9 +147,7 @@ describe('an unknown outcome', () => {
       DID_NOT,
       'completed_with_error',
       {
-        error: expect.stringMatching(
-          /^omar found that the action did not happen: not in their log\. Original error: .*500/,
-        ),
+        error: expect.stringMatching(/500.*\. omar found that the action did not happen: not in their log\.$/),
       },
     ],
   ])('can be reconciled by a person: $outcome', async (word, status, more) => {
