@@ -4,11 +4,12 @@ import type { Reader } from '../client/reader.ts';
 import { toEscapedJson } from '../values/plain-text.ts';
 import { withReader } from './access/reader.ts';
 import { createUnknownRunError, streamRunEntries } from './operations/ledger-entries.ts';
+import { printFoundEntries, type LedgerSearchOptions } from './operations/ledger-search.ts';
 import { printVerification } from './operations/verify.ts';
-import { printParts } from './output.ts';
+import { parseLimitOption, printParts } from './output.ts';
 
 export function addLedgerCommands(program: Command): void {
-  const ledger = program.command('ledger').description('verify or export the ledger (the audit log)');
+  const ledger = program.command('ledger').description('verify, search or export the ledger (the audit log)');
   ledger
     .command('verify')
     .description('verify the ledger, its signatures, and the report of requests')
@@ -24,6 +25,15 @@ export function addLedgerCommands(program: Command): void {
       '\nExamples:\n  mandate ledger verify\n  mandate ledger export | mandate ledger verify -\n\nExit codes: 0 intact, 1 broken',
     )
     .action(printVerification);
+  ledger
+    .command('search')
+    .description('list the ledger entries that have all of some words, newest first')
+    .argument('<words...>', 'for example an order, a tool, a person or a reason')
+    .option('--technical', 'also search the internal steps of runs')
+    .option('--limit <count>', 'list at most this many entries', parseLimitOption, 50)
+    .option('--json', 'print one JSON document')
+    .addHelpText('after', '\nExample:\n  mandate ledger search A-1042')
+    .action((words: string[], options: LedgerSearchOptions) => printFoundEntries(words.join(' '), options));
   ledger
     .command('export')
     .description('print the ledger entries as JSON Lines')

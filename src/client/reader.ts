@@ -17,8 +17,9 @@ import type { PauseView } from '../contract/pause.ts';
 import type { LimitsQuery, Read, RequestView } from '../contract/read-activities.ts';
 import type { DryRunPlan } from '../contract/run/dry-run.ts';
 import type { PullRequestTasks } from '../contract/run/pull-request-tasks.ts';
+import { RunSearch } from '../contract/run/run-search.ts';
 import type { AgentResult, RunReport, RunState, RunView } from '../contract/run/run.ts';
-import { createInvalidInputError, MandateError } from './error.ts';
+import { createInvalidInputError, MandateError, parseInput } from './error.ts';
 import { quoteIdForShell } from '../values/plain-text.ts';
 
 /** Filters for open requests. All given filters must match. */
@@ -31,6 +32,8 @@ export interface InboxFilters {
   /** If true, only requests that passed their deadline but are still open. */
   readonly overdue?: boolean;
   readonly priority?: Priority;
+  /** Words that must all occur in the request's title, values, people or run. */
+  readonly search?: string;
   /** Maximum number, most urgent first. Default: 1,000. */
   readonly limit?: number;
 }
@@ -46,7 +49,7 @@ export interface Reader {
   /** Returns the status of a run. Throws `UnknownRun`. */
   show(runId: string): Promise<RunView>;
   /** Lists runs, newest first. Default limit: 100. */
-  runs(options?: { readonly limit?: number }): Promise<RunState[]>;
+  runs(options?: RunSearch & { readonly limit?: number }): Promise<RunState[]>;
   /** Returns the report of an ended run. Throws `NotEnded` if it is still running. */
   report(runId: string): Promise<RunReport>;
   /** Returns the result of a stage's agent, even if it's too large for the report. */
@@ -117,7 +120,10 @@ export function createReader(read: Read, find = createFinder(read)): Reader {
   return {
     findIds: (query) => read('readIds', query),
     show: (runId) => find.run(runId),
-    runs: async ({ limit = 100 } = {}) => listRows<RunState>(limit, (page) => read('readRuns', page)),
+    async runs({ limit = 100, ...given } = {}) {
+      const search = parseInput(RunSearch, given);
+      return listRows<RunState>(limit, (page) => read('readRuns', { ...search, ...page }));
+    },
 
     async report(runId) {
       const { endedAt } = await find.run(runId);

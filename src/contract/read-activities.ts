@@ -16,6 +16,7 @@ import type { PauseView } from './pause.ts';
 import type { DryRunPlan } from './run/dry-run.ts';
 import type { RunEvents } from './run/event.ts';
 import type { PullRequestTasks } from './run/pull-request-tasks.ts';
+import type { RunSearch } from './run/run-search.ts';
 import type { AgentResult, RunReport, RunState, RunView } from './run/run.ts';
 
 export interface InboxQuery {
@@ -26,7 +27,7 @@ export interface InboxQuery {
   readonly run?: string | undefined;
   readonly overdue?: boolean | undefined;
   readonly priority?: string | undefined;
-  /** Text in the title, the agent, the people or an argument's value, ignoring case. */
+  /** Words in the title, the agent, the people, the run's name or the values of the arguments. */
   readonly search?: string | undefined;
   readonly project?: string | undefined;
   readonly agent?: string | undefined;
@@ -47,14 +48,12 @@ export interface AgentSessionsQuery {
 export type RunFilter = 'running' | 'waiting' | 'failed';
 
 /** One page of runs, the newest first. */
-export interface RunsQuery {
+export interface RunsQuery extends RunSearch {
   readonly limit: number;
   /** The last run of the previous page. */
   readonly after?: Pick<RunState, 'startedAt' | 'runId'> | undefined;
   /** Default: all. */
   readonly only?: RunFilter | undefined;
-  /** Text in the pipeline's name, the task or the run's id, ignoring case. */
-  readonly search?: string | undefined;
 }
 
 /** Selects limits. Default: all. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { JsonObject, JsonValue } from './json.ts';
+import { SearchText } from './search.ts';
 
 /** How a request was answered. */
 export const RequestAnswer = z.enum([
@@ -60,6 +61,8 @@ export const RequestRow = z.object({
   time: z.string(),
   askedAt: z.string(),
   requester: z.string(),
+  /** Its run, or `session/` and the ID of its session. */
+  runId: z.string().exactOptional(),
   agent: z.string().exactOptional(),
   /** The name of the tool, or else the kind of the action. */
   tool: z.string(),
@@ -102,6 +105,7 @@ export const RequestRowsQuery = z.strictObject({
   person: Name.optional(),
   agent: Name.optional(),
   tool: Name.optional(),
+  search: SearchText.optional(),
   /** Adds the calls and other actions that the rules allowed without an approval. */
   includeAllowed: z.stringbool().optional(),
   /** Adds `arguments` and `requestedArguments` to the rows. */

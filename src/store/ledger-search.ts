@@ -2,12 +2,14 @@ import { sql, type RawBuilder } from 'kysely';
 import type { LedgerEntry, LedgerEntryType } from '../contract/ledger.ts';
 import { sqlAgentOfSession } from './agent/timeline.ts';
 import { toKey } from './approval/request-keys.ts';
+import { sqlContains } from './database/contains.ts';
 import type { Database, DatabaseKind } from './database/database.ts';
 import { readStateField } from './database/state-field.ts';
 import type { Tables } from './database/tables.ts';
 import { addContents } from './ledger-contents.ts';
 import { splitLedger } from './ledger-windows.ts';
 import { toLedgerEntry } from './ledger.ts';
+import { sqlEntryMatches, type EntryPhrase } from './search/entry-text.ts';
 
 export const CALL_RESULTS = ['allowed', 'asked', 'denied'] as const;
 export type CallResult = (typeof CALL_RESULTS)[number];
@@ -20,8 +22,9 @@ export interface LedgerSearchQuery {
   readonly except?: readonly LedgerEntryType[] | undefined;
   /** Whether to leave out entries that only repeat the event of another one. */
   readonly omitsEchoes?: boolean | undefined;
-  /** Occurs in a field or in the run, in any case. */
+  /** Words in its fields, in what its request is about, in its run's name, or in one of the `phrases`. */
   readonly text?: string | undefined;
+  readonly phrases?: readonly EntryPhrase[] | undefined;
   /** Has acted or asked, has approved the call or step that ran, or is the account that changed. */
   readonly person?: string | undefined;
   /** Finds the calls of sessions and of stages. */
@@ -85,7 +88,7 @@ export function createLedgerSearch(database: Database): SearchLedger {
         (byTime
           ? sql`(time, position) < (select time, position from ledger where position = ${after})`
           : sql`position < ${after}`),
-      query.omitsEchoes === true && sql`not (${sqlIsEcho(query)})`,
+      query.omitsEchoes === true && sql`not (${sqlIsEcho()})`,
     ].filter((condition) => condition !== false);
     const order = byTime ? sql`time desc, position desc` : sql`position desc`;
     if (!isScan) return select(conditions, order, limit);
@@ -99,10 +102,11 @@ export function createLedgerSearch(database: Database): SearchLedger {
 }
 
 function listUnindexed(
-  { text, person, calls, agent }: LedgerSearchQuery,
+  { text, phrases, person, calls, agent }: LedgerSearchQuery,
   inSessions: boolean,
   kind: DatabaseKind,
 ): Condition[] {
+  const isFound = sqlEntryMatches(text, phrases);
   const ofPerson = PERSON_FIELDS.map((field) => sqlHas(`"${field}":${JSON.stringify(person)}`));
   if (person !== undefined) ofPerson.push(sqlRanWithApprovalOf(person, kind), sqlRanInPlanOf(person, kind));
   return [
@@ -110,7 +114,7 @@ function listUnindexed(
     inSessions && sql`(agent = ${agent} or ${sqlIsInSessionOf(agent ?? '')})`,
     person !== undefined && sql`(${sql.join(ofPerson, sql` or `)})`,
     calls !== undefined && sqlIsCall(calls),
-    text !== undefined && sqlMentions(JSON.stringify(text).slice(1, -1)),
+    isFound !== undefined && isFound,
   ].filter((condition) => condition !== false);
 }
 
@@ -148,29 +152,19 @@ export function sqlIsCall(result: CallResult): Condition {
   return sql`(${inSession} or (type || '' = 'agent.event' and ${sqlHas('"event":"call"')} and ${verdict}))`;
 }
 
-function sqlMentions(text: string): Condition {
-  const pattern = sql`lower(cast(${`%${text.replaceAll(/[!%_]/g, '!$&')}%`} as text)) escape '!'`;
-  return sql`(lower(body) like ${pattern} or lower(run) like ${pattern} or lower(coalesce(agent, '')) like ${pattern}
-    or exists (select 1 from ledger_contents as kept where kept.position = ledger.position
-      and lower(kept.content) like ${pattern}))`;
-}
-
-/** Unlike `like`, this respects case in SQLite too. */
 function sqlHas(text: string): Condition {
-  return sql`replace(body, ${text}, '') <> body`;
+  return sqlContains(sql`body`, text);
 }
 
-function sqlIsEcho({ text }: LedgerSearchQuery): Condition {
+function sqlIsEcho(): Condition {
   const echoes = [
     // Its request has an entry, unless the terminal has asked.
     sql`type = 'call.asked' and not (${sqlHas('"askedIn":')})`,
     // The claim of the call has an entry.
     sql`type = 'effect.settled' and ${sqlHas('"kind":"tool_call"')} and ${sqlHas('"status":"completed"')}`,
     sql`type = 'draft.ended' and ${sqlHasNeighbour(['approval.ended'])}`,
-    // A decision lacks the title, so a search finds it only through the end of its request.
-    text === undefined &&
-      sql`type = 'approval.ended' and ${sqlHasNeighbour(['approval.decision', 'approval.superseded'])}`,
-  ].filter((echo) => echo !== false);
+    sql`type = 'approval.ended' and ${sqlHasNeighbour(['approval.decision', 'approval.superseded'])}`,
+  ];
   return sql.join(
     echoes.map((echo) => sql`(${echo})`),
     sql` or `,

@@ -14,7 +14,7 @@ import {
 import { splitFact, toShownEntry, type SplitFact } from '../policy/ledger-content.ts';
 import { redactSecretsIn } from '../values/secrets.ts';
 import { stringifyWellFormed } from '../values/recordable-json.ts';
-import { sqlContainsIgnoringCase } from './database/contains.ts';
+import { sqlContains } from './database/contains.ts';
 import { DatabaseSetBack, type Database, type LedgerPlace } from './database/database.ts';
 import { send } from './database/pipeline.ts';
 import type { Tables } from './database/tables.ts';
@@ -77,7 +77,7 @@ export function createLedger(database: Database) {
       if (inRun && type === 'plan.clarified') query = query.where(IS_CLARIFIED_PLAN);
       else if (type !== undefined) query = query.where(inRun ? sql`coalesce(type, '')` : 'type', '=', type);
       for (const [name, value] of Object.entries(fields))
-        query = query.where(sqlContainsIgnoringCase(sql`body`, canonicalize({ [name]: value }).slice(1, -1)));
+        query = query.where(sqlContains(sql`body`, canonicalize({ [name]: value }).slice(1, -1)));
       if (limit !== undefined) query = query.limit(limit);
       return addContents(db, (await query.execute()).map(toLedgerEntry));
     });

@@ -63,6 +63,7 @@ export function addInboxCommand(program: Command): void {
     .option('--for <person>', 'list only requests that this person can decide (default: all)')
     .option('--group <name>', 'list only requests sent to this group (default: all)')
     .option('--run <run>', 'list only requests from this run (default: all)')
+    .option('--search <words>', 'list only requests that have all of these words (default: all)')
     .option('--overdue', 'list only open requests that are past their deadline')
     .addOption(
       new Option('--priority <priority>', 'list only requests with this priority (default: all)').choices(
@@ -168,7 +169,7 @@ async function printInbox(filters: InboxFilters, limit: number, json: boolean): 
   if (teamPage !== undefined) printToStderr(`Your coding agents' requests are in your team's web UI: ${teamPage}`);
   if (found.length > limit) {
     printToStderr(
-      `Showing the ${limit} most urgent requests. Use --limit for more, or filter with --mine, --group, --run or --priority.`,
+      `Showing the ${limit} most urgent requests. Use --limit for more, or filter with --mine, --group, --run, --priority or --search.`,
     );
   }
 }

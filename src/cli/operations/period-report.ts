@@ -56,7 +56,7 @@ async function readReport(since: string, until: string): Promise<PeriodReport> {
 }
 
 /** A day begins at local midnight. */
-function parseTime(field: string, text: string, nowMs: number): string {
+export function parseTime(field: string, text: string, nowMs: number): string {
   if (isCalendarDay(text)) return new Date(`${text}T00:00:00`).toISOString();
   const agoMs = parsePositiveDurationToMs(text);
   if (agoMs !== undefined) return new Date(Math.max(nowMs - agoMs, 0)).toISOString();

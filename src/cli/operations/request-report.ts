@@ -12,7 +12,7 @@ import { toJsonParts, toTextParts } from './report-rows.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
 
 export type RequestReportOptions = PeriodOptions &
-  Pick<RequestRowsQuery, 'person' | 'agent' | 'tool' | 'includeAllowed' | 'includeArguments'>;
+  Pick<RequestRowsQuery, 'person' | 'agent' | 'tool' | 'search' | 'includeAllowed' | 'includeArguments'>;
 
 type Rows = AsyncIterable<RequestRow>;
 

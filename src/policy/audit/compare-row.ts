@@ -37,10 +37,10 @@ export function compareRow(check: RowCheck, reported: ReportedRequest, recorded:
   compareStep(comparison);
 }
 
-function compareOrigin({ check, row, request, asking, lost, isErased }: RowComparison): void {
+function compareOrigin({ check, row, state, request, asking, lost, isErased }: RowComparison): void {
   const { opening } = request;
   if (opening === undefined) {
-    for (const column of ['askedAt', 'requester', 'agent', 'tool']) check.skip(column, 'restored');
+    for (const column of ['askedAt', 'requester', 'runId', 'agent', 'tool']) check.skip(column, 'restored');
     return;
   }
   const { action, createdAt } = opening.body;
@@ -54,6 +54,8 @@ function compareOrigin({ check, row, request, asking, lost, isErased }: RowCompa
     lateWriter,
   );
   check.expectSame('requester', row.requester, asked?.requester ?? opening.body.requester, lost);
+  // The entries of a request without a run are filed under its workflow.
+  check.expectSame('runId', truncate(row.runId ?? state.workflowId, 1_000), opening.run);
   check.expectSame('tool', row.tool, nameAction(action));
   // Without an acting agent, the name is a part of the content.
   const named = isErased ? undefined : (parsePromotion(action)?.agent ?? asText(asked?.context?.['agent']));

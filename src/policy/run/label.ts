@@ -19,7 +19,7 @@ export function createRunLabel(run: RunRecord): RunLabel | undefined {
   const title = renderLine(pipeline.title, names);
   const template = chooseObjective(pipeline, names) ?? '';
   const objective = renderLine(template, names);
-  const searchText = truncate(`${title} ${objective}`.trim().toLowerCase(), MAX_SEARCHED);
+  const searchText = truncate(`${title} ${objective}`.trim(), MAX_SEARCHED);
   if (title !== '') return { title: shortenLine(title), searchText };
   return objective === ''
     ? undefined

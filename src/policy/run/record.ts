@@ -58,7 +58,7 @@ export interface RunRecord {
 
 /** What tells a run from others of its pipeline. It's redacted. */
 export interface RunLabel extends RunSubject {
-  /** The title and the objective in lower case, because SQLite only ignores the case of ASCII letters. */
+  /** The title and the objective before they were shortened. */
   readonly searchText: string;
 }
 

@@ -7,6 +7,7 @@ import { redactSecrets } from '../../values/secrets.ts';
 import type { Clock } from '../frame/clock.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import { findRequestId } from './entry-approval.ts';
+import { ENTRY_PHRASES } from './entry-phrases.ts';
 import { describeEntry, findTitles, type EntryNames } from './entry-sentence.tsx';
 import type { ShownPeriod } from './period.tsx';
 import { readCallAtEntry, showRecordedCalls, type CallsById } from './recorded-calls.ts';
@@ -68,10 +69,11 @@ export function showsEveryEntry({ technical, type, calls }: LedgerSearch): boole
   return technical !== '' || type !== '' || calls !== '';
 }
 
-export function toEntryQuery(search: LedgerSearch, { from, to }: ShownPeriod): EntryQuery {
+export function toEntryQuery(search: LedgerSearch, { from, to }: Pick<ShownPeriod, 'from' | 'to'>): EntryQuery {
   const isBrief = !showsEveryEntry(search);
   return {
     text: search.q || undefined,
+    phrases: ENTRY_PHRASES,
     person: search.person || undefined,
     run: search.run || undefined,
     agent: search.agent || undefined,

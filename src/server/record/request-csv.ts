@@ -26,14 +26,14 @@ const COLUMNS: CsvColumns<RequestRow> = {
   summary: (row) => row.summary,
 };
 
-const WITH_ARGUMENTS: CsvColumns<RequestRow> = {
-  ...COLUMNS,
+const ARGUMENTS: CsvColumns<RequestRow> = {
   arguments: (row) => (typeof row.arguments === 'object' ? toJsonCell(row.arguments) : row.arguments),
   requestedArguments: (row) => row.requestedArguments && toJsonCell(row.requestedArguments),
 };
 
 export function toRequestCsv(rows: AsyncIterable<RequestRow>, includeArguments = false): CsvTable {
-  return toCsvTable(rows, includeArguments ? WITH_ARGUMENTS : COLUMNS);
+  // The run comes last, because spreadsheets refer to the other columns by their position.
+  return toCsvTable(rows, { ...COLUMNS, ...(includeArguments && ARGUMENTS), runId: (row) => row.runId });
 }
 
 /** Spreadsheets can add numbers, but round them to 15 digits. A longer amount stays text. */

@@ -12,11 +12,12 @@ const TABS: readonly (readonly [RunFilter | 'all', string])[] = [
 interface RunTabsProps {
   readonly currentTab: RunFilter | 'all';
   readonly counts: RunCounts;
-  readonly search?: string;
+  /** The parameters of the search, which the links keep. */
+  readonly search: Readonly<Record<string, string>>;
 }
 
 /** Shows links to the lists of runs, without empty ones. */
-export function RunListTabs({ currentTab: now, counts, search = '' }: RunTabsProps): Html {
+export function RunListTabs({ currentTab: now, counts, search }: RunTabsProps): Html {
   return (
     <nav class="tabs" aria-label="Runs" data-live="tabs">
       {TABS.filter(([tab]) => counts[tab] > 0 || tab === now || tab === 'all').map(([tab, label]) => (
@@ -28,6 +29,6 @@ export function RunListTabs({ currentTab: now, counts, search = '' }: RunTabsPro
   );
 }
 
-export function runsPath(tab: RunFilter | 'all', search: string): string {
-  return `/runs?${new URLSearchParams({ tab, ...(search !== '' && { q: search }) }).toString()}`;
+export function runsPath(tab: RunFilter | 'all', search: RunTabsProps['search']): string {
+  return `/runs?${new URLSearchParams({ tab, ...search }).toString()}`;
 }

@@ -55,7 +55,7 @@ export async function* readRequestBatches(
   let { after } = query;
   do {
     const next = Object.assign({}, query, { after });
-    const { listed, end } = await database.read((db) => readBatch(database, db, next));
+    const { listed, end } = await database.read((db) => readBatch(db, next));
     if (listed.length > 0) yield listed;
     after = end;
     // SQLite answers without waiting, so other work of this process would never get its turn.
@@ -63,11 +63,11 @@ export async function* readRequestBatches(
   } while (after !== undefined);
 }
 
-async function readBatch(database: Database, db: Kysely<Tables>, query: BatchQuery): Promise<Batch> {
+async function readBatch(db: Kysely<Tables>, query: BatchQuery): Promise<Batch> {
   // Nobody decides an allowed call, or misses its deadline.
   const hasAllowed = query.includeAllowed === true && (query.person ?? query.missedBy) === undefined;
   const edge = hasAllowed ? await findWindowEdge(db, query) : undefined;
-  const sources = [await selectKeyed(database, db, query, edge), ...(hasAllowed ? [selectUnasked(query, edge)] : [])];
+  const sources = [await selectKeyed(db, query, edge), ...(hasAllowed ? [selectUnasked(query, edge)] : [])];
   // The database merges the sources, because its order of IDs depends on its collation.
   const { rows } = await sql<FoundRow>`
     select time, request_id, has_keys, (select state from requests where id = batch.request_id) as state
@@ -100,16 +100,8 @@ async function findWindowEdge(db: Kysely<Tables>, query: BatchQuery): Promise<Ro
   return rows[0];
 }
 
-async function selectKeyed(
-  database: Database,
-  db: Kysely<Tables>,
-  query: BatchQuery,
-  edge?: RowPosition,
-): Promise<RawBuilder<unknown>> {
-  const conditions = [
-    ...(await listKeyConditions(database, db, query)),
-    ...listBounds(sql`time`, sql`request_id`, query, edge),
-  ];
+async function selectKeyed(db: Kysely<Tables>, query: BatchQuery, edge?: RowPosition): Promise<RawBuilder<unknown>> {
+  const conditions = [...(await listKeyConditions(db, query)), ...listBounds(sql`time`, sql`request_id`, query, edge)];
   return sql`select * from (select time, request_id, 1 as has_keys from request_keys as listed
     where ${sql.join(conditions, sql` and `)} ${sqlFirstRows(query)}) as keyed`;
 }

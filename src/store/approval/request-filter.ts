@@ -3,13 +3,10 @@ import type { RequestResult, RequestRow } from '../../contract/request-table.ts'
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { nameTool } from '../../policy/display-names.ts';
 import { findAllowedProject, isAllowed } from '../../policy/request-row.ts';
-import { sqlContainsIgnoringCase } from '../database/contains.ts';
-import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
-import { sqlRunMatches } from '../run/run-names.ts';
+import { sqlRequestMatches } from '../search/request-text.ts';
 import { listMatchingKeys, toKey, toStorableName } from './request-keys.ts';
 import { type SummaryFilter, listSummaryConditions } from './request-lists.ts';
-import { listSearchSpellings } from './request-search.ts';
 
 /** A request must match all filters. For requests with keys, an index serves all but `search` and `project`. */
 export interface RowFilter extends Omit<SummaryFilter, 'agent'> {
@@ -35,7 +32,8 @@ const MAX_PROBED = 5_000;
 export const IS_UNASKED = sql`summary is null`;
 
 /** Returns the conditions on `requests` that find the candidates for `matchesAllowed`, apart from the period. */
-export function listAllowedConditions({ agent, tool = '', ids }: RowFilter): RawBuilder<unknown>[] {
+export function listAllowedConditions({ agent, tool = '', ids, search }: RowFilter): RawBuilder<unknown>[] {
+  const isFound = sqlRequestMatches('requests', search);
   // However a tool is stored, as `shop/refund` or as `mcp__shop__refund`, its last word is in the state.
   const toolWord = tool.split(/[^a-z\d]/i).at(-1) ?? '';
   return [
@@ -46,29 +44,23 @@ export function listAllowedConditions({ agent, tool = '', ids }: RowFilter): Raw
     ...(agent === undefined ? [] : [sql`agent || '' = ${toStorableName(agent)}`]),
     ...(toolWord === '' ? [] : [sql`state like ${`%${toolWord}%`}`]),
     ...(ids === undefined ? [] : [sqlIsAmong('id', ids)]),
+    ...(isFound === undefined ? [] : [isFound]),
   ];
 }
 
-/** Applies the filters to a request without keys. A search never sees arguments or facts, except in the title. */
+/** Applies the filters, apart from the search, to a request without keys. */
 export function matchesAllowed(row: RequestRow, state: RequestState, filter: RowFilter): boolean {
   if (!isAllowed(state)) return false;
   const keys = listMatchingKeys(row, state);
   if (!listFilterKeys(filter).every((key) => keys.has(key))) return false;
-  const project = findAllowedProject(state);
-  if (filter.project !== undefined && filter.project !== project) return false;
-  if (filter.search === undefined) return true;
-  const spellings = listSearchSpellings(filter.search.toLowerCase());
-  const texts = [row.title, row.tool, row.agent, row.requester, row.requestId, project];
-  return texts.some((text) => spellings.some((spelling) => text?.toLowerCase().includes(spelling)));
+  return filter.project === undefined || filter.project === findAllowedProject(state);
 }
 
 /** Returns the conditions on `request_keys as listed`, apart from the period. */
-export async function listKeyConditions(
-  database: Database,
-  db: Kysely<Tables>,
-  filter: RowFilter,
-): Promise<RawBuilder<unknown>[]> {
+export async function listKeyConditions(db: Kysely<Tables>, filter: RowFilter): Promise<RawBuilder<unknown>[]> {
   const { ids, isClosed, search, project } = filter;
+  const isFound = sqlRequestMatches('requests', search);
+  const onRequest = [...listSummaryConditions(sql`summary`, { project }), ...(isFound === undefined ? [] : [isFound])];
   const [first = toKey('all'), ...others] = await sortByRarity(db, listFilterKeys(filter));
   return [
     sql`key = ${first}`,
@@ -79,19 +71,10 @@ export async function listKeyConditions(
         sql`(select 1 from request_keys as also 
           where also.key = ${key} and also.time = listed.time and also.request_id || '' = listed.request_id) = 1`,
     ),
-    ...listSummaryConditions(sql`summary`, { project }).map(
-      (condition) => sql`(select ${condition} from requests where id = listed.request_id)`,
-    ),
-    ...(search === undefined ? [] : [sqlListedMatches(database, search)]),
+    ...onRequest.map((condition) => sql`(select ${condition} from requests where id = listed.request_id)`),
     ...(ids === undefined ? [] : [sqlIsAmong('request_id', ids)]),
     ...(isClosed === true ? [sql`is_open = 0`] : []),
   ];
-}
-
-function sqlListedMatches(database: Database, search: string): RawBuilder<unknown> {
-  const inSummary = listSearchSpellings(search).map((spelling) => sqlContainsIgnoringCase(sql`summary`, spelling));
-  const matches = [...inSummary, sqlRunMatches(database, 'requests.run', search)];
-  return sql`(select ${sql.join(matches, sql` or `)} from requests where id = listed.request_id)`;
 }
 
 function sqlIsAmong(column: string, ids: readonly string[]): RawBuilder<unknown> {

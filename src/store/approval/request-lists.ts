@@ -4,12 +4,11 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { OpenedRequest } from '../../policy/run/place-decision.ts';
-import { sqlContainsIgnoringCase } from '../database/contains.ts';
+import { sqlContains } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
-import { readPages, type OpenQuery } from '../operations/pages.ts';
-import { sqlRunMatches } from '../run/run-names.ts';
-import { listCandidateConditions, matchesOpenRequest } from './request-search.ts';
+import type { OpenQuery } from '../operations/pages.ts';
+import { sqlRequestMatches } from '../search/request-text.ts';
 
 /** Filters. A request must match all of them. */
 export interface StatesQuery {
@@ -47,9 +46,8 @@ export function listSummaryConditions(
   summary: RawBuilder<unknown>,
   { project, agent }: Omit<SummaryFilter, 'search'>,
 ): RawBuilder<boolean>[] {
-  const contains = (text: string): RawBuilder<boolean> => sqlContainsIgnoringCase(summary, text);
   const fields = Object.entries(omitUndefined({ project, agent }));
-  return fields.map(([name, value]) => contains(`"${name}":${JSON.stringify(value)}`));
+  return fields.map(([name, value]) => sqlContains(summary, `"${name}":${JSON.stringify(value)}`));
 }
 
 // Literal conditions, because databases do not use a partial index for parameters.
@@ -74,29 +72,10 @@ async function readWaits(db: Kysely<Tables>): Promise<ReadonlyMap<string, string
   return new Map(rows.map(({ requestId, waitsUntil }) => [requestId, waitsUntil]));
 }
 
-// Limits the states that a search holds in memory.
-const CANDIDATES_AT_ONCE = 200;
-
 type InboxPosition = Readonly<Record<'priority' | 'deadline' | 'requestId', string>>;
-
-interface Candidate extends InboxPosition {
-  readonly summary: string | null;
-  /** Only read for a search. */
-  readonly state?: string | undefined;
-  /** SQLite returns a number. */
-  readonly runMatches?: boolean | number | null | undefined;
-}
 
 function sqlIsAfter({ priority, deadline, requestId }: InboxPosition): RawBuilder<boolean> {
   return sql<boolean>`(asked.priority, asked.deadline, asked.request_id) > (${priority}, ${deadline}, ${requestId})`;
-}
-
-function selectMatches(candidates: readonly Candidate[], search: string): InboxRow[] {
-  return candidates.flatMap(({ summary, state, runMatches }) => {
-    const row = JSON.parse(summary ?? '') as InboxRow;
-    if (state === undefined || runMatches) return [row];
-    return matchesOpenRequest(row, JSON.parse(state) as RequestState, search) ? [row] : [];
-  });
 }
 
 export function createRequestListQueries(database: Database) {
@@ -112,7 +91,7 @@ export function createRequestListQueries(database: Database) {
       waitingFirst,
       limit,
       after,
-      search = '',
+      search,
       ...names
     }: InboxQuery): Promise<InboxRow[]> {
       const whom = who !== undefined ? toPersonKey(who) : group !== undefined ? toGroupKey(group) : ALL;
@@ -121,10 +100,7 @@ export function createRequestListQueries(database: Database) {
         let query = db
           .selectFrom('asked')
           .innerJoin('requests', 'requests.id', 'asked.requestId')
-          .select(['asked.priority', 'asked.deadline', 'asked.requestId', 'requests.summary'])
-          .$if(search !== '', (all) =>
-            all.select(['requests.state', sqlRunMatches(database, 'requests.run', search).as('runMatches')]),
-          )
+          .select(['asked.requestId', 'requests.summary'])
           .where('asked.who', '=', whom);
         if (also !== undefined) {
           // PostgreSQL checks this subquery row by row until the page is full. With `exists`, it would join and sort
@@ -150,9 +126,8 @@ export function createRequestListQueries(database: Database) {
         if (ids !== undefined) query = query.where('asked.requestId', 'in', ids);
         if (priority !== undefined) query = query.where('asked.priority', '=', priority);
         const conditions = listSummaryConditions(sql`found.summary`, names);
-        const inState = listCandidateConditions(sql`found.state`, search);
-        if (inState.length > 0)
-          conditions.push(sql`(${sql.join(inState, sql` and `)}) or ${sqlRunMatches(database, 'found.run', search)}`);
+        const isFound = sqlRequestMatches('found', search);
+        if (isFound !== undefined) conditions.push(isFound);
         for (const condition of conditions) {
           // A subquery for each row, as above. Otherwise PostgreSQL would sort all matching rows.
           query = query.where(
@@ -165,17 +140,11 @@ export function createRequestListQueries(database: Database) {
         if (first.length > 0) query = query.where('asked.requestId', 'not in', first);
         waiting.sort((one, other) => first.indexOf(one.requestId) - first.indexOf(other.requestId));
 
-        const size = search === '' ? limit : CANDIDATES_AT_ONCE;
-        const sorted = query.orderBy('asked.priority').orderBy('asked.deadline').orderBy('asked.requestId').limit(size);
-        const readCandidates = (last: InboxPosition | undefined = after): Promise<Candidate[]> =>
-          (last === undefined ? sorted : sorted.where(sqlIsAfter(last))).execute();
-        const rows = selectMatches(waiting, search);
-        for await (const page of readPages<Candidate>(readCandidates)) {
-          rows.push(...selectMatches(page, search));
-          if (rows.length >= limit || page.length < size) break;
-        }
-        return rows
+        if (after !== undefined) query = query.where(sqlIsAfter(after));
+        const sorted = query.orderBy('asked.priority').orderBy('asked.deadline').orderBy('asked.requestId');
+        return [...waiting, ...(await sorted.limit(limit).execute())]
           .slice(0, limit)
+          .map(({ summary }) => JSON.parse(summary ?? '') as InboxRow)
           .map((row) => ({ ...row, ...omitUndefined({ waitsUntil: waits.get(row.requestId) }) }));
       });
     },

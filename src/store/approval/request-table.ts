@@ -51,7 +51,7 @@ export function createRequestTable(database: Database) {
     count: (filter: RowFilter): Promise<number> =>
       database.read(async (db) => {
         const bounds = listBounds(sql`time`, sql`request_id`, filter);
-        const where = sql.join([...(await listKeyConditions(database, db, filter)), ...bounds], sql` and `);
+        const where = sql.join([...(await listKeyConditions(db, filter)), ...bounds], sql` and `);
         const query = sql<{ count: number }>`select count(*) as count from request_keys as listed where ${where}`;
         return Number((await query.execute(db)).rows[0]?.count);
       }),

@@ -7,6 +7,7 @@ import { digestFacts, type ActionFacts, type CallRecord, type LoggedCall } from 
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
+import { toLoggedCallText } from '../search/entry-text.ts';
 
 export interface CallLogQuery {
   readonly from: string;
@@ -225,7 +226,7 @@ export async function saveCallRecord(tx: Transaction<Tables>, record: CallRecord
     tx,
     tx
       .insertInto('call_log')
-      .values(row)
+      .values({ ...row, searchText: toLoggedCallText(content) })
       .onConflict((conflict) => conflict.doNothing()),
   );
 }

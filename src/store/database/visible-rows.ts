@@ -53,6 +53,7 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
       when own.run like 'mandate/%' then ${sqlHasRow('mandates where id = substr(own.run, 9)')}
       else false end`,
     ledger_contents: sqlHasRow('ledger where position = own.position'),
+    ledger_texts: sqlHasRow('ledger where position = own.position'),
 
     agents: watchesRun('own.run'),
     agent_logs: ofStage('own.id'),

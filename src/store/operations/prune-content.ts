@@ -15,6 +15,8 @@ import { saveRequestKeys } from '../approval/request-keys.ts';
 import { eraseReadsOfRequests, eraseReadsOfRuns } from '../agent/kept-reads.ts';
 import { removeTurnList } from '../agent/turn-list-rows.ts';
 import type { Tables } from '../database/tables.ts';
+import { toRequestSearchColumn } from '../search/request-text.ts';
+import { parseSearchedRun, toRunSearchColumn } from '../search/run-text.ts';
 import { PAGE } from './pages.ts';
 import { emptyProposals } from './prune-answers.ts';
 import { emptyWaitingNotifications, eraseCopies } from './prune-copies.ts';
@@ -125,7 +127,11 @@ export async function emptyRequests(tx: Transaction<Tables>, ids: readonly strin
     const state = emptyRequest(before);
     const summary = state.question && JSON.stringify(toInboxRow(toInboxItem(state, state.question)));
     const columns = { ...NO_ANSWER, lastCall: '', prunedAt, state: JSON.stringify(state), summary: summary ?? null };
-    await tx.updateTable('requests').set(columns).where('id', '=', row.id).execute();
+    await tx
+      .updateTable('requests')
+      .set({ ...columns, ...toRequestSearchColumn(state) })
+      .where('id', '=', row.id)
+      .execute();
     await saveRequestKeys(tx, state, before);
   }
   await eraseCopies(tx, ids);
@@ -143,9 +149,10 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
   for (const row of await tx.selectFrom('runs').select(['id', 'request', 'state']).where('id', 'in', ids).execute()) {
     const request = JSON.stringify(emptyRunInput(JSON.parse(row.request) as RunInput));
     const state = JSON.stringify(emptyRunState(JSON.parse(row.state) as Partial<RunRecord>));
+    const searched = toRunSearchColumn(parseSearchedRun({ id: row.id, request, state }));
     await tx
       .updateTable('runs')
-      .set({ ...NO_ANSWER, callId: '', prunedAt, request, state })
+      .set({ ...NO_ANSWER, ...searched, callId: '', prunedAt, request, state })
       .where('id', '=', row.id)
       .execute();
   }

@@ -20,7 +20,11 @@ export const HAS_NO_ACTION = sql`not exists (select 1 from tool_calls join reque
 /** Erases what other tables have of pruned requests. */
 export async function eraseCopies(tx: Transaction<Tables>, ids: readonly string[]): Promise<void> {
   if (ids.length === 0) return;
-  await tx.updateTable('call_log').set({ content: '', series: null }).where('id', 'in', ids).execute();
+  await tx
+    .updateTable('call_log')
+    .set({ content: '', series: null, searchText: null })
+    .where('id', 'in', ids)
+    .execute();
   await tx.deleteFrom('call_facts').where('requestId', 'in', ids).execute();
   await tx.deleteFrom('call_results').where('id', 'in', ids).execute();
   await tx.deleteFrom('duplicate_calls').where('actionId', 'in', ids).execute();

@@ -173,7 +173,7 @@ export function createPruning(database: Database) {
       // Literal conditions, because databases do not use a partial index for parameters.
       const isLogged = sql`${due} and request_id is null and content <> ''`;
       const logged: DueRows = { table: 'call_log', due: isLogged, isByTime: true };
-      await changeRows(sql`update call_log set content = '', series = null`, logged, options);
+      await changeRows(sql`update call_log set content = '', series = null, search_text = null`, logged, options);
       await eraseQuotes(period, options);
       await eraseOrders(period, options);
       // If such an action is just being opened, its facts are looked up again.

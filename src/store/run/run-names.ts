@@ -1,7 +1,6 @@
 import { sql, type Kysely, type RawBuilder } from 'kysely';
 import { nameRun, type RunName } from '../../policy/display-names.ts';
 import type { RunLabel } from '../../policy/run/record.ts';
-import { sqlContainsLowerCase } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
 import { omitNull } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
@@ -32,7 +31,7 @@ export async function readRunNames(
 }
 
 /** SQL for the task of a row of `runs`. Null for other pipelines. */
-export function sqlObjectiveOfTask(database: Database): RawBuilder<string | null> {
+function sqlObjectiveOfTask(database: Database): RawBuilder<string | null> {
   return sqlOfTask(database, 'agent', 'objective');
 }
 
@@ -44,18 +43,6 @@ function sqlOfTask(database: Database, ...field: readonly string[]): RawBuilder<
   // SQLite tries a match at every occurrence of the pattern's first character.
   return sql`case when runs.request not like '%task"%' then null
     when ${read(0, 'name')} = 'task' and ${read(1, 'name')} is null then ${read(0, ...field)} end`;
-}
-
-/** SQL for whether the title or the objective of a row of `runs` contains a text. */
-export function sqlLabelContains(database: Database, search: string): RawBuilder<boolean> {
-  // The first condition spares parsing most states.
-  return sql`case when ${sqlContainsLowerCase(sql`runs.state`, JSON.stringify(search).slice(1, -1))}
-    then ${sqlContainsLowerCase(sqlOfLabel(database, 'searchText'), search)} else false end`;
-}
-
-/** The same for the run whose ID is in a column of another table. */
-export function sqlRunMatches(database: Database, runColumn: string, search: string): RawBuilder<boolean> {
-  return sql`(select ${sqlLabelContains(database, search)} from runs where runs.id = ${sql.ref(runColumn)})`;
 }
 
 function sqlOfLabel(database: Database, field: keyof RunLabel): RawBuilder<string | null> {

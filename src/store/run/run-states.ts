@@ -1,13 +1,14 @@
 import { sql, type RawBuilder } from 'kysely';
 import type { RunFilter, RunsQuery } from '../../contract/read-activities.ts';
+import type { RunSearch } from '../../contract/run/run-search.ts';
 import type { StageUsage } from '../../contract/run/evidence.ts';
 import type { RunState } from '../../contract/run/run.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import type { PlanStop } from '../../policy/plan/state.ts';
 import type { Database } from '../database/database.ts';
 import { readStateField } from '../database/state-field.ts';
-import { sqlContainsIgnoringCase } from '../database/contains.ts';
-import { readRunNames, sqlLabelContains, sqlObjectiveOfTask } from './run-names.ts';
+import { readRunNames } from './run-names.ts';
+import { sqlRunIsFound } from './run-search.ts';
 import { readPlanningAgents, readPlanStops, type PlanningAgent } from './run-plans.ts';
 import { readRunStates, selectRuns, toRunStates } from './run-rows.ts';
 import { readRunUsage } from './run-usage.ts';
@@ -41,14 +42,15 @@ export function createRunStateQueries(database: Database) {
   const isVisible = visibility === undefined ? ALL : sqlIsWatched(visibility);
   return {
     /** Lists runs, the newest first. */
-    listRuns: ({ limit, after, only, search }: RunsQuery): Promise<RunState[]> =>
+    listRuns: ({ limit, after, only, ...search }: RunsQuery): Promise<RunState[]> =>
       unfiltered.read(async (db) => {
         let query = selectRuns(db);
-        const isWholeList = (only ?? search) === undefined;
+        const isFound = sqlRunIsFound(search);
+        const isWholeList = (only ?? isFound) === undefined;
         if (visibility !== undefined)
           query = query.where(isWholeList ? sqlIsOnWatchedPage(visibility, { limit, after }) : isVisible);
         if (only !== undefined) query = query.where(filters[only]);
-        if (search !== undefined) query = query.where(matchesSearch(database, search));
+        if (isFound !== undefined) query = query.where(isFound);
         if (after !== undefined)
           query = query.where((eb) =>
             eb(eb.refTuple('runs.startedAt', 'runs.id'), '<', eb.tuple(after.startedAt, after.runId)),
@@ -64,19 +66,20 @@ export function createRunStateQueries(database: Database) {
     },
 
     /** Counts the runs that a search finds, by filter. */
-    async countRunsByFilter({ search }: Pick<RunsQuery, 'search'>): Promise<RunCounts> {
+    async countRunsByFilter(search: RunSearch): Promise<RunCounts> {
+      const isFound = sqlRunIsFound(search);
       const ofOpen = sql`count(*) filter (where ${filters.running}) as running,
         count(*) filter (where ${filters.waiting}) as waiting`;
       const all = visibility === undefined ? sql`(select count(*) from runs)` : sqlCountWatchedRuns(visibility);
       // Without a search, indexes have the few runs of each filter.
       const query =
-        search === undefined
+        isFound === undefined
           ? sql<RunCounts>`select ${all} as "all", ${ofOpen},
               (select count(*) from runs
                 where ${HAS_FAILURE} and case when ${isVisible} then ${filters.failed} else false end) as failed
             from runs where ${AT_WORK} and ${isVisible}`
           : sql<RunCounts>`select count(*) as "all", ${ofOpen}, count(*) filter (where ${filters.failed}) as failed
-            from runs where ${isVisible} and ${matchesSearch(database, search)}`;
+            from runs where ${isVisible} and ${isFound}`;
       const { rows } = await unfiltered.read((db) => query.execute(db));
       return rows[0] ?? { all: 0, running: 0, waiting: 0, failed: 0 };
     },
@@ -104,9 +107,3 @@ export function createRunStateQueries(database: Database) {
 }
 
 const ALL = sql<boolean>`1 = 1`;
-
-function matchesSearch(database: Database, search: string): RawBuilder<boolean> {
-  const texts = [sql`runs.pipeline`, sql`runs.id`, sqlObjectiveOfTask(database)];
-  const matches = texts.map((text) => sqlContainsIgnoringCase(text, search));
-  return sql`(${sql.join([...matches, sqlLabelContains(database, search)], sql` or `)})`;
-}
