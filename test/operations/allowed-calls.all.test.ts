@@ -157,6 +157,7 @@ describe('"Decided"', () => {
     ['allowed=included&tool=refund&only=done', 4],
     ['allowed=included&person=ana', 2],
     ['allowed=included&q=DOLLARS', 1],
+    ['allowed=included&q=80.00+EUR', 1],
     ['allowed=included&q=Hopper', 0],
   ])('lists and downloads the same requests for "%s"', async (filters, count) => {
     const html = await read(`/inbox?tab=decided&${filters}`);

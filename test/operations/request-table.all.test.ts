@@ -213,7 +213,7 @@ describe('mandate report --requests', () => {
 
     const { stdout } = await cli.run(args, { env: { MANDATE_DATA: folder } });
 
-    expect(stdout).toContain('"summary","arguments","requestedArguments"\r\n');
+    expect(stdout).toContain('"summary","arguments","requestedArguments","runId"\r\n');
     expect(stdout).toContain(',"{""cents"":9990,""currency"":""EUR""}","{""cents"":12990,""currency"":""EUR""}"\r\n');
     expect(stdout).not.toContain(WEEK_FACTS.customer);
     expect((await cli.run(args, { env: remote })).stdout).toBe(stdout);
@@ -281,7 +281,7 @@ describe('"Decided"', () => {
 
     expect(JSON.parse(cell.replaceAll('""', '"'))).toEqual({ ...input, password: '[removed]' });
     expect(cell).not.toContain(';');
-    expect(await read(path)).toContain(',"summary"\r\n');
+    expect(await read(path)).toContain(',"summary","runId"\r\n');
     expect(await read('/inbox?tab=decided&allowed=included')).toContain(`${path}&amp;arguments=included`);
   });
 

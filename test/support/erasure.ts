@@ -20,7 +20,7 @@ export function pruneContent(
 
 /** Returns each file below a folder that contains a text. Another process reads them, because closing SQLite's files here would release their locks. */
 export function findFiles(folder: string, text: string): string[] {
-  const search = ['.', '-type', 'f', '-exec', 'grep', '-laF', '-e', text, '{}', '+'];
+  const search = ['.', '-type', 'f', '-exec', 'grep', '-laF', '-e', text, '-e', text.toLowerCase(), '{}', '+'];
   const { stdout, error } = spawnSync('find', search, { cwd: folder, encoding: 'utf8' });
   if (error !== undefined) throw error;
   return (stdout.match(/(?<=^\.\/).+/gm) ?? []).sort();
@@ -32,6 +32,8 @@ export function findColumns({ config }: Mandate, text: string): Promise<string[]
 }
 
 export async function findColumnsAt(location: StoreLocation, text: string): Promise<string[]> {
+  // The texts for searches are in lower case.
+  const spellings = [text, text.toLowerCase()];
   const database = await openDatabase(location);
   try {
     return await database.read(async (db) => {
@@ -39,7 +41,7 @@ export async function findColumnsAt(location: StoreLocation, text: string): Prom
       for (const { name } of await db.withoutPlugins().introspection.getTables()) {
         const { rows } = await sql<object>`select * from ${sql.id(name)}`.execute(db.withoutPlugins());
         for (const [column, value] of rows.flatMap((row) => Object.entries(row)))
-          if (String(value).includes(text)) found.add(`${name}.${column}`);
+          if (spellings.some((each) => String(value).includes(each))) found.add(`${name}.${column}`);
       }
       return [...found].sort();
     });

@@ -20,7 +20,6 @@ allow:
   - { tool: refund, when: input.amount <= 100, budget: { sum: input.amount, max: 500, per: 24h } }
 `;
 const RULES = `approvers: [ana]\n${LINES}`;
-// Searches also match random IDs, so the orders have names that can't occur in one.
 const ZOE = { order: { user: 'zoe' } };
 
 const textOf = (html: string): string =>
@@ -127,7 +126,8 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
 
   it('searches the ledger for a text as typed, a person, and the calls behind a figure', async () => {
     expect(await rowsOf('q=order-a-2')).toEqual([expect.stringContaining('A-2')]);
-    expect(await rowsOf(`q=${encodeURIComponent('%_ü')}`)).toContainEqual(expect.stringMatching(/was rejected/));
+    expect(await rowsOf(`q=${encodeURIComponent('%_Ü rejected')}`)).toEqual([expect.stringMatching(/^ana rejected/)]);
+    expect(await rowsOf('q=not+allowed')).toEqual([expect.stringContaining('A-2')]);
     expect(await rowsOf('q=Order-A_2')).toEqual([]);
     expect(await rowsOf('q=%00%22%5C')).toEqual([]);
     expect(await rowsOf('person=ANA')).toEqual([]);
@@ -217,7 +217,9 @@ allow:
         ),
       );
       expect((await rowsOf('agent=support')).filter((row) => / edited Credit/.test(row))).toHaveLength(1);
-      expect(await read('/ledger/found.csv?q=Order-C-3')).toMatch(/was approved, but ben took the approval back later/);
+      expect(await read('/ledger/found.csv?q=Order-C-3')).toMatch(
+        /ana approved .*, but ben took the approval back later/,
+      );
       expect(textOf(await read('/sessions/support/answers'))).toMatch(/C-3.*Rejected by ben.* wrong customer/);
     });
 

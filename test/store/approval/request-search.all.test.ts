@@ -38,7 +38,7 @@ describeOnEachDatabase('searching open requests', (fresh) => {
 });
 
 describeOnSqlite('searching a long inbox', (fresh) => {
-  it('pages through matches that follow many requests with a field of that name', async () => {
+  it('pages through matches that follow many other requests', async () => {
     const store = await (await fresh()).open();
     await store.migrate();
     await fillInbox(store, 205);
