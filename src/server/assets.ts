@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { CODE_FOLDER } from '../code-folder.ts';
+import { foldText } from '../values/search-words.ts';
 
 const FOLDER = new URL('server/assets/', CODE_FOLDER);
 
@@ -58,6 +59,8 @@ export const ASSETS: Readonly<Record<string, Asset>> = {
   'page.js': joinFiles(
     'text/javascript',
     SCRIPTS.map((name) => `${name}.js`),
+    // Searches within a page match like those of the server.
+    `const foldText = ${foldText.toString()};\n`,
   ),
   'notifications.js': joinFiles('text/javascript', ['notifications.js']),
   ...Object.fromEntries(FONTS.map((name) => [name, readFont(name)])),
@@ -66,8 +69,12 @@ export const ASSETS: Readonly<Record<string, Asset>> = {
 /** The SVG symbols that icons refer to. They are part of every page. */
 export const ICONS = readAsset('icons.svg');
 
-function joinFiles(type: string, names: readonly string[]): Asset {
-  return { type: `${type}; charset=utf-8`, content: names.map(readAsset).join('\n'), cache: 'public, max-age=300' };
+function joinFiles(type: string, names: readonly string[], start = ''): Asset {
+  return {
+    type: `${type}; charset=utf-8`,
+    content: start + names.map(readAsset).join('\n'),
+    cache: 'public, max-age=300',
+  };
 }
 
 function readFont(name: string): Asset {

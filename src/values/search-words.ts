@@ -17,14 +17,11 @@ export function splitFolded(text: string): string[] {
 
 /**
  * Removes the differences that a search ignores: "MULLER" finds "Müller", and "1200" finds "1,200.00". Stored texts
- * are folded, so a change needs a migration.
+ * are folded, so a change needs a migration. Browsers get this function's source, so it can't call any other.
  */
-function foldText(text: string): string {
-  const folded = /^[ -~\n]*$/.test(text) ? text.toLowerCase() : foldUnicode(text);
-  return folded.replaceAll(/(?<=\d),(?=\d{3})/g, '');
-}
-
-function foldUnicode(text: string): string {
+export function foldText(given: string): string {
+  const text = given.replaceAll(/(?<=\d),(?=\d{3})/g, '');
+  if (/^[ -~\n]*$/.test(text)) return text.toLowerCase();
   // The way through upper case turns ß into ss, and a dotless ı into i.
   const lower = text.normalize('NFKD').toLowerCase().toUpperCase().toLowerCase();
   // Other marks, such as the vowels of Hindi and Thai, make another word.

@@ -178,9 +178,7 @@ function NoRequests({ selection, firstSteps, viewer: { counts } }: InboxProps): 
         }
       >
         {search !== '' &&
-          (tab === 'decided'
-            ? "In decided requests, search doesn't cover values or facts. Try a word from the request's title. "
-            : "Search doesn't cover facts, such as a customer's name. Try a word from the request's title or values. ")}
+          "Search doesn't cover facts, such as a customer's name. Try a word from the request's title or values. "}
         <a href={`/inbox?tab=${tab}`}>Show all</a>
       </Empty>
     );

@@ -12,9 +12,9 @@ for (const tree of document.querySelectorAll('.file-tree')) {
   if (!filter) continue;
   filter.hidden = false;
   filter.addEventListener('input', () => {
-    const wanted = filter.value.trim().toLowerCase();
+    const words = foldText(filter.value).split(/\s+/);
     for (const each of changes.querySelectorAll('li[data-path]'))
-      each.hidden = !each.dataset.path.toLowerCase().includes(wanted);
+      each.hidden = !words.every((word) => foldText(each.dataset.path).includes(word));
     for (const folder of tree.querySelectorAll('.tree-folder')) {
       folder.hidden = !folder.querySelector('[data-path]:not([hidden])');
       folder.firstElementChild.open = true;

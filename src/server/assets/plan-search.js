@@ -15,7 +15,7 @@ document.addEventListener('click', ({ target }) => {
 });
 
 function searchSteps(typed) {
-  const words = toSearchText(typed).split(' ');
+  const words = foldText(typed).split(/\s+/);
   let [shown, all] = [0, 0];
   for (const list of document.querySelectorAll('#steps > .plan-steps, .step-table > .plan-steps')) {
     // A value that all steps share is only above them.
@@ -35,7 +35,7 @@ function searchSteps(typed) {
 
 function readSearchedText(part) {
   const names = [...part.querySelectorAll('[data-name]')].map(({ dataset }) => dataset.name);
-  return toSearchText([readContent(part), ...names].join(' '));
+  return foldText([readContent(part), ...names].join(' '));
 }
 
 /** The spaces keep the end of one cell and the start of the next from passing for a word. */
@@ -44,10 +44,4 @@ function readContent(node) {
   if (node.matches(CONTROLS)) return ' ';
   const content = [...node.childNodes].map(readContent).join('');
   return node.matches('td, th, dt, dd, div, p, label, .badge') ? ` ${content} ` : content;
-}
-
-/** "muller" finds "Müller", and "1200" finds "1,200.00". */
-function toSearchText(text) {
-  const plain = text.normalize('NFKD').replaceAll(/\p{M}|(?<=\d),(?=\d{3})/gu, '');
-  return plain.replaceAll(/\s+/g, ' ').trim().toLowerCase();
 }
