@@ -109,7 +109,7 @@ function Choice({ label, name, all, chosen, names }: ChoiceProps): Html {
 export function NoRunsFound({ tab, selection: { q } }: Omit<FiltersProps, 'choices'>): Html {
   return (
     <Empty icon="filter" title="No runs found">
-      No run in this list matches {q === '' ? 'these filters' : `“${escapeMisleadingCharacters(q)}”`}.{' '}
+      No run in this list matches {q === '' ? 'these filters' : <>“{escapeMisleadingCharacters(q)}”</>}.{' '}
       <a href={`/runs?tab=${tab}`}>Clear the search</a>
     </Empty>
   );
