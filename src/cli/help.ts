@@ -1,5 +1,6 @@
 import { Help, type Command, type Option } from 'commander';
 import { formatTwoColumns } from '../values/plain-text.ts';
+import { HELP_WITH_HOOKS } from './stored-key.ts';
 
 const WIDTH = 80;
 
@@ -7,6 +8,9 @@ const WAYS_IN = [
   ['create a project for governed runs', 'mandate new NAME --template workflow'],
   ['start a governed run', 'mandate run PIPELINE'],
   ['govern your tools or MCP servers', 'govern(tool) in code, mandate mcp wrap'],
+] as const;
+
+const CODING_AGENTS = [
   ['govern your coding agent', 'mandate init'],
   ['give a coding agent a task', 'mandate do "TASK"'],
 ] as const;
@@ -17,7 +21,7 @@ const EVERYDAY: readonly (string | readonly [names: string, description: string]
   ['status, doctor', 'show what is running or waiting, or check your setup'],
   'inbox',
   ['approve, reject', 'approve or reject a request'],
-  ['runs, show', 'list runs and sessions, or show the details of one'],
+  ['runs, show', 'list runs, or show the details of one'],
   'report',
   'rules',
   'judge',
@@ -34,7 +38,7 @@ export function configureHelp(program: Command): void {
     optionDescription: describeOption,
     visibleCommands: listVisibleCommands,
   });
-  program.helpInformation = () => formatShortHelp(program);
+  program.helpInformation = () => formatShortHelp(program, WAYS_IN);
 }
 
 /** Returns the help of the program and of each command, by the arguments that ask for it. */
@@ -49,6 +53,7 @@ export function listHelpTexts(program: Command): Record<string, string> {
     for (const each of command.commands) collect(each, `${path}${each.name()} `);
   };
   collect(program, '');
+  texts[HELP_WITH_HOOKS] = formatShortHelp(program, [...WAYS_IN, ...CODING_AGENTS]);
   return texts;
 }
 
@@ -58,7 +63,7 @@ export function listVisibleCommands(command: Command): Command[] {
 }
 
 /** Returns a help that fits a terminal of 24 lines together with the next prompt. */
-function formatShortHelp(program: Command): string {
+function formatShortHelp(program: Command, waysIn: readonly (readonly [string, string])[]): string {
   const everyday = EVERYDAY.flatMap((row) => {
     if (typeof row !== 'string') return [row];
     const command = program.commands.find((each) => each.name() === row);
@@ -68,7 +73,7 @@ function formatShortHelp(program: Command): string {
 ${program.description()}
 
 Get started:
-${formatRows(WAYS_IN)}
+${formatRows(waysIn)}
 
 Everyday commands:
 ${formatRows(everyday)}

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { CODE_FOLDER } from '../code-folder.ts';
 import { ownValue } from '../values/own-value.ts';
 import { renewLauncher } from '../integrations/hook/launcher/renew.ts';
+import { toStoredKey } from './stored-key.ts';
 
 // Written by the build, because loading the commands is slow.
 const HELP = new URL('cli/help.json', CODE_FOLDER);
@@ -17,7 +18,7 @@ export async function mandate(): Promise<void> {
 
   await renewLauncher();
   const words = process.argv.slice(2);
-  const key = toStoredKey(words);
+  const key = toStoredKey(words, process.env);
   const text = key === undefined ? undefined : ownValue(await loadStoredOutputs(), key);
   if (text !== undefined) {
     // Without arguments, the help is an error message.
@@ -47,18 +48,6 @@ function findProjectFolder(): string | undefined {
     // The current folder has been deleted.
     return undefined;
   }
-}
-
-/** Returns the usual spelling of a command line whose output may be stored. */
-function toStoredKey(words: readonly string[]): string | undefined {
-  const isHelp = (word: string): boolean => word === '--help' || word === '-h';
-  if (words.every((word) => isHelp(word) || word === 'help' || word === '--all'))
-    return words.includes('--all') ? '--help --all' : '--help';
-  if (words[0] === 'help') return [...words.slice(1), '--help'].join(' ');
-  if (isHelp(words.at(-1) ?? '')) return [...words.slice(0, -1), '--help'].join(' ');
-  const line = words.join(' ');
-  if (line === '--version' || line === '-V') return '--version';
-  return words[0] === 'completion' ? line : undefined;
 }
 
 async function loadStoredOutputs(): Promise<Record<string, string>> {

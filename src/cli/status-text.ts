@@ -99,7 +99,11 @@ function describeServer({ server, startsOnDemand, outages }: ShownStatus): strin
   return outages.some(({ check }) => check === 'server') ? 'not running' : SERVER[server];
 }
 
-export function statusText(status: ShownStatus, callNames: CallNames = new Map(), hostsAgents = true): string {
+export function statusText(
+  status: ShownStatus,
+  callNames: CallNames = new Map(),
+  { hostsAgents = true, hasHookFiles = false } = {},
+): string {
   const { server, page, error, clients, team, outages } = status;
   const listProblems = (label: string, hasHook: boolean): Row[] =>
     clients
@@ -124,14 +128,17 @@ export function statusText(status: ShownStatus, callNames: CallNames = new Map()
   ];
   // A member of a team needs no server of their own.
   const showsLocal = team === undefined || server !== 'stopped';
+  const usesHooks = hostsAgents && (hasHookFiles || clients.some(({ hasHook }) => hasHook));
+  // The built-in rules only apply to coding agents.
+  const showsRules = usesHooks || (hostsAgents && (status.rules.file ?? status.rules.goneFile) !== undefined);
   const rows: readonly Row[] = [
     ...(team === undefined ? [] : listTeamRows(team)),
     ...(showsLocal ? local : []),
-    ['rules', hostsAgents ? describeRules(status.rules, status.team !== undefined) : undefined],
+    ['rules', showsRules ? describeRules(status.rules, status.team !== undefined) : undefined],
     ['', status.rules.off],
     ...(agents.length === 0 ? [] : listRows('agents', agents, 'mandate keys')),
     ['actions', actions && `${actions.kinds.join(', ')}: ${actions.rules}`],
-    ...(hostsAgents ? listHookRows(clients) : []),
+    ...(usesHooks ? listHookRows(clients) : []),
     ...(status.notCovered ?? []).map(({ detail, todo }, index): Row => [
       index === 0 ? 'not covered' : '',
       `${detail}; ${todo}`,

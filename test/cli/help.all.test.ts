@@ -1,6 +1,9 @@
-import { readFile } from 'node:fs/promises';
-import { describe, expect, it } from 'vitest';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import os from 'node:os';
+import path from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { listStoredOutputs } from '../../src/cli/commands.ts';
+import { HELP_WITH_HOOKS, toStoredKey } from '../../src/cli/stored-key.ts';
 import { built } from './support/built.ts';
 import { runHosted } from './support/hosts.ts';
 
@@ -15,14 +18,28 @@ const commands = Object.keys(texts).filter((words) => words.endsWith(' --help'))
 const leaves = commands.filter((words) => !texts[words]?.includes('\nCommands:\n'));
 
 describe('the help', () => {
-  it('fits a terminal together with the next prompt, and leads with governed runs', () => {
-    const lines = (texts['--help'] ?? '').split('\n');
+  it.each(['--help', HELP_WITH_HOOKS])(
+    'fits a terminal together with the next prompt, and leads with runs: %s',
+    (key) => {
+      const lines = (texts[key] ?? '').split('\n');
 
-    expect(lines.length).toBeLessThanOrEqual(HEIGHT);
-    expect(lines.filter((line) => line.length > WIDTH)).toEqual([]);
-    expect(texts['--help']).toMatch(
-      /Get started:\n.*mandate new .*\n.*mandate run [^]*govern\(tool\).*mandate mcp wrap[^]*mandate init[^]*mandate do /,
-    );
+      expect(lines.length).toBeLessThanOrEqual(HEIGHT);
+      expect(lines.filter((line) => line.length > WIDTH)).toEqual([]);
+      expect(texts[key]).toMatch(/Get started:\n.*mandate new .*\n.*mandate run [^]*govern\(tool\).*mandate mcp wrap/);
+    },
+  );
+
+  it("only leads to coding agents once they're set up, and always to all commands", async () => {
+    const MANDATE_DATA = await mkdtemp(path.join(os.tmpdir(), 'help-'));
+    onTestFinished(() => rm(MANDATE_DATA, { recursive: true }));
+    const readHelp = () => texts[toStoredKey(['--help'], { MANDATE_DATA }) ?? ''];
+
+    expect(readHelp()).not.toMatch(/coding agent|mandate (?:init|do)\b|tier|standing/);
+    expect(readHelp()).toContain('mandate --help --all');
+
+    await mkdir(path.join(MANDATE_DATA, 'judge'));
+    await writeFile(path.join(MANDATE_DATA, 'judge', 'hook.cjs'), '');
+    expect(readHelp()).toMatch(/mandate init[^]*mandate do /);
   });
 
   it('names the commands that a first agent needs, and only commands that exist', () => {

@@ -55,3 +55,8 @@ it('counts unused approvals, with the remedy and the cause of the oldest', () =>
   expect(text).toMatch(/refund 90: mandate show a1\n +shop, .*There is no tool "refund"\.\n +2 more$/m);
   expect(statusText(status)).not.toContain('unused');
 });
+
+it("only leads to hooks once they've been set up on this machine", () => {
+  expect(statusText(status)).not.toContain('mandate init');
+  expect(statusText(status, new Map(), { hasHookFiles: true })).toMatch(/^hooks +none active/m);
+});

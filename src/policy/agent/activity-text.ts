@@ -3,12 +3,12 @@ import type { AgentSession } from '../../contract/agent/session.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 
 const SORTS: Readonly<Record<AgentSort, string>> = {
-  pipeline: 'tasks and pipelines',
+  pipeline: 'jobs',
   coding: 'coding agent',
   own: 'own agent',
 };
 
-/** Returns, for example, `Coding agent, tasks and pipelines`. */
+/** Returns, for example, `Coding agent, jobs`. */
 export function sortsText(sorts: readonly AgentSort[]): string {
   return capitalizeFirstLetter(sorts.map((sort) => SORTS[sort]).join(', '));
 }

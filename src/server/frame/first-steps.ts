@@ -1,25 +1,38 @@
 import type { Principal } from '../../contract/approval/principal.ts';
+import { hasInstalledHooks } from '../../files/hook/installed.ts';
 import type { Store } from '../../store/open.ts';
 import type { ServerOptions } from '../routes.ts';
 import type { CommandHint } from './empty.tsx';
 import type { Viewer } from './frame.tsx';
 import { ACTIONS_OWNER } from '../../contract/rules.ts';
 
-export const START_TASK: CommandHint = ['mandate do "Fix the failing test"', 'Give a coding agent a task'];
-
-const LOCAL_AGENTS: readonly CommandHint[] = [
-  START_TASK,
-  ['mandate init', 'Govern the coding agent that you work with'],
-  ['mandate mcp wrap', 'Govern your MCP servers'],
+export const START_JOB: readonly CommandHint[] = [
+  ['mandate new NAME --template mcp', 'Create a project with an example job'],
+  ['mandate run FILE', 'Start a job'],
 ];
+const START_TASK: CommandHint = ['mandate do "Fix the failing test"', 'Give a coding agent a task'];
+const ADD_HOOKS: CommandHint = ['mandate init', 'Govern the coding agent that you work with'];
+const WRAP_SERVERS: CommandHint = ['mandate mcp wrap', 'Govern your MCP servers'];
 const CREATE_KEY = 'mandate keys create NAME';
 const INVITE = 'mandate people invite NAME';
 
-/** Returns the setup commands that an operator still needs. `isInUse` leaves out those that only help to get started. */
+interface StepOptions {
+  /** Leaves out the steps that only help to get started. */
+  readonly isInUse?: boolean;
+  /** Set on the list of sessions, which a run wouldn't fill. */
+  readonly isForSessions?: boolean;
+}
+
+/** Returns whether someone has set up a coding agent on the server's own machine. */
+export function hasLocalHooks({ agentCalls }: Pick<ServerOptions, 'agentCalls'>): boolean {
+  return agentCalls?.dataFolder !== undefined && hasInstalledHooks(agentCalls.dataFolder);
+}
+
+/** Returns the setup commands that an operator still needs. */
 export async function listFirstSteps(
   viewer: Viewer,
   { store, agentCalls }: Pick<ServerOptions, 'store' | 'agentCalls'>,
-  { isInUse = false }: { readonly isInUse?: boolean } = {},
+  { isInUse = false, isForSessions = false }: StepOptions = {},
 ): Promise<CommandHint[]> {
   const isOwnMachine = agentCalls?.user !== undefined;
   // On their own machine, many people never need a key or a colleague.
@@ -29,8 +42,9 @@ export async function listFirstSteps(
   const hasKey = await hasValidKey(active, store);
 
   if (isOwnMachine) {
+    const tasks = hasLocalHooks({ agentCalls }) ? [START_TASK, ADD_HOOKS] : [];
+    const steps = [...(isForSessions ? [ADD_HOOKS] : [...START_JOB, ...tasks]), WRAP_SERVERS];
     // A key follows the rules file of its folder here, and `mandate apply` would override that file.
-    const steps = [...LOCAL_AGENTS];
     if (!hasKey) steps.push([CREATE_KEY, 'Connect an agent with its own key']);
     if (isAlone) steps.push([INVITE, 'Invite a colleague, once they can reach this machine']);
     return steps;

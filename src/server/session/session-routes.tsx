@@ -3,7 +3,7 @@ import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { SessionStage } from '../../store/agent/timeline.ts';
 import { asText } from '../../values/own-value.ts';
 import { createCursor, splitCursor, SESSIONS_ORDER, TIMELINE_ORDER } from '../cursor.ts';
-import { listFirstSteps, START_TASK } from '../frame/first-steps.ts';
+import { listFirstSteps } from '../frame/first-steps.ts';
 import { INCOMPLETE, readReason, sendNotFound, type PageNotice } from '../frame/message.tsx';
 import { giveOrderWithNotice, wordAgentOrder } from '../frame/order-notice.tsx';
 import { refuseBlankReason } from '../frame/required-reason.tsx';
@@ -27,9 +27,7 @@ export function addCodingAgentSessionRoutes(app: Page): void {
     const last = sessions.length < PAGE ? undefined : sessions.at(-1);
     const next = last && `/sessions?${new URLSearchParams({ after: createCursor(last, SESSIONS_ORDER) }).toString()}`;
     const viewer = context.get('viewer');
-    const steps = sessions.length === 0 ? await listFirstSteps(viewer, options) : [];
-    // A task creates a run, which wouldn't appear in this list.
-    const firstSteps = steps.filter((step) => step !== START_TASK);
+    const firstSteps = sessions.length === 0 ? await listFirstSteps(viewer, options, { isForSessions: true }) : [];
     const shown = { viewer, firstSteps, sessions, next, hasLaptops: await store.laptops.hasAny() };
     return context.html(<CodingAgentSessionListPage {...shown} />);
   });

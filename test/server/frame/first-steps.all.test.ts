@@ -1,4 +1,7 @@
-import { expect, it, vi } from 'vitest';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import os from 'node:os';
+import path from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { createAgentKey } from '../../../src/activities/approval/decision-proof.ts';
 import type { ServerOptions } from '../../../src/server/routes.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
@@ -7,8 +10,8 @@ import { PageWorld } from '../../support/page-world.ts';
 const BY = { by: 'ana', time: '2026-01-01T00:00:00.000Z' };
 
 /** Returns the subcommands that a page suggests to Ana. */
-async function readSteps(world: PageWorld, path = '/inbox'): Promise<string[]> {
-  const page = await (await world.get(path, await world.signIn('ana'))).text();
+async function readSteps(world: PageWorld, address = '/inbox'): Promise<string[]> {
+  const page = await (await world.get(address, await world.signIn('ana'))).text();
   const [list = ''] = /<ul class="rows commands">.*?<\/ul>/s.exec(page) ?? [];
   return list.match(/(?<=mandate )\w+/g) ?? [];
 }
@@ -20,8 +23,8 @@ describeOnSqlite('the first steps on an empty page', (fresh) => {
     return world;
   };
 
-  it.each(['/inbox', '/overview', '/agents', '/sessions'])('are those for a team server on %s', async (path) => {
-    expect(await readSteps(await open(), path)).toEqual(['keys', 'apply', 'people']);
+  it.each(['/inbox', '/overview', '/agents', '/sessions'])('are those for a team server on %s', async (address) => {
+    expect(await readSteps(await open(), address)).toEqual(['keys', 'apply', 'people']);
   });
 
   it('disappear one by one as they are done', async () => {
@@ -46,10 +49,17 @@ describeOnSqlite('the first steps on an empty page', (fresh) => {
     expect(await readSteps(world)).toEqual([]);
   });
 
-  it("start with local agents on the operator's own machine", async () => {
-    const world = await open({ agentCalls: { hookSecret: 'secret', user: 'ana' } });
+  it("lead to a job on the operator's own machine, and only to coding agents once they're set up", async () => {
+    const dataFolder = await mkdtemp(path.join(os.tmpdir(), 'first-steps-'));
+    onTestFinished(() => rm(dataFolder, { recursive: true }));
+    const world = await open({ agentCalls: { hookSecret: 'secret', user: 'ana', dataFolder } });
 
-    expect(await readSteps(world)).toEqual(['do', 'init', 'mcp', 'keys', 'people']);
+    expect(await readSteps(world)).toEqual(['new', 'run', 'mcp', 'keys', 'people']);
+    expect(await readSteps(world, '/sessions')).toEqual(['init', 'mcp', 'keys', 'people']);
+
+    await mkdir(path.join(dataFolder, 'judge'));
+    await writeFile(path.join(dataFolder, 'judge', 'hook.cjs'), '');
+    expect(await readSteps(world)).toEqual(['new', 'run', 'do', 'init', 'mcp', 'keys', 'people']);
   });
 
   it('are only shown to operators', async () => {

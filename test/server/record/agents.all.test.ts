@@ -65,7 +65,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     await startStage(store);
 
     expect(listRows(await read('/agents'), 'agent-row')).toEqual([
-      expect.stringMatching(/^worker-1 Tasks and pipelines Working triage: work/),
+      expect.stringMatching(/^worker-1 Jobs Working triage: work/),
       expect.stringMatching(/^Claude Code Coding agent Working in shop Calls 40 allowed 1 denied \d+ min ago$/),
       expect.stringMatching(/^ana-laptop Coding agent Idle Calls 1 allowed/),
       expect.stringMatching(/^support Own agent Idle Calls 2 allowed/),

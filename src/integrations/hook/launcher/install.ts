@@ -13,6 +13,7 @@ import { listCommandFolders, readInstalledMandate } from './find-mandate.ts';
 import { compareVersions, JUDGE_COPY, LAUNCHER, readLauncherRecord, stampFile, type LauncherRecord } from './record.ts';
 import { findNewerInCharge, PROGRAM } from './this-mandate.ts';
 import { LAUNCHER_SCRIPT } from './script.ts';
+import { hasInstalledHooks } from '../../../files/hook/installed.ts';
 
 const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);
 const FIRST_CALL_TIMEOUT_MS = 5_000;
@@ -33,7 +34,7 @@ export function installHookFiles(dataFolder: string, hooksMayStartServer: boolea
 /** Writes the launcher for wrapped servers. Returns what people must know about the version. */
 export function installLauncher(dataFolder: string): readonly string[] {
   const folder = join(dataFolder, HOOK_FOLDER);
-  return takeCharge(folder, existsSync(join(folder, 'hook.cjs')));
+  return takeCharge(folder, hasInstalledHooks(dataFolder));
 }
 
 /** Returns the words with which a client starts Mandate. Windows cannot start the script. */

@@ -1,7 +1,8 @@
-import { existsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { findDataFolder } from '../../../config/data-folder.ts';
 import { HOOK_FOLDER } from '../../../files/hook/folder.ts';
+import { hasInstalledHooks } from '../../../files/hook/installed.ts';
 import { isSameBuild, readInstalledMandate } from './find-mandate.ts';
 import { compareVersions, JUDGE_COPY, readLauncherRecord, stampFile } from './record.ts';
 import { PROGRAM } from './this-mandate.ts';
@@ -9,10 +10,11 @@ import { PROGRAM } from './this-mandate.ts';
 /** Replaces the launcher and the files of the hooks after an upgrade or a move. Changes no settings, and never fails. */
 export async function renewLauncher(): Promise<void> {
   try {
-    const hookFolder = join(findDataFolder(process.env), HOOK_FOLDER);
+    const dataFolder = findDataFolder(process.env);
+    const hookFolder = join(dataFolder, HOOK_FOLDER);
     if (!needsRenewal(hookFolder)) return;
     const { fillCodeCache, writeLauncher } = await import('./install.ts');
-    const withHooks = existsSync(join(hookFolder, 'hook.cjs'));
+    const withHooks = hasInstalledHooks(dataFolder);
     writeLauncher(hookFolder, { withHooks });
     if (withHooks) fillCodeCache(hookFolder);
   } catch {
