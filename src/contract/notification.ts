@@ -177,6 +177,8 @@ export interface Delivery {
   readonly isOutline?: boolean;
   /** What people are told about the notification's run. It's read for each attempt, and never stored. */
   readonly runTitle?: string;
+  /** Set if the run has only one stage, which then needs no name. */
+  readonly hasOneStage?: true;
   /** The title of the action that an alert is about. */
   readonly actionTitle?: string;
   readonly runNotices?: readonly { readonly text: string; readonly isRoutine?: true }[];

@@ -10,7 +10,7 @@ import { findActionTitle } from '../run/action-titles.ts';
 export async function readRunNotes(
   { class: type, run, subject, details }: Notification,
   store: Pick<Store, 'agents' | 'ledger' | 'requests' | 'runs' | 'standingApprovals'>,
-): Promise<Pick<Delivery, 'runTitle' | 'runNotices' | 'actionTitle'>> {
+): Promise<Pick<Delivery, 'runTitle' | 'hasOneStage' | 'runNotices' | 'actionTitle'>> {
   const isAboutAction = (type === 'effect_refused' || type === 'effect_unknown') && details['kind'] !== TOOL_CALL;
   const action = isAboutAction ? await store.requests.get(subject) : undefined;
   const actionTitle = action && findActionTitle(action.state);
@@ -21,6 +21,7 @@ export async function readRunNotes(
   return omitUndefined({
     actionTitle,
     runTitle: record.label?.title,
+    hasOneStage: record.stages.length === 1 || undefined,
     runNotices: context && listMessageNotices(context),
   });
 }

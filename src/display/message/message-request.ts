@@ -17,6 +17,8 @@ export interface MessageRequest extends InboxItem {
   readonly shownPlan?: DisplayedPlan;
   /** Set if the pipeline has a `title`, and the request's own title doesn't contain it. */
   readonly runTitle?: string;
+  /** Set if its stage is all that the run has, and so needs no name. */
+  readonly hasOneStage?: true;
   /** Such as `An earlier action failed.` */
   readonly runNotices?: readonly ShownWarning[];
 }

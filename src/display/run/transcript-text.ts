@@ -18,8 +18,10 @@ export const OUTCOME_LABELS: Readonly<Record<TranscriptResult['outcome'], string
   unanswered: 'Turn ended',
 };
 
-export function nameTurn({ stage, turn }: TranscriptEntry): string {
-  return `Turn ${turn} of stage “${escapeControls(stage)}”`;
+/** Only names the stage if some of the `shown` entries belong to another. */
+export function nameTurn({ stage, turn }: TranscriptEntry, shown: readonly TranscriptEntry[]): string {
+  const hasStages = shown.some((each) => each.stage !== stage);
+  return hasStages ? `Turn ${turn} of stage “${escapeControls(stage)}”` : `Turn ${turn}`;
 }
 
 export function isSameTurn(entry: TranscriptEntry, other: TranscriptEntry | undefined): boolean {

@@ -9,6 +9,7 @@ import { countTickedText, readRequestedPlan } from '../../policy/plan/requested-
 import { checkCoverage } from '../../policy/standing-approval/coverage.ts';
 import { hasRequestedChanges } from '../../policy/review/requested-changes.ts';
 import type { Store } from '../../store/open.ts';
+import { dropFullStop, findFullStop } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
@@ -67,8 +68,8 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
     >
       You {finding === undefined ? verb : verdict === 'approve' ? continued : 'chose to stop:'}{' '}
       {plan !== undefined && `${countTickedText(plan.steps.length, plan.skip.length)} in `}
-      <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(title.replace(/(?<=\p{L})\.$/u, ''))}</a>.{' '}
-      {isOpen(item) && missingApprovalsText(missing)}
+      <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(dropFullStop(title))}</a>
+      {findFullStop(dropFullStop(title))} {isOpen(item) && missingApprovalsText(missing)}
       {item.status === 'approved' && state.draft !== undefined && <Result state={state} viewer={viewer} />}
       {standing !== undefined && <PlanOutlook standing={standing} />}
       {repetitions > 0 && (

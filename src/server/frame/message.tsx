@@ -1,7 +1,5 @@
 import type { Context } from 'hono';
 import type { PropsWithChildren } from 'hono/jsx';
-import { MandateError } from '../../client/error.ts';
-import { isTaken } from '../../contract/orders.ts';
 import { NO_REASON } from '../../policy/pause.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters } from './escape-text.tsx';
@@ -96,21 +94,3 @@ export const INCOMPLETE: PageNotice = {
   notice: <Notice isBad>The form was incomplete, so nothing was changed. Reload the page and try again.</Notice>,
   status: 400,
 };
-
-/** Executes an order, and returns its result as a notice. */
-export async function runOrderWithNotice(
-  order: () => Promise<{ readonly outcome: string; readonly message: string }>,
-): Promise<PageNotice> {
-  try {
-    const { outcome, message } = await order();
-    const isGood = isTaken({ outcome });
-    return {
-      notice: <Notice isBad={!isGood}>{message}</Notice>,
-      status: isGood ? 200 : 409,
-      isAccepted: outcome === 'accepted',
-    };
-  } catch (error) {
-    if (!(error instanceof MandateError)) throw error;
-    return { notice: <Notice isBad>{error.message}</Notice>, status: 400 };
-  }
-}

@@ -118,6 +118,6 @@ function explainRules({ state, rulesVersion, currentVersion }: ShownLaptop, isOp
     current: `Has ${has}.`,
     outdated: `Has ${has}, and ${gets} with its next call.`,
     faulty: `Keeps ${has} until the file is corrected.`,
-    none: 'It only uses its projects’ rules. Add team rules with “mandate apply”.',
+    none: 'It only uses its projects’ rules, because the team has none for it.',
   }[state];
 }

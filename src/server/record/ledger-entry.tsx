@@ -36,9 +36,7 @@ export function EntryPage(props: EntryProps): Html {
         {checks.some(({ holds }) => !holds) && (
           <p class="danger">
             The ledger was changed at or next to this entry.{' '}
-            {!isOnlyApprover(viewer)
-              ? 'Find the first broken entry with: mandate ledger verify'
-              : `Tell ${viewer.operators}.`}
+            {isOnlyApprover(viewer) ? `Tell ${viewer.operators}.` : <a href="/ledger">Verify the ledger</a>}
           </p>
         )}
       </header>

@@ -1,6 +1,6 @@
 import { readPatches } from '../../activities/review/read-patches.ts';
 import { getRequestArtifacts, listRequestFiles } from '../approval/files.tsx';
-import { MessagePage } from '../frame/message.tsx';
+import { sendMissingFile } from '../frame/missing-file.tsx';
 import type { Page, ServerOptions } from '../routes.ts';
 
 /** Adds the download of the files that agents have made. */
@@ -11,14 +11,7 @@ export function addArtifactRoute(app: Page): void {
     const isVisible = await maySeeArtifact(digest, context.req.query('request'), options);
     const bytes = isVisible ? await options.artifacts?.read(digest) : undefined;
     if (bytes === undefined) {
-      const { isOperator, operators } = context.get('viewer');
-      const advice = isOperator
-        ? `On the machine where the agent ran, use: mandate artifact ${digest}`
-        : `Ask ${operators} for a copy.`;
-      return context.html(
-        <MessagePage title="File not available" text={`This file isn't on this server. ${advice}`} />,
-        404,
-      );
+      return sendMissingFile(context, digest);
     }
     // Files of agents are only downloaded: a browser must not run them as part of this site.
     return context.body(new Uint8Array(bytes), 200, {

@@ -83,7 +83,7 @@ export function TranscriptEntries(props: { entries: readonly TranscriptEntry[]; 
     <>
       {listed.map((entry, index) => (
         <>
-          {!isSameTurn(entry, listed[index - 1]) && <TurnHeading>{nameTurn(entry)}</TurnHeading>}
+          {!isSameTurn(entry, listed[index - 1]) && <TurnHeading>{nameTurn(entry, entries)}</TurnHeading>}
           <Entry entry={entry} findResult={(number) => results.get(toKey(entry, number))} />
         </>
       ))}
