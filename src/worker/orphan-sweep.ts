@@ -22,7 +22,6 @@ import { readPages } from '../store/operations/pages.ts';
 import { SET_BACK_BY } from '../store/recovery.ts';
 import type { Store } from '../store/open.ts';
 import { runInBackground, type BackgroundTask } from './role-worker.ts';
-import { RESTART_HINT, restartStageCommand } from '../policy/run/stage-end.ts';
 import { readRunActions } from '../activities/run/read-actions.ts';
 
 export interface SweepOptions {
@@ -234,7 +233,7 @@ async function endOrphanedStage(
   await endAgent(
     workflowId,
     {
-      error: `The agent's Temporal workflow was terminated or timed out. ${RESTART_HINT} ${restartStageCommand(agent.spec.runId)}`,
+      error: "The agent's Temporal workflow was terminated or timed out.",
     },
     store,
     0,

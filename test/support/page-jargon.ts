@@ -6,14 +6,29 @@ const JARGON = [
   /Temporal|\b(?:workers?|workflows?|executors?|schemas?)\b/i,
   /\bmandate [a-z]|runApproved|tool_call|\b(?:input|context)\.\w/,
   /Agent :|\bP[0-3]\b|ETIMEDOUT|ECONN|\b[Ll]ine \d|waits for the agent|undefined/,
+  /\b(?:BOOTSTRAP|PREFLIGHT|PLAN|EXECUTE|VERIFY|PACKAGE|REPORT|EXIT)\b|\b[A-Z]{3,}_[A-Z_]{3,}\b/,
+  /\d{4}-\d\d-\d\dT\d\d:|[?!]\.(?!\.)|\b(?:completed_with_error|needs_reconciliation|verify_failed)\b/,
 ];
+
+// Someone whose job has one agent only needs the words job, run, plan and step.
+const OTHER_FEATURES = /\b(?:stages?|phases?|kinds?|pipelines?|coding agents?|trust tiers?|standing approvals?)\b/i;
 
 /**
  * Returns the lines of a page that an approver shouldn't have to read, including those with a `raw` value. Closed folds,
  * addresses and the contents of fields aren't part of a page's visible text.
  */
-export async function findJargon(page: Page, raw: readonly string[] = []): Promise<string[]> {
+export function findJargon(page: Page, raw: readonly string[] = []): Promise<string[]> {
+  return findLines(page, JARGON, raw);
+}
+
+/** The same for a page of a job with one agent. */
+export function findJobJargon(page: Page, raw: readonly string[] = []): Promise<string[]> {
+  return findLines(page, [...JARGON, OTHER_FEATURES], raw);
+}
+
+async function findLines(page: Page, patterns: readonly RegExp[], raw: readonly string[]): Promise<string[]> {
   const text = `${await page.title()}\n${await page.locator('body').innerText()}`;
-  const hasJargon = (line: string) => JARGON.some((each) => each.test(line)) || raw.some((each) => line.includes(each));
+  const hasJargon = (line: string) =>
+    patterns.some((each) => each.test(line)) || raw.some((each) => line.includes(each));
   return text.split('\n').filter(hasJargon);
 }

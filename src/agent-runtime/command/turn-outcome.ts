@@ -1,5 +1,5 @@
 import { truncate } from '../../contract/text.ts';
-import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import { joinStageError } from '../../policy/run/stage-error.ts';
 import { excerptLog } from './error-in-log.ts';
 import type { ProcessExit, StartFailure } from './process.ts';
 
@@ -53,7 +53,6 @@ const MAX_REASON = 500;
  */
 export function describeTurnFailure(
   { failure, message, cause, exitCode, stderrTail }: Failure & { readonly stderrTail: string },
-  phase: string,
   reportedError?: string,
 ): string {
   const { error, lastLines } = excerptLog(stderrTail);
@@ -69,11 +68,8 @@ export function describeTurnFailure(
   const hasGivenUp = failure === 'exited' && exitCode === 1 && endsWithReport;
   const ending = hasGivenUp ? 'The agent reported this error and stopped.' : message;
   const what = cause instanceof Error ? `${ending} (${cause.message})` : ending;
-  return [
-    ...(reason === undefined ? [] : [ensureEndPunctuation(truncate(reason, MAX_REASON))]),
-    `${phase} failed: ${what}`,
-    ...(others.length === 0 ? [] : [`Last log lines: ${truncate(others.join(' | '), MAX_REASON)}`]),
-  ].join(' ');
+  const details = others.length === 0 ? what : `${what} Last log lines: ${truncate(others.join(' | '), MAX_REASON)}`;
+  return reason === undefined ? details : joinStageError({ reason: truncate(reason, MAX_REASON), details });
 }
 
 /** A message can have several lines. Its first line then names what failed, as in `not sent: the shop is closed`. */

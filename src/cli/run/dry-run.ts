@@ -128,7 +128,7 @@ function formatPlan(plan: DryRunPlan): string {
     warnings.map(({ text }) => `Warning: ${escapeControls(text)}`),
     omitsFacts ? [MISSING_FACTS] : [],
     [
-      error === undefined ? describeRealRun(plan) : `No plan: ${escapeControls(error)}`,
+      error === undefined ? describeRealRun(plan) : `There is no plan. ${escapeControls(error)}`,
       ...(cost === undefined ? [] : [formatCost(cost)]),
       `Operators and the pipeline's owners can see what the model was told and said with: mandate logs ${quoteIdForShell(runId)}`,
     ],

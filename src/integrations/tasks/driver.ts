@@ -53,6 +53,6 @@ function recordClone(
   if (failed !== undefined) {
     const lines = [`${failed.name} failed:`, describeOutput(failed, changing.agent.spec.runId), differences];
     if (coding !== undefined) warn(lines.filter(Boolean).join('\n'));
-    changing.failAfterCheck('PREFLIGHT', failed);
+    changing.failAfterCheck(failed);
   }
 }

@@ -104,7 +104,7 @@ async function verify(id: string, stored: Stored, deps: AgentDeps, signal: Abort
     });
   } catch (error) {
     if (!(error instanceof GitError) || signal.aborted) throw error;
-    return agents.update(id, (changing) => changing.markAsFailing(`VERIFY failed: ${error.message}`));
+    return agents.update(id, (changing) => changing.markAsFailing(error.message));
   }
 }
 

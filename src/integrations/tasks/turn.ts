@@ -85,7 +85,7 @@ async function keepResult(text: string, outcome: AgentTurnOutcome, turn: CodingT
   );
   if (program.signal.aborted) return CANCELLED;
   if (fault === undefined) return outcome;
-  await events.updateAgent((changing) => changing.markAsFailing(`${phase} failed: ${fault}`));
+  await events.updateAgent((changing) => changing.markAsFailing(fault));
   return CANCELLED;
 }
 
@@ -98,8 +98,7 @@ function applyProblem(changing: AgentLifecycle, client: Client, { cause, message
     addUsage(changing, {
       usd: Math.max((limitOf(changing.agent, 'maxUsd') ?? 0) - (usageOf(changing.agent).usd ?? 0), 0),
     });
-    if (!askAboutBudget(changing))
-      changing.markAsFailing(`${phase} failed: ${client.name} has used up its budget. ${error}`);
+    if (!askAboutBudget(changing)) changing.markAsFailing(`${client.name} has used up its budget. ${error}`);
   }
   if (untilMs !== undefined) {
     const until = new Date(untilMs).toISOString();

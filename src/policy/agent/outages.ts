@@ -1,7 +1,6 @@
 // An agent that can't read or propose anything usually ends its turn as if there had been nothing to do.
 import { toSafeText } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
-import { RESTART_HINT, restartStageCommand } from '../run/stage-end.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
 import { explainLastingOutages, listLastingOutages } from './lasting-outages.ts';
 import { isAgentClosed, type AgentRecord } from './record.ts';
@@ -35,9 +34,8 @@ export function applyServiceReport(changing: AgentLifecycle, { server, failure }
 export function failAfterOutage(changing: AgentLifecycle): void {
   const { agent } = changing;
   if (listLastingOutages(agent).length === 0 || hasApprovedPlan(agent) || isAgentClosed(agent)) return;
-  const restart = `${RESTART_HINT} ${restartStageCommand(agent.spec.runId)}`;
   changing.agent = { ...agent, hasFailedByOutage: true };
-  changing.markAsFailing(`${explainLastingOutages(agent).join(' ')} No action ran. ${restart}`);
+  changing.markAsFailing(`${explainLastingOutages(agent).join(' ')} No action ran.`);
 }
 
 function hasApprovedPlan({ plan, spec }: AgentRecord): boolean {

@@ -1,5 +1,4 @@
 import type { AgentRecord, ProgramState } from './record.ts';
-import { RESTART_HINT, restartStageCommand } from '../run/stage-end.ts';
 
 export const UNSTARTED_PROGRAM: ProgramState = { isStarted: false, waitsFor: [] };
 
@@ -55,10 +54,9 @@ export const ABANDONED =
 /** Returns why a stage failed after its program died, or undefined if all its proposals were executed. */
 export function describeDeath(
   drafts: readonly { readonly status: string; readonly error?: string | undefined }[],
-  runId: string,
 ): string | undefined {
   const failed = drafts.find(({ status }) => status !== 'completed');
   if (failed === undefined) return undefined;
   const reason = failed.error ?? `One of the agent's actions ended with the status ${failed.status}.`;
-  return `${reason} The agent's program had already died and could not react. ${RESTART_HINT} ${restartStageCommand(runId)}`;
+  return `${reason} The agent's program had already died and could not react.`;
 }

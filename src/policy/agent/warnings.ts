@@ -15,7 +15,7 @@ export function isAgentWarning({ code }: RunWarning): boolean {
 function warnOfInterruption({ spec, abandoned }: AgentRecord): RunWarning[] {
   if (abandoned === undefined) return [];
   const stage = spec.stage.name;
-  const text = `The agent in stage ${stage} was interrupted while it waited for a decision, so any later steps didn't run.`;
+  const text = `Agent ${spec.stage.agent.id} was interrupted while it waited for a decision, so any later steps didn't run.`;
   return [{ code: 'agent_interrupted', stage, text }];
 }
 
@@ -27,7 +27,7 @@ function warnOfOutages({ outages = [], hasFailedByOutage, spec }: AgentRecord): 
     const later = isOver ? ` ${server === undefined ? 'The rules' : 'The server'} worked again later.` : '';
     const cause =
       server === undefined ? 'The rules file was missing or invalid' : `A read from the MCP server ${server} failed`;
-    const text = `${cause} in stage ${stage}, so the agent may have missed something.${later}`;
+    const text = `${cause}, so agent ${spec.stage.agent.id} may have missed something.${later}`;
     return { code: server === undefined ? 'rules_unusable' : 'read_failed', stage, text };
   });
 }

@@ -22,7 +22,7 @@ export function beginPlan(
   const list = findUnapprovedList(changing.agent);
   if (plan === undefined || list === undefined || !isSameList(plan, steps)) {
     changing.markAsFailing(
-      `PLAN failed: request ${requestId} approved a different list than the database contains, probably because a backup was restored. Check which of its actions ran before you start a new run.`,
+      `Request ${requestId} approved a different list than the database contains, probably because a backup was restored. Check which of its actions ran before you start a new run.`,
     );
     return false;
   }

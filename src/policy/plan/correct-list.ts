@@ -24,5 +24,5 @@ function replaceStep({ key: _key, proposal, ...listed }: ListedStep, step: PlanS
 
 /** A worker of an earlier version accepts corrections like any other edit, without checking them. */
 export function explainUnchecked(requestId: string): string {
-  return `PLAN failed: an outdated worker accepted the corrections in request ${requestId} without checking them, so none of its steps have run. Stop that worker, and start a new run.`;
+  return `An outdated worker accepted the corrections in request ${requestId} without checking them, so none of its steps have run. Stop that worker, and start a new run.`;
 }

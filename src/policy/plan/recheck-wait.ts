@@ -1,7 +1,6 @@
 import type { AgentLifecycle } from '../agent/agent-lifecycle.ts';
 import type { AgentRecord, Stall } from '../agent/record.ts';
 import { applyStall, needsOutageUpdate, trackOutage } from '../agent/stall.ts';
-import { RESTART_HINT, restartStageCommand } from '../run/stage-end.ts';
 import { stopPlan, type CurrentStep } from './progress.ts';
 import { changeRecheck } from './recheck.ts';
 import type { Recheck, RecheckObstacle } from './state.ts';
@@ -77,6 +76,6 @@ export function hasTooManySlowTurns({ slowTurns = 0 }: Recheck): boolean {
 
 export function failAfterSlowTurns(changing: AgentLifecycle): void {
   changing.markAsFailing(
-    `The plan didn't run. The agent kept it ${MAX_SLOW_TURNS} times, but each time it took over five minutes, and its reads then changed again or couldn't be repeated. Use a faster model, or reads that change less often. ${RESTART_HINT} ${restartStageCommand(changing.agent.spec.runId)}`,
+    `The plan didn't run. The agent kept it ${MAX_SLOW_TURNS} times, but each time it took over five minutes, and its reads then changed again or couldn't be repeated. Use a faster model, or reads that change less often.`,
   );
 }

@@ -21,7 +21,6 @@ import {
   type StageEnd,
   type StageRecord,
 } from './record.ts';
-import { restartStageCommand } from './stage-end.ts';
 import { quoteIdForShell } from '../../values/plain-text.ts';
 import { applyRunActions, failOnMissedActions, type RunActions } from './stage-actions.ts';
 import { findRunEndCause, hasOnlyIdleAgents, NOTHING_EXECUTED, readEndCause } from './status-text.ts';
@@ -92,7 +91,8 @@ export class RunLifecycle {
     const judged = actions === undefined ? end : failOnMissedActions(end, stage, this.run, actions);
     this.endStageSkippingAfterFailure(stage, judged);
     if (end.status === 'failed' && end.run === 'cancelled') {
-      this.beginStoppingRun({ as: 'cancelled', by: null, reason: `${stage.name}: ${end.error}` });
+      const reason = this.run.stages.length === 1 ? end.error : `${stage.name}: ${end.error}`;
+      this.beginStoppingRun({ as: 'cancelled', by: null, reason });
     }
   }
 
@@ -194,7 +194,7 @@ export class RunLifecycle {
   /** Ends a run whose workflow was closed from outside. */
   endExternallyClosedRun(actions?: RunActions): void {
     if (this.run.endedAt !== undefined) return;
-    const error = `This run's Temporal workflow was ended outside Mandate. Continue with: ${restartStageCommand(this.run.runId)}`;
+    const error = "This run's Temporal workflow was ended outside Mandate.";
     this.beginStoppingRun({ as: 'cancelled', by: null, reason: error });
     const atWork = this.run.stages.filter((stage) => stage.status === 'running' && hasOwnWorkflow(stage));
     for (const { path } of atWork) this.applyStageEnd(path, { status: 'failed', run: 'cancelled', error });

@@ -5,7 +5,6 @@ import { findDeclaredKind, listActionWarnings, listLeftUndone } from './action-w
 import { listMissedActions, type MissedAction } from './missed-actions.ts';
 import type { ProposedAction } from './proposed-actions.ts';
 import type { RunRecord, StageEnd, StageRecord } from './record.ts';
-import { RESTART_HINT, restartStageCommand } from './stage-end.ts';
 import { findStageByPath } from './stage-paths.ts';
 
 export interface RunActions {
@@ -37,7 +36,7 @@ export function failOnMissedActions(end: StageEnd, record: StageRecord, run: Run
   return {
     status: 'failed',
     run: missed.every(isUnapproved) ? 'rejected' : 'failed',
-    error: `${describeMissed(first)}${more} ${RESTART_HINT} ${restartStageCommand(run.runId)}`,
+    error: `${describeMissed(first)}${more}`,
     errorCode: first.warning.code,
     ...omitUndefined({ warnings: end.warnings }),
   };

@@ -5,19 +5,14 @@ import type { EndCause } from '../../contract/run/run.ts';
 import { objectionSuffix } from '../approval/objection.ts';
 import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
 import type { StageEnd } from './record.ts';
-import { quoteIdForShell } from '../../values/plain-text.ts';
-
-/** Introduces the command at the end of a stage's error. */
-export const RESTART_HINT = 'Start the stage again with:';
 
 export const DECISION_LOST =
   "The approval request has ended, but the database doesn't contain its decision, probably because a backup was restored.";
 
 /** Converts an agent's outcome to the end of its stage. */
-export function toAgentStageEnd({ outcome, error }: Omit<StepEnd, 'path'>, runId: string): StageEnd {
+export function toAgentStageEnd({ outcome, error }: Omit<StepEnd, 'path'>): StageEnd {
   if (outcome === undefined) {
-    const terminated = `The agent's Temporal workflow was terminated.${restartStageHint(runId)}`;
-    return createFailedEnd('failed', error ?? terminated);
+    return createFailedEnd('failed', error ?? "The agent's Temporal workflow was terminated.");
   }
   return { ...classifyAgentOutcome(outcome), ...omitUndefined({ warnings: outcome.warnings }) };
 }
@@ -47,12 +42,12 @@ function findDenialCause({ effects }: AgentOutcome): EndCause {
 
 /**
  * Converts the end of a request to the end of its stage. `endedApproval` is undefined if the request was refused as
- * invalid. Errors say how to start the stage again if `runId` is given.
+ * invalid.
  */
-export function toRequestStageEnd(endedApproval: ApprovalState | undefined, error?: string, runId?: string): StageEnd {
+export function toRequestStageEnd(endedApproval: ApprovalState | undefined, error?: string): StageEnd {
   if (endedApproval === undefined) {
-    const unknown = "The stage's approval request is not in the database, so its decision is unknown.";
-    return createFailedEnd('failed', error ?? `${unknown}${restartStageHint(runId)}`);
+    const unknown = 'The approval request is not in the database, so its decision is unknown.';
+    return createFailedEnd('failed', error ?? unknown);
   }
   switch (endedApproval.status) {
     case 'approved':
@@ -64,38 +59,20 @@ export function toRequestStageEnd(endedApproval: ApprovalState | undefined, erro
       return {
         status: 'failed',
         run: endedApproval.default === 'cancelRun' ? 'cancelled' : 'rejected',
-        error: `No approver decided before the deadline.${objectionSuffix(endedApproval)}${restartStageHint(runId)}`,
+        error: `No approver decided before the deadline.${objectionSuffix(endedApproval)}`,
         errorCode: 'expired',
       };
     case 'superseded':
-      return createFailedEnd(
-        'rejected',
-        `A newer request replaced the stage's approval request.${restartStageHint(runId)}`,
-      );
+      return createFailedEnd('rejected', 'A newer request replaced this approval request.');
     case 'cancelled':
-      return createFailedEnd('cancelled', `The stage's approval request was cancelled.${restartStageHint(runId)}`);
+      return createFailedEnd('cancelled', 'The approval request was cancelled.');
     case 'pending':
     case 'suspended': {
       // A terminated workflow leaves an error. One that has completed had saved its decision.
       const cause = error === undefined ? DECISION_LOST : "The approval request's Temporal workflow was terminated.";
-      return createFailedEnd('cancelled', `${cause}${restartStageHint(runId)}`);
+      return createFailedEnd('cancelled', cause);
     }
   }
-}
-
-/** Returns the command that repeats a run from its first stage that has not completed. */
-export function restartStageCommand(runId: string): string {
-  return `mandate run --of ${quoteIdForShell(runId)}`;
-}
-
-/** Returns a stage's error for people who don't run commands. */
-export function removeRestartHint(error: string): string {
-  const start = error.lastIndexOf(` ${RESTART_HINT} mandate run `);
-  return start === -1 ? error : error.slice(0, start);
-}
-
-function restartStageHint(runId: string | undefined): string {
-  return runId === undefined ? '' : ` ${RESTART_HINT} ${restartStageCommand(runId)}`;
 }
 
 function createFailedEnd(runStatus: Extract<StageEnd, { status: 'failed' }>['run'], error: string): StageEnd {

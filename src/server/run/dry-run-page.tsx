@@ -2,6 +2,7 @@ import type { Context } from 'hono';
 import { readStarterInputs, type StarterInputs } from '../../activities/approval/starter-inputs.ts';
 import { isStarterOf } from '../../activities/run/verify-run-order.ts';
 import type { ShownReads } from '../../contract/agent/shown-reads.ts';
+import type { DryRunPlan } from '../../contract/run/dry-run.ts';
 import { showUnsentReads } from '../../display/plan/show-reads.ts';
 import { costText } from '../../display/run/cost-text.ts';
 import {
@@ -13,16 +14,19 @@ import {
 import { showDryRun, type ShownDryRun } from '../../display/run/show-dry-run.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { describeAwaited } from '../../policy/run/waits.ts';
+import { toLabel } from '../../values/label.ts';
 import { PlanSections } from '../approval/plan.tsx';
 import { AgentWords } from '../approval/run-context.tsx';
+import { Values } from '../approval/values.tsx';
 import { toAudience } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { Notice, sendNotFound } from '../frame/message.tsx';
+import { MessagePage, Notice, RefusalNotice } from '../frame/message.tsx';
 import type { PageEnv } from '../routes.ts';
 import { showPendingRun } from './pending-run.tsx';
 import { runPath } from './run-text.ts';
+import { splitFailureReason } from './stage-error.tsx';
 import { startPath } from './start-form.tsx';
 
 const RELOAD_SECONDS = 2;
@@ -38,8 +42,9 @@ export async function showDryRunPage(context: Context<PageEnv>, runId: string): 
   const { store } = options;
   const shown = await showDryRun(runId, store, toAudience(viewer.clock));
   if (shown === undefined) {
-    if (await store.runs.has(runId)) return sendNotFound(context, "This run isn't a dry run. Find it under Runs.");
-    return showPendingRun(context, runId, options, dryRunPath(runId));
+    if (!(await store.runs.has(runId))) return showPendingRun(context, runId, options, dryRunPath(runId));
+    const link = { href: runPath(runId), label: 'Open the run' };
+    return context.html(<MessagePage title="Not found" text="This run isn't a dry run." link={link} />, 404);
   }
   const reads = shown.list && (await showUnsentReads(shown.list.item, viewer.person, options));
   const inputs = await readStarterInputs(runId, store);
@@ -68,7 +73,7 @@ function DryRunPage({ viewer, shown, reads, inputs, form }: DryRunProps): Html {
   const author = nameAgent(agentId);
   return (
     <Frame {...{ title, viewer }} place="Runs" top={<BackLink href={runPath(runId)}>Dry run</BackLink>}>
-      <Outcome shown={shown} />
+      <Outcome shown={shown} viewer={viewer} />
       <article class="request-body">
         <header class="request-head">
           <h1>{escapeMisleadingCharacters(title)}</h1>
@@ -87,7 +92,7 @@ function DryRunPage({ viewer, shown, reads, inputs, form }: DryRunProps): Html {
           <AgentWords who={`${author} planned no actions`} words={explanation} />
         )}
         <Sentences heading="What the rules say" texts={describeVerdicts(result)} />
-        <Sentences heading={REFUSED_HEADING} texts={refused.map(describeRefusedProposal)} />
+        <RefusedProposals refused={refused} />
         <Sentences heading="Warnings" texts={warnings.map(({ text }) => text)} />
         {form !== undefined && !isPlanning(shown) && (
           <section class="plan">
@@ -104,7 +109,7 @@ function DryRunPage({ viewer, shown, reads, inputs, form }: DryRunProps): Html {
   );
 }
 
-function Outcome({ shown }: { shown: ShownDryRun }): Html {
+function Outcome({ shown, viewer }: Pick<DryRunProps, 'shown' | 'viewer'>): Html {
   const { result, wait } = shown;
   if (isPlanning(shown))
     return (
@@ -115,7 +120,23 @@ function Outcome({ shown }: { shown: ShownDryRun }): Html {
       </Notice>
     );
   if (result.error === undefined) return <Notice>{describeRealRun(result)}</Notice>;
-  return <Notice isBad>No plan: {escapeMisleadingCharacters(result.error)}</Notice>;
+  const { reason, details } = splitFailureReason({ error: result.error }, viewer);
+  return <RefusalNotice refusal={{ text: `There is no plan. ${reason}`, detail: details || undefined }} />;
+}
+
+function RefusedProposals({ refused }: Pick<DryRunPlan, 'refused'>): Html {
+  if (refused.length === 0) return <></>;
+  return (
+    <section class="plan">
+      <h2>{REFUSED_HEADING}</h2>
+      {refused.map(({ payload, ...refusal }) => (
+        <>
+          <p class="word">{escapeMisleadingCharacters(describeRefusedProposal(refusal))}</p>
+          {payload !== undefined && <Values value={payload} label={toLabel} />}
+        </>
+      ))}
+    </section>
+  );
 }
 
 function Sentences({ heading, texts }: { heading: string; texts: readonly string[] }): Html {

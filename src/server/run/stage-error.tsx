@@ -1,40 +1,36 @@
 import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { removeRestartHint } from '../../policy/run/stage-end.ts';
+import { splitStageError, type StageErrorParts } from '../../policy/run/stage-error.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Fold } from '../frame/fold.tsx';
 import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { explainStageError } from '../record/outcome-reason.ts';
 
-/** Splits a stage's error into the reason that the agent or a person gave, and how the program ended. */
-export function splitStageError(error: string): { readonly reason: string; readonly details: string } {
-  const [reason = '', ...details] = error.split(/ (?=[A-Z]+ failed: )/);
-  return { reason: capitalizeFirstLetter(reason.replace(/^[A-Z]+ failed: /, '')), details: details.join(' ') };
-}
-
-/** Says why a stage ended, without error codes, IDs or commands. */
-export function summarizeStageError(error: string, errorCode: string | undefined): string {
-  const withoutCommand = removeRestartHint(error);
-  const { reason: text } = splitStageError(withoutCommand);
-  const { reason = "The work wasn't finished." } = explainStageError(text, errorCode);
-  return capitalizeFirstLetter(reason);
-}
-
 interface FailedStage {
   readonly error?: string | undefined;
   readonly errorCode?: string | undefined;
 }
 
+/** Returns why a stage failed, in the viewer's terms, and the technical details. */
+export function splitFailureReason(
+  { error = 'The work failed without a reason.', errorCode }: FailedStage,
+  viewer: Viewer,
+): StageErrorParts {
+  const parts = splitStageError(error);
+  if (!isOnlyApprover(viewer)) return parts;
+  const { reason = "The work wasn't finished.", detail } = explainStageError(parts.reason, errorCode);
+  return { reason: capitalizeFirstLetter(reason), details: [detail, parts.details].filter(Boolean).join(' ') };
+}
+
 export function StageError({ stage, viewer }: { stage: FailedStage; viewer: Viewer }): Html {
-  const { error, errorCode } = stage;
-  if (error === undefined) return <></>;
-  const summary = isOnlyApprover(viewer) ? summarizeStageError(error, errorCode) : error;
+  if (stage.error === undefined) return <></>;
+  const { reason, details } = splitFailureReason(stage, viewer);
   return (
     <>
-      <p>{escapeMisleadingCharacters(summary)}</p>
-      {summary !== error && (
+      <p>{escapeMisleadingCharacters(reason)}</p>
+      {details !== '' && (
         <Fold>
-          <p>{escapeMisleadingCharacters(error)}</p>
+          <p>{escapeMisleadingCharacters(details)}</p>
         </Fold>
       )}
     </>

@@ -5,8 +5,6 @@ import type { Json } from '../../contract/json.ts';
 import type { Database } from '../database/database.ts';
 import { omitNull } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
-import { quoteIdForShell } from '../../values/plain-text.ts';
-import { RESTART_HINT } from '../../policy/run/stage-end.ts';
 
 export interface NewOutput {
   readonly run: string;
@@ -203,7 +201,7 @@ function requireIntactOutput({
   const { run, stage, name, checksum, content } = row;
   if (computeChecksum(content) !== checksum) {
     throw new OutputChecksumMismatch(
-      `Output "${name}" of stage "${stage}" in run ${run} was changed in the database: its checksum is not ${checksum}. ${RESTART_HINT} mandate run --from ${quoteIdForShell(stage)} --of ${quoteIdForShell(run)}`,
+      `Output "${name}" of stage "${stage}" in run ${run} was changed in the database: its checksum is not ${checksum}. Run that stage again.`,
     );
   }
   return {

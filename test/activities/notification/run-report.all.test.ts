@@ -41,7 +41,7 @@ it('sends the report with the end of a run', async () => {
   await close();
 
   expect(told.details['report']).toEqual([
-    expect.stringContaining('Stages: pack, agent'),
+    expect.stringContaining('Result: agent'),
     expect.stringContaining('https://desk.example/7'),
   ]);
   expect(JSON.stringify(told)).not.toContain('Anna');

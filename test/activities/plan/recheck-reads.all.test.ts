@@ -224,7 +224,7 @@ describe('a run that started on 0.9.0', () => {
     run.books.pages.set('acme', 'status: disputed');
     await run.nextTurn();
 
-    expect((await run.endTurn({ outcome })).error).toMatch(/^EXECUTE failed/);
+    expect((await run.endTurn({ outcome })).error).toMatch(/^Agent clerk /);
     expect(run.bank.paid).toEqual([]);
   });
 });

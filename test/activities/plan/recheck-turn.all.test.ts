@@ -101,7 +101,7 @@ describe('the turn about changed reads', () => {
     const run = await reachRecheckTurn();
     for (const event of events) await run.send(event);
 
-    expect((await run.endTurn(end)).error).toMatch(/^EXECUTE failed/);
+    expect((await run.endTurn(end)).error).toMatch(/^(?:Agent clerk |The model is down)/);
     await expectNothingRan(run);
   });
 

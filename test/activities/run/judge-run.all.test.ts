@@ -312,7 +312,7 @@ describeOnEachDatabase('the record of a run', (fresh) => {
 
     expect(await store.agents.get(id)).toMatchObject({
       status: 'FAILED',
-      error: "The agent's Temporal workflow was terminated. Start the stage again with: mandate run --of run-1",
+      error: "The agent's Temporal workflow was terminated.",
     });
     expect(await store.runs.getState('run-1')).toMatchObject({ status: 'failed' });
   });

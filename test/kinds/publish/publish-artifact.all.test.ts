@@ -51,7 +51,7 @@ describe.each(['npm:acme', 'directory:acme'])('to %s', (registry) => {
     database.close();
 
     expect(await refusal(context(digest, { registry, name }))).toMatch(
-      /was changed in the database.*Start the stage again/,
+      /was changed in the database.*Run that stage again/,
     );
   });
 

@@ -71,7 +71,7 @@ describe('an agent', () => {
   it('fails if its plan is too large for a request', () => {
     const planned = change(ready(ASKS), (agent) => agent.endTurn('PLAN', { text: 'x'.repeat(300_000) })).agent;
 
-    expect(planned.error).toMatch(/^PLAN failed: the request has 300\d+ bytes/);
+    expect(planned.error).toMatch(/^The request has 300\d+ bytes/);
   });
 
   it('ends as REVOKED from any phase, with the first reason', () => {
@@ -167,7 +167,7 @@ describe('an agent that repeats one error', () => {
     ).agent;
 
     expect(refused.error).toMatch(
-      /^Agent worker-1 repeated the same error: .* The agent received no new instructions\. No decision before the deadline\. Try again with: mandate run --of run-1$/,
+      /^Agent worker-1 repeated the same error: .* The agent received no new instructions\. No decision before the deadline\.$/,
     );
   });
 });

@@ -6,7 +6,7 @@ it.each([
   [undefined, 'backup was restored'],
   ['Terminated', 'was terminated'],
 ])('tells a restore from a termination if an undecided request has ended with the error %s', (error, cause) => {
-  const end = toRequestStageEnd({ status: 'pending' } as ApprovalState, error, 'run-1');
+  const end = toRequestStageEnd({ status: 'pending' } as ApprovalState, error);
 
   expect(end).toMatchObject({ status: 'failed', error: expect.stringContaining(cause) });
 });

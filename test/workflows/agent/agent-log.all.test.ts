@@ -24,7 +24,7 @@ it('shows the error that an agent throws first in its report, and keeps its log'
   const report = await run(node("throw new Error('The order 1017 is not in the shop')"));
 
   expect(errorOf(report)).toMatch(
-    /^Error: The order 1017 is not in the shop\. EXECUTE failed: The agent's program exited with code 1/,
+    /^Error: The order 1017 is not in the shop\. Technical details: The agent's program exited with code 1/,
   );
   expect(errorOf(report)).not.toContain('Node.js v');
   expect(await client.log(report.runId, 'work')).toMatch(/Error: The order 1017 is not in the shop\n[^]*Node\.js v/);
@@ -34,7 +34,9 @@ it('uses the last event of type error if the log contains no error', async () =>
   const event = { type: 'error', errorType: 'NotFound', message: 'The order 1017 is not in the shop' };
   const report = await run(['sh', '-c', `echo looking >&2; echo '${JSON.stringify(event)}'; exit 1`]);
 
-  expect(errorOf(report)).toMatch(/^The order 1017 is not in the shop\. EXECUTE failed: .* Last log lines: looking$/);
+  expect(errorOf(report)).toMatch(
+    /^The order 1017 is not in the shop\. Technical details: .* Last log lines: looking$/,
+  );
 });
 
 it('the log keeps its last 64 KiB, whole characters alone, without credentials', async () => {

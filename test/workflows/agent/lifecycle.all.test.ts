@@ -55,14 +55,14 @@ describe('an agent', () => {
     const report = await finish(aRunRequest([anAgentStage(['exit:1'])]));
 
     expect(report.status).toBe('failed');
-    expect(report.stages[0]?.error).toMatch(/EXECUTE failed: .*exited with code 1/);
+    expect(report.stages[0]?.error).toMatch(/exited with code 1/);
   });
 
   it('is found out at PREFLIGHT when its program is missing, before anything runs', async () => {
     const stage = anAgentStage();
     const report = await finish(aRunRequest([{ ...stage, agent: { ...stage.agent, command: ['no-such-program'] } }]));
 
-    expect(report.stages[0]?.error).toMatch(/PREFLIGHT failed: program: "no-such-program" was not found/);
+    expect(report.stages[0]?.error).toMatch(/can't start\. Program: "no-such-program" was not found/);
   });
 
   it('is told how to make its program executable where only that is missing', async () => {
@@ -82,7 +82,9 @@ describe('an agent', () => {
     const { agent, ...stage } = anAgentStage();
     const report = await finish(aRunRequest([{ ...stage, agent: { ...agent, command: [file] } }]));
 
-    expect(report.stages[0]?.error).toContain(`PREFLIGHT failed: program: "${file}" ${message.replace('FILE', file)}`);
+    expect(report.stages[0]?.error).toContain(
+      `The agent can't start. Program: "${file}" ${message.replace('FILE', file)}`,
+    );
   });
 
   it('may propose actions that have a rule, and learns their outcome', async () => {
@@ -123,7 +125,7 @@ describe('an agent', () => {
     await castVote(client, requestId, { by: 'ana', verdict: 'reject', reason: 'too bold' });
 
     expect((await client.result(runId)).stages[0]?.error).toMatch(
-      /The plan from agent worker-1 was not accepted\. Rejected by ana: too bold\. Try again with: mandate run --of \w+$/,
+      /The plan from agent worker-1 was not accepted\. Rejected by ana: too bold\.$/,
     );
   });
 
@@ -189,14 +191,14 @@ describe('an agent', () => {
     const verify = [{ name: 'looks-good', command: ['sh', '-c', 'echo not good; exit 3'] }];
     const report = await finish(aRunRequest([anAgentStage([DONE], { verify })]));
 
-    expect(report.stages[0]?.error).toBe('VERIFY failed: check "looks-good": exit code 3: not good');
+    expect(report.stages[0]?.error).toBe('The check "looks-good" failed: exit code 3: not good');
   });
 
   it('fails at VERIFY if a check needs an output that the agent did not produce', async () => {
     const verify = [{ name: 'exists', command: ['cat', '{{artifacts.made.txt}}'] }];
     const report = await finish(aRunRequest([anAgentStage([DONE], { verify, artifacts: ['made.txt'] })]));
 
-    expect(report.stages[0]?.error).toBe('VERIFY failed: check "exists": agent worker-1 did not produce made.txt');
+    expect(report.stages[0]?.error).toBe('The check "exists" failed: agent worker-1 did not produce made.txt');
   });
 
   it("is not told Mandate's own environment", async () => {

@@ -144,7 +144,7 @@ describe('with several models', () => {
 
     const { stages } = await world.client.result((await world.client.start(request)).runId);
 
-    expect(stages[0]?.error).toMatch(/PREFLIGHT failed.*ANTHROPIC_API_KEY/);
+    expect(stages[0]?.error).toMatch(/can't start.*ANTHROPIC_API_KEY/);
   });
 
   it("gives a coding agent the key from its variable, and not the one from Mandate's file", async () => {

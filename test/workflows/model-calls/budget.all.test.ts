@@ -61,7 +61,7 @@ it('stops a model that loops one call after maxUsd', async () => {
   const { status, error } = await run.result();
 
   expect(status).toBe('failed');
-  expect(error).toContain('the built-in agent has used about $3.00');
+  expect(error).toContain('has used about $3.00');
   expect(chat.list(run.id)).toHaveLength(3);
 });
 

@@ -223,7 +223,7 @@ describe.concurrent('a run', () => {
     const run = await world.start({ stage: { plan: undefined } });
     (await run.next()).reply({ unawaited: [tool('giveUp', 'No access')], end: 'return', result: 'All done.' });
 
-    expect(await run.result()).toMatchObject({ status: 'failed', error: expect.stringMatching(/No access.*run --of/) });
+    expect(await run.result()).toMatchObject({ status: 'failed', error: expect.stringContaining('No access') });
   });
 
   it.each(['Nobody is leaving.', WHICH])('ends quietly if its agent only replies "%s"', async (reply) => {

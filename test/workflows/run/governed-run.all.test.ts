@@ -299,7 +299,7 @@ describe('from outside', () => {
       status: 'cancelled',
       stages: [
         {
-          error: `The approval request's Temporal workflow was terminated. Start the stage again with: mandate run --of ${runId}`,
+          error: "The approval request's Temporal workflow was terminated.",
         },
       ],
     });

@@ -169,7 +169,7 @@ describe.concurrent('a workflow agent', () => {
 
     expect(await run.result()).toMatchObject({
       status: 'failed',
-      error: expect.stringContaining('EXECUTE failed: the workflow oncall ended with an error: No credit left'),
+      error: expect.stringMatching(/^No credit left/),
     });
   });
 });

@@ -73,7 +73,7 @@ export async function consultOverseer(id: string, deps: AgentDeps, { signal }: A
   if (violation !== undefined) return applyOverseerAnswer(violation);
   if (outcome.status === 'cancelled')
     return applyOverseerAnswer(`the overseer was revoked (show why with "mandate agents show ${overseer.id}")`);
-  if (outcome.status === 'failed') return applyOverseerAnswer(describeTurnFailure(outcome, 'PLAN'));
+  if (outcome.status === 'failed') return applyOverseerAnswer(describeTurnFailure(outcome));
   return applyOverseerAnswer(
     plan ??
       'the overseer ended its turn without a plan event. Its program must write a plan event before the done event.',
