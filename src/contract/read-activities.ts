@@ -47,8 +47,12 @@ export interface AgentSessionsQuery {
 /** Selects runs. `waiting`: something holds up an open run. `running`: all other open runs. */
 export type RunFilter = 'running' | 'waiting' | 'failed';
 
+export interface ListedRuns extends RunSearch {
+  readonly omitsDryRuns?: boolean | undefined;
+}
+
 /** One page of runs, the newest first. */
-export interface RunsQuery extends RunSearch {
+export interface RunsQuery extends ListedRuns {
   readonly limit: number;
   /** The last run of the previous page. */
   readonly after?: Pick<RunState, 'startedAt' | 'runId'> | undefined;

@@ -2,6 +2,7 @@ import { openRun } from '../../src/activities/run/open-run.ts';
 import { createChannels } from '../../src/notifications/channels.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import type { RunRequest } from '../../src/client.ts';
+import type { RunContinuation } from '../../src/contract/run/run.ts';
 import type { StageEnd } from '../../src/policy/run/record.ts';
 import { RunLifecycle } from '../../src/policy/run/run-lifecycle.ts';
 import type { Store } from '../../src/store/open.ts';
@@ -20,7 +21,7 @@ export class RunOnStore {
     this.runId = runId;
   }
 
-  async open(request: RunRequest, nowMs = Date.now()): Promise<void> {
+  async open(request: RunRequest | RunContinuation, nowMs = Date.now()): Promise<void> {
     const deps = { store: this.store, channels, approvalRules: {}, handlers: BUILT_IN_HANDLERS };
     const call = { workflowId: `run/${this.runId}`, call: 'open', nowMs };
     await openRun(request, { runId: this.runId, execution: 'first' }, call, {

@@ -43,7 +43,8 @@ export function splitPeriod(days: number, { nowMs, zone }: Clock): Buckets {
   });
   const [firstMs = nowMs] = starts;
   const previous = { from: toIso(firstMs - days * DAY), to: toIso(Math.ceil(nowMs / SLOT_MS) * SLOT_MS - days * DAY) };
-  const query = isHourly ? 'period=24h' : `from=${toIso(todayMs + (1 - days) * DAY).slice(0, 10)}`;
+  // The first bar starts at a full hour, so "the last 24 hours" would list more than was counted.
+  const query = `from=${isHourly ? toIso(firstMs) : toIso(todayMs + (1 - days) * DAY).slice(0, 10)}`;
   return { unit: isHourly ? 'Hour' : 'Day', query, current, previous };
 }
 

@@ -37,19 +37,22 @@ export const CSV_HEAD = ['Time', 'Action', 'Kind', 'Run', 'Decided by', 'Result'
  * Yields the CSV rows of all actions of an agent in a period, the latest first. `origin` is the address of this server.
  */
 export async function* listActionCsvRows(
-  { agents }: Pick<Store, 'agents'>,
+  { agents, runs }: Pick<Store, 'agents' | 'runs'>,
   { agent, period, origin }: { readonly agent: string; readonly period: Period; readonly origin: string },
 ): AsyncGenerator<readonly string[], void> {
   for (let after: { readonly at: string; readonly requestId: string } | undefined; ;) {
     const page = await agents.listActions({ agent, period, limit: PAGE, after });
+    // An application can dispatch an action under any name, without a run.
+    const known = await runs.readNames(page.flatMap(({ state }) => state.draft?.request.run ?? []));
     for (const { at, state } of page) {
       const { draft, question } = state;
+      const run = draft?.request.run ?? '';
       yield [
         at,
         actionTitle(state),
         (draft?.request.action ?? question?.approval.action)?.kind ?? '',
         // A link, because spreadsheets would round the id of a run.
-        origin + runPath(draft?.request.run ?? ''),
+        known.has(run) ? origin + runPath(run) : run,
         decisionSourceText(state),
         outcomeText(readRequestOutcome(state)),
         findUrlInReceipt(draft?.receipt) ?? '',

@@ -29,9 +29,12 @@ export const PERIOD_LABELS: Readonly<Record<Length, string>> = { '24h': '24 hour
  */
 export function parsePeriodQuery(
   { period = '', from = '', to = '' }: Readonly<Partial<Record<string, string | undefined>>>,
-  { nowMs, zone }: Clock,
+  clock: Clock,
   defaultLength: Length | '' = '',
 ): ShownPeriod {
+  const { nowMs, zone } = clock;
+  if (isInstant(from) && to === '')
+    return { from, text: `since ${clock.formatDateTime(from)}`, query: { period: '', from, to } };
   const problem = findProblem(period, from, to);
   const [first, last] = [getDayStart(from, zone), getDayStart(nextDay(to), zone)];
   if (first !== undefined || last !== undefined) {
@@ -53,6 +56,11 @@ export function parsePeriodQuery(
     query,
     problem,
   };
+}
+
+/** The overview's links start where its chart does. */
+function isInstant(text: string): boolean {
+  return new Date(text).toJSON() === text;
 }
 
 function findProblem(period: string, from: string, to: string): string | undefined {

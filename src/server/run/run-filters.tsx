@@ -1,4 +1,4 @@
-import type { RunSearch } from '../../contract/run/run-search.ts';
+import type { ListedRuns } from '../../contract/read-activities.ts';
 import type { RunChoices } from '../../store/run/run-search.ts';
 import type { Clock } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
@@ -12,17 +12,19 @@ export interface RunSelection {
   readonly q: string;
   readonly job: string;
   readonly starter: string;
+  /** `no` leaves out dry runs, as the overview's counts do. */
+  readonly dry: 'no' | '';
   readonly period: ShownPeriod;
 }
 
 export function readRunSelection(query: Readonly<Partial<Record<string, string>>>, clock: Clock): RunSelection {
   const { q = '', job = '', starter = '' } = query;
-  return { q: q.trim(), job, starter, period: parsePeriodQuery(query, clock) };
+  return { q: q.trim(), job, starter, dry: query['dry'] === 'no' ? 'no' : '', period: parsePeriodQuery(query, clock) };
 }
 
-export function toRunSearch({ q, job, starter, period }: RunSelection): RunSearch {
+export function toRunSearch({ q, job, starter, dry, period }: RunSelection): ListedRuns {
   const [search, pipeline, requester] = [q, job, starter].map((text) => text || undefined);
-  return { search, pipeline, requester, since: period.from, until: period.to };
+  return { search, pipeline, requester, since: period.from, until: period.to, omitsDryRuns: dry === 'no' };
 }
 
 /** Returns the parameters that links keep. */
@@ -42,8 +44,10 @@ interface FiltersProps {
 
 /** Shows the search, and further filters folded, with those in use beside their button. */
 export function RunFilters({ tab, selection, choices }: FiltersProps): Html {
-  const { q, job, starter, period } = selection;
-  const used = [job, starter && `Started by ${starter}`, period.text].filter((text) => text !== '');
+  const { q, job, starter, dry, period } = selection;
+  const used = [job, starter && `Started by ${starter}`, period.text, dry && 'Without dry runs'].filter(
+    (text) => text !== '',
+  );
   return (
     <>
       {period.problem !== undefined && <Notice isBad>{`${period.problem} This filter was ignored.`}</Notice>}

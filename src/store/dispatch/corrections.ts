@@ -10,6 +10,7 @@ import { findUnapprovedList, setUnapprovedList } from '../../policy/plan/replan.
 import type { RecordedRestriction } from '../../policy/restriction.ts';
 import { REMOVED } from '../../policy/retention.ts';
 import { createAgents } from '../agent/agents.ts';
+import { markFailedAction } from '../run/run-failures.ts';
 import { createCaller } from '../approval/create-caller.ts';
 import { createRequests } from '../approval/requests.ts';
 import type { Database } from '../database/database.ts';
@@ -95,7 +96,7 @@ async function correctAction(
   const { correction, request } = (await requests.get(id))?.state.draft ?? {};
   const isStageOpen = agents.some(({ agent }) => agent.spec.stage.name === request?.stage);
   if (correction !== undefined && request?.stage !== undefined && !isStageOpen)
-    await database.write((tx) => tx.updateTable('runs').set({ hasFailedAction: 1 }).where('id', '=', run).execute());
+    await database.write((tx) => markFailedAction(tx, run));
   return isCorrected;
 }
 

@@ -2,16 +2,20 @@ import { sql } from 'kysely';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { Period } from '../agent/actions.ts';
 import type { Database } from '../database/database.ts';
+import { HAS_FAILED } from '../run/run-failures.ts';
 import { listHabits, type Habit, type HabitsQuery } from './decisions.ts';
 import { createRuleFigures } from './rule-figures.ts';
 import type { Tally } from './tallies.ts';
 
 /** What happened in a period. */
 export interface Figures extends Readonly<Tally> {
-  /** The runs that started in it, by their current status. Dry runs only count toward the cost. */
-  readonly completed: number;
-  readonly failed: number;
+  /** The runs that started in it, without dry runs. */
   readonly runs: number;
+  readonly dryRuns: number;
+  /** Those that are listed as failed now. */
+  readonly failed: number;
+  /** Those that have completed, and aren't listed as failed. */
+  readonly completed: number;
   /** The actions that Mandate executed, by the time of their outcome. Agents execute their tool calls themselves. */
   readonly actionsDone: number;
   readonly actionsFailed: number;
@@ -38,7 +42,9 @@ const SOURCES: Readonly<Record<Exclude<Measure, 'actions'>, string>> = {
 const IS_REAL_RUN = sql`id not in (select id from runs where is_dry = 1)`;
 
 // PostgreSQL returns sums as text.
-type Row = Record<Exclude<keyof Figures, 'waits'>, number | string | null> & { readonly waits: string | null };
+type Row = Record<Exclude<keyof Figures, 'waits'> | 'completedAsFailed', number | string | null> & {
+  readonly waits: string | null;
+};
 
 export function createOverviewQueries(database: Database) {
   const waits = sql.raw(
@@ -60,9 +66,11 @@ export function createOverviewQueries(database: Database) {
               (select sum(allowed) as allowed, sum(asked) as asked, sum(denied) as denied, sum(micro_usd) as micro_usd,
                 sum(tokens) as tokens, sum(priced_tokens) as priced_tokens
                 from tallies where slot >= ${from} and slot < ${to}) as sums,
-              (select count(*) as runs, count(*) filter (where status = 'completed') as completed,
-                count(*) filter (where status = 'failed') as failed
-                from runs where started_at >= ${from} and started_at < ${to} and ${IS_REAL_RUN}) as started,
+              (select count(*) filter (where ${IS_REAL_RUN}) as runs, count(*) filter (where not ${IS_REAL_RUN}) as dry_runs,
+                count(*) filter (where status = 'completed' and ${IS_REAL_RUN}) as completed
+                from runs where started_at >= ${from} and started_at < ${to}) as started,
+              (select count(*) as failed, count(*) filter (where status = 'completed') as completed_as_failed
+                from runs where ${HAS_FAILED} and started_at >= ${from} and started_at < ${to}) as failures,
               (select count(*) filter (where outcome = 'completed') as actions_done,
                 count(*) filter (where outcome = 'completed_with_error') as actions_failed
                 from effect_claims where ${isAction} and settled_at >= ${from} and settled_at < ${to}) as executed,
@@ -125,7 +133,8 @@ function toFigures(row: Row): Figures {
     tokens: Number(row.tokens),
     pricedTokens: Number(row.pricedTokens),
     runs: Number(row.runs),
-    completed: Number(row.completed),
+    dryRuns: Number(row.dryRuns),
+    completed: Number(row.completed) - Number(row.completedAsFailed),
     failed: Number(row.failed),
     actionsDone: Number(row.actionsDone),
     actionsFailed: Number(row.actionsFailed),

@@ -59,6 +59,7 @@ export async function toRunStates(kind: DatabaseKind, db: Kysely<Tables>, rows: 
   const waits = await readRunWaits(kind, db, openIds);
   const standstill = openIds.length === 0 ? undefined : await readGlobalStop(db);
   const actions = await readActionStatuses(db, endedIds);
+  const continuations = await readContinuations(db, endedIds);
   const usage = await readRunUsage(db, ids);
   return rows.map((row) => {
     const phases = new Map(agents.filter(({ run }) => run === row.id).map(({ stage, phase }) => [stage, phase]));
@@ -68,6 +69,7 @@ export async function toRunStates(kind: DatabaseKind, db: Kysely<Tables>, rows: 
         waits: waits.get(row.id),
         standstill: row.endedAt === null ? standstill : undefined,
         actionStatuses: actions.get(row.id),
+        continuedAs: continuations.get(row.id),
         cost: sumCost(usage.get(row.id) ?? []),
       }),
     };
@@ -94,6 +96,14 @@ export async function readActionStatuses(
     byRun.set(run, [...(byRun.get(run) ?? []), DraftStatus.safeParse(status).data ?? 'pending']);
   }
   return byRun;
+}
+
+/** Returns the latest run that continues each of these. */
+async function readContinuations(db: Kysely<Tables>, ids: readonly string[]): Promise<Map<string | null, string>> {
+  if (ids.length === 0) return new Map();
+  const later = db.selectFrom('runs').select(['continues', 'id']).where('continues', 'in', ids);
+  const rows = await later.orderBy('continues').orderBy('startedAt').execute();
+  return new Map(rows.map(({ continues, id }) => [continues, id]));
 }
 
 function toRunState(row: Row, phases: ReadonlyMap<string, string>, overdue: string | undefined): RunState {

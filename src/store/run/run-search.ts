@@ -1,5 +1,5 @@
 import { sql, type RawBuilder } from 'kysely';
-import type { RunSearch } from '../../contract/run/run-search.ts';
+import type { ListedRuns } from '../../contract/read-activities.ts';
 import { toStorableName } from '../approval/request-keys.ts';
 import type { Database } from '../database/database.ts';
 import { sqlHasEachWord, sqlHasWord } from '../search/search-text.ts';
@@ -18,12 +18,14 @@ export function sqlRunIsFound({
   requester,
   since,
   until,
-}: RunSearch): RawBuilder<boolean> | undefined {
+  omitsDryRuns = false,
+}: ListedRuns): RawBuilder<boolean> | undefined {
   const conditions = [
     pipeline !== undefined && sql`runs.pipeline = ${toStorableName(pipeline)}`,
     since !== undefined && sql`runs.started_at >= ${new Date(since).toISOString()}`,
     until !== undefined && sql`runs.started_at < ${new Date(until).toISOString()}`,
     requester !== undefined && sql`runs.requester = ${toStorableName(requester)}`,
+    omitsDryRuns && sql`runs.is_dry is null`,
     sqlHasEachWord(search, (word) => [sqlHasWord('runs', word)]) ?? false,
   ].filter((condition) => condition !== false);
   return conditions.length === 0 ? undefined : sql<boolean>`(${sql.join(conditions, sql` and `)})`;

@@ -1,12 +1,11 @@
 import { sql, type RawBuilder } from 'kysely';
-import type { RunFilter, RunsQuery } from '../../contract/read-activities.ts';
-import type { RunSearch } from '../../contract/run/run-search.ts';
+import type { ListedRuns, RunFilter, RunsQuery } from '../../contract/read-activities.ts';
 import type { StageUsage } from '../../contract/run/evidence.ts';
 import type { RunState } from '../../contract/run/run.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import type { PlanStop } from '../../policy/plan/state.ts';
 import type { Database } from '../database/database.ts';
-import { readStateField } from '../database/state-field.ts';
+import { HAS_FAILED } from './run-failures.ts';
 import { readRunNames } from './run-names.ts';
 import { sqlRunIsFound } from './run-search.ts';
 import { readPlanningAgents, readPlanStops, type PlanningAgent } from './run-plans.ts';
@@ -21,7 +20,6 @@ export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
 const AT_WORK = sql<boolean>`runs.ended_at is null`;
 // A dry run needs nobody's attention, so only the whole list has it.
 const IS_REAL = sql<boolean>`runs.is_dry is null`;
-const HAS_FAILURE = sql<boolean>`(runs.status = 'failed' or runs.has_failed_action = 1)`;
 // A run that is ending has a pause too, and the pause `runs` lasts as long as a global stop.
 const IS_PAUSED = sql<boolean>`exists (select 1 from pauses where pauses.what in ('run/' || runs.id, 'runs'))`;
 
@@ -31,7 +29,7 @@ function createFilters({ kind }: Database): Readonly<Record<RunFilter, RawBuilde
   return {
     running: sql`${AT_WORK} and ${IS_REAL} and not ${isHeldUp}`,
     waiting: sql`${AT_WORK} and ${IS_REAL} and ${isHeldUp}`,
-    failed: sql`((runs.status = 'failed' and ${IS_REAL} and ${readStateField(kind, ['endCause'])} is null) or runs.has_failed_action = 1)`,
+    failed: HAS_FAILED,
   };
 }
 
@@ -66,7 +64,7 @@ export function createRunStateQueries(database: Database) {
     },
 
     /** Counts the runs that a search finds, by filter. */
-    async countRunsByFilter(search: RunSearch): Promise<RunCounts> {
+    async countRunsByFilter(search: ListedRuns): Promise<RunCounts> {
       const isFound = sqlRunIsFound(search);
       const ofOpen = sql`count(*) filter (where ${filters.running}) as running,
         count(*) filter (where ${filters.waiting}) as waiting`;
@@ -75,8 +73,7 @@ export function createRunStateQueries(database: Database) {
       const query =
         isFound === undefined
           ? sql<RunCounts>`select ${all} as "all", ${ofOpen},
-              (select count(*) from runs
-                where ${HAS_FAILURE} and case when ${isVisible} then ${filters.failed} else false end) as failed
+              (select count(*) from runs where ${filters.failed} and case when ${isVisible} then true else false end) as failed
             from runs where ${AT_WORK} and ${isVisible}`
           : sql<RunCounts>`select count(*) as "all", ${ofOpen}, count(*) filter (where ${filters.failed}) as failed
             from runs where ${isVisible} and ${isFound}`;

@@ -34,10 +34,7 @@ describeOnEachDatabase('the list of runs', (fresh) => {
 
 describeOnSqlite('the time that a page of records takes', (fresh) => {
   it.each([
-    [
-      "select id, state from runs where (status = 'failed' or has_failed_action = 1) order by started_at desc, id desc limit 50",
-      'INDEX runs_failed',
-    ],
+    ['select id, state from runs where has_failed = 1 order by started_at desc, id desc limit 50', 'INDEX runs_failed'],
     ['select id from runs order by started_at desc, id desc limit 50', 'COVERING INDEX runs_listed'],
     ["select count(*) from runs where lower(pipeline) like '%x%'", 'COVERING INDEX runs_listed'],
     [
