@@ -27,11 +27,16 @@ const ENDINGS: Partial<Record<ProposedAction['status'] | NonNullable<ProposedAct
 const REPLANNED: Ending = ['action_not_run', 'failed without an effect, and the job continued with another plan'];
 const ALLOWED_DROPPED: Ending = ['action_not_run', `was allowed by the rules, but ${LEFT_OVER}`];
 const DENIED: Ending = ['action_not_run', "was denied by the rules, so it didn't run"];
-const UNFINISHED: Ending = ['action_unfinished', 'had no known outcome when the stage ended'];
+const UNFINISHED: Ending = ['action_unfinished', 'had no known outcome when its agent ended'];
+
+interface WarnedStage extends AgentStage {
+  /** Warnings don't name the only stage of a job. */
+  readonly isOnlyStage?: boolean;
+}
 
 /** Warns of a finished stage's actions that didn't run, or ran again. `all` has the actions of the whole run. */
 export function listActionWarnings(
-  stage: AgentStage,
+  stage: WarnedStage,
   own: readonly ProposedAction[],
   all: readonly ProposedAction[],
 ): RunWarning[] {
@@ -91,7 +96,7 @@ export function listActionWarnings(
  * fail the stage again, because whoever restarted it may have done them by hand.
  */
 export function listLeftUndone(
-  stage: AgentStage,
+  stage: WarnedStage,
   earlier: readonly ProposedAction[],
   all: readonly ProposedAction[],
 ): RunWarning[] {
@@ -126,7 +131,7 @@ function listIdenticalRuns(action: ProposedAction, actions: readonly ProposedAct
   return actions.filter((other) => other.status === 'completed' && isIdentical(other, action));
 }
 
-function createWarning(stage: AgentStage, action: ProposedAction, [code, words]: Ending): RunWarning {
+function createWarning(stage: WarnedStage, action: ProposedAction, [code, words]: Ending): RunWarning {
   const { actionId, positions } = action;
   const kind = findDeclaredKind(stage, action);
   const subject = kind === undefined ? 'An action' : `The ${kind} action`;
@@ -134,6 +139,7 @@ function createWarning(stage: AgentStage, action: ProposedAction, [code, words]:
   const isDropped = action.status === 'dropped' && planId !== undefined && number !== undefined;
   const step = isDropped ? { planId, number } : undefined;
   const reference = actionId ?? (step ? `step ${number} of request ${planId}` : `ledger entry ${positions.proposed}`);
-  const text = `${subject} in stage ${action.stage} (${reference}) ${words}.`;
+  const place = stage.isOnlyStage ? '' : ` in stage ${action.stage}`;
+  const text = `${subject}${place} (${reference}) ${words}.`;
   return { code, stage: action.stage, ...omitUndefined({ kind, actionId, step }), text };
 }

@@ -52,8 +52,9 @@ function describeMissed({ warning: { code, kind }, outcome }: MissedAction): str
 }
 
 function addActions(record: StageRecord, run: RunRecord, { current, restarted }: RunActions): StageRecord {
-  const stage = findStageByPath(run.request.pipeline, record.path);
-  if (stage?.kind !== 'agent') return record;
+  const found = findStageByPath(run.request.pipeline, record.path);
+  if (found?.kind !== 'agent') return record;
+  const stage = { ...found, isOnlyStage: run.stages.length === 1 };
   const own = current.filter((action) => action.stage === record.name);
   const isCopied = own.some((action) => action.run !== run.runId);
   const agentWarnings = record.warnings?.filter(isAgentWarning) ?? [];

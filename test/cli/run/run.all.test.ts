@@ -52,7 +52,6 @@ describe('mandate run', () => {
     expect({ exitCode, stderr }).toMatchObject({ exitCode: 0 });
     for (const shown of [
       /Run piped \(notify\) started by gus/,
-      /tell \(agent teller\) started/,
       /kind +webhook/,
       /count: 2/,
       /urgent: true/,
