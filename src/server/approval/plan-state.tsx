@@ -20,7 +20,13 @@ interface StateProps {
   readonly viewer: Viewer;
 }
 
-export function PlanResult({ standing, hasIcon = true }: { standing: PlanStanding; hasIcon?: boolean }): Html {
+interface ResultProps {
+  /** A plan's or a step's. */
+  readonly standing: Pick<PlanStanding, 'kind' | 'label' | 'text'>;
+  readonly hasIcon?: boolean;
+}
+
+export function PlanResult({ standing, hasIcon = true }: ResultProps): Html {
   const { kind, label, text } = standing;
   return (
     <>

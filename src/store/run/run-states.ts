@@ -3,12 +3,11 @@ import type { ListedRuns, RunFilter, RunsQuery } from '../../contract/read-activ
 import type { StageUsage } from '../../contract/run/evidence.ts';
 import type { RunState } from '../../contract/run/run.ts';
 import type { RunName } from '../../policy/display-names.ts';
-import type { PlanStop } from '../../policy/plan/state.ts';
 import type { Database } from '../database/database.ts';
 import { HAS_FAILED } from './run-failures.ts';
 import { readRunNames } from './run-names.ts';
 import { sqlRunIsFound } from './run-search.ts';
-import { readPlanningAgents, readPlanStops, type PlanningAgent } from './run-plans.ts';
+import { readPlanningAgents, type PlanningAgent } from './run-plans.ts';
 import { readRunStates, selectRuns, toRunStates } from './run-rows.ts';
 import { readRunUsage } from './run-usage.ts';
 import { sqlHasWaits } from './run-waits.ts';
@@ -83,9 +82,6 @@ export function createRunStateQueries(database: Database) {
 
     listStates: (ids: readonly string[]): Promise<RunState[]> =>
       database.read((db) => readRunStates(database.kind, db, ids)),
-
-    mapPlanStops: (ids: readonly string[]): Promise<ReadonlyMap<string, PlanStop>> =>
-      database.read((db) => readPlanStops(db, ids)),
 
     /** Returns what the stages of a run have used until now, by name. */
     async mapUsage(id: string): Promise<ReadonlyMap<string, StageUsage>> {
