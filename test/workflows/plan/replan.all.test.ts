@@ -70,9 +70,7 @@ describe.concurrent('a stage with replan', () => {
 
     expect(report).toMatchObject({ status: 'completed', plans: [{ stop: { step: 2 } }, { number: 2 }] });
     expect(report.warnings).toMatchObject([{ code: 'action_not_run', text: expect.stringContaining('another plan') }]);
-    expect(runText(await world.client.show(run.id))).toMatch(
-      /Plan 1 in stage work: 1 of 3 done.*moved to plan 2.*Plan 2 in .*: 2 of 2/s,
-    );
+    expect(runText(await world.client.show(run.id))).toMatch(/Plan 1: 1 of 3 done.*moved to plan 2.*Plan 2: 2 of 2/s);
     expect(await readPage(`/runs/${run.id}`)).toMatch(/Not done.*Broken.*Plan 2: 2 of 2/);
   });
 
