@@ -27,7 +27,7 @@ export function RunControls({ runId, standing: { next }, viewer }: ControlsProps
         <input type="hidden" name="form" value={viewer.formToken} />
         <h2 id="end-title">End this run?</h2>
         <label class="field">
-          Reason <textarea name="reason" rows={2} required autofocus maxlength={2_000}></textarea>
+          Reason <textarea name="reason" rows={2} required autofocus maxlength={200}></textarea>
         </label>
         <p class="small">
           Actions that have already started will finish, and everything else is withdrawn.
