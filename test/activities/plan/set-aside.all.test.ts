@@ -228,7 +228,7 @@ it('a redirect stops the other items, but the agent only gets it once the outcom
 
   const redirected = run.advanceFrom(await run.readAgent(), [{ id: 'redirect', stage: 'pay' } as ClarifiedPlan]);
 
-  await expect(redirected).rejects.toThrow('waits for 1 unknown outcome');
+  expect(await redirected).toMatchObject({ do: 'await outcome' });
   await run.answer(1, 'did_not_happen');
   await run.readPrompt();
   expect(listCalled()).toEqual([1]);
