@@ -11,7 +11,7 @@ export function explainInvalidDecision({ code, isQuestion }: DecisionAnswer): st
     case 'not_in_group':
       return "you aren't in any of the groups that must approve this, so you can only reject it.";
     case 'group_missing':
-      return "you're in several of the groups that must approve this, so you have to choose one.";
+      return "you're in several of the groups that must approve this, so choose one on the request's page.";
     case 'edit_not_permitted':
       return "you changed a value that approvers can't change. Undo that, or reject the request.";
   }

@@ -11,7 +11,7 @@ import { validateCommentLength } from './comments.ts';
 import { advanceRequest } from './deadline.ts';
 import { expandPermittedEdits, tryExpandEdits } from './edit-paths.ts';
 import { refuseInvalidDecision, findDecisionRefusal, type RefusedDecision } from './refusal.ts';
-import { quorumGroups, allowsVeto, hasQuorum, canReachQuorum } from './quorum.ts';
+import { quorumGroups, allowsVeto, hasQuorum, canReachQuorum, listGroupsToVoteFor } from './quorum.ts';
 import { isInSet } from './sets.ts';
 import {
   currentApprovers,
@@ -148,7 +148,7 @@ function findVoteGroup(
 ): RefusedDecision | { readonly group: string | undefined } {
   const own = currentApprovers(state).find(({ id }) => id === by)?.groups ?? [];
   const asked = quorumGroups(state.terms);
-  const open = asked === undefined ? own : own.filter((each) => asked.includes(each));
+  const open = asked === undefined ? own : listGroupsToVoteFor(state, by);
   const listed = quoteEach(open) || 'none';
   if (group !== undefined) {
     if (open.includes(group)) return { group };

@@ -54,6 +54,12 @@ export function allowsVeto({ rule }: ApprovalTerms): boolean {
   return rule.veto && !rule.majority;
 }
 
+/** Returns a person's groups for which an approval can count. Without a quorum by group, none has to be chosen. */
+export function listGroupsToVoteFor(state: Ballot, person: string): string[] {
+  const own = currentApprovers(state).find(({ id }) => id === person)?.groups ?? [];
+  return own.filter((group) => quorumGroups(state.terms)?.includes(group));
+}
+
 /** Returns whether the request could still be approved after this person's rejection. */
 export function mayBeOutvoted(state: Ballot, by: string): boolean {
   const rejections = [...state.rejections, { by, decisionId: '', atMs: 0 }];
