@@ -9,12 +9,18 @@ import { listShownRules } from './rule-sets.ts';
 import { RuleSetPage, RulesPage } from './rules.tsx';
 import { tryCall } from './try-call.ts';
 import type { TrialCall } from './try-rules.ts';
+import { hasLocalHooks } from '../frame/first-steps.ts';
 
 /** Adds the list of the rules in force, and a page for each set, where people can try a call. */
 export function addRulesRoutes(app: Page): void {
-  app.get('/rules', async (context) =>
-    context.html(<RulesPage viewer={context.get('viewer')} all={await listShownRules(context.get('options'))} />),
-  );
+  app.get('/rules', async (context) => {
+    const options = context.get('options');
+    const all = await listShownRules(options);
+    const hasProjects = all.some(({ sort }) => sort === 'project');
+    const usesBuiltIn = hasProjects || hasLocalHooks(options) || (await options.store.laptops.hasAny());
+    const used = all.filter(({ sort }) => usesBuiltIn || sort !== 'built-in');
+    return context.html(<RulesPage viewer={context.get('viewer')} all={used} />);
+  });
 
   app.get('/rules/:sort', (context) => showRules(context));
 

@@ -36,7 +36,7 @@ export function RunsReportPage({ viewer, shown, pipeline, rows, totals, next }: 
         <h1>{escapeMisleadingCharacters(`Runs ${pipeline === '' ? '' : `of ${pipeline} `}${shown.text}`.trim())}</h1>
         {pipeline !== '' && (
           <p class="byline">
-            <a href={`${RUNS_REPORT_PATH}?${toReportQuery({ shown, pipeline: '' })}`}>Show all pipelines</a>
+            <a href={`${RUNS_REPORT_PATH}?${toReportQuery({ shown, pipeline: '' })}`}>Show all jobs</a>
           </p>
         )}
       </header>
@@ -89,11 +89,11 @@ function Totals({ totals, shown }: { totals: JobTotals; shown: ShownPeriod }): H
       </p>
       {jobs.length > 1 && (
         <table class="records">
-          <Head names={['Pipeline', 'Runs', 'Cost']} />
+          <Head names={['Job', 'Runs', 'Cost']} />
           <tbody>
             {jobs.map(([pipeline, total]) => (
               <tr>
-                <td class="title" data-label="Pipeline">
+                <td class="title" data-label="Job">
                   <a href={`${RUNS_REPORT_PATH}?${toReportQuery({ shown, pipeline })}`}>
                     {escapeMisleadingCharacters(pipeline)}
                   </a>

@@ -2,7 +2,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { SetAsideSteps, UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { formatRunName, nameAgent, type RunName, nameSession } from '../../policy/display-names.ts';
-import { dropFullStop } from '../../values/plain-text.ts';
+import { dropFullStop, findFullStop } from '../../values/plain-text.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -117,6 +117,9 @@ function UnknownOutcomeForm({ state, calls, values, runs, viewer, typed, advice,
   const { call, step } = draft ?? {};
   const { unknown } = getRequestOutcome(state);
   const isOwn = mayReconcile(viewer, requestId);
+  // An application can dispatch an action without a run.
+  const named = call === undefined ? runs.get(run) : undefined;
+  const runName = named && dropFullStop(formatRunName(named));
   return (
     <>
       <h2>{(question ?? step) === undefined ? title : <a href={requestPath(requestId)}>{title}</a>}</h2>
@@ -133,10 +136,13 @@ function UnknownOutcomeForm({ state, calls, values, runs, viewer, typed, advice,
         {step === undefined ? 'Started by' : `Step ${step.number} of a plan by`}{' '}
         {call === undefined ? (
           <>
-            {escapeNonAscii(nameAgent(agent))} in{' '}
-            <a href={runPath(run)}>
-              {escapeMisleadingCharacters(dropFullStop(formatRunName(runs.get(run) ?? { title: 'a run' })))}
-            </a>
+            {escapeNonAscii(nameAgent(agent))}
+            {runName !== undefined && (
+              <>
+                {' '}
+                in <a href={runPath(run)}>{escapeMisleadingCharacters(runName)}</a>
+              </>
+            )}
           </>
         ) : (
           <a href={sessionPagePath(call.sessionId)}>
@@ -147,7 +153,8 @@ function UnknownOutcomeForm({ state, calls, values, runs, viewer, typed, advice,
             )}
           </a>
         )}
-        . {isOwn && unknown === undefined && 'Check the system it was sent to, then record what you found.'}
+        {findFullStop(runName ?? '')}{' '}
+        {isOwn && unknown === undefined && 'Check the system it was sent to, then record what you found.'}
       </p>
       {!isOwn && <TellOperator viewer={viewer} />}
       {isOwn && (

@@ -122,6 +122,21 @@ describe('stored texts', () => {
     expect(explainEditRefusal(refusal!.cause)).toBe(sentence);
   });
 
+  it("about an edit that needs other approvers give their rule's reason", () => {
+    const rules = parseCodingAgentRules(
+      'rules.yaml',
+      `version: 2
+ask:
+  - { tool: pay, approvers: [ana] }
+  - { tool: pay, when: input.amount > 1000, approvers: [fay], because: finance checks large claims }
+`,
+    );
+
+    const refusal = refuseEdit({ tool: 'pay', input: { amount: 900 } }, { amount: 1_200 }, { rules });
+
+    expect(explainEditRefusal(refusal!.cause)).toContain('more approvals (finance checks large claims), so reject');
+  });
+
   it.each<[string, JsonObject]>([
     ['unnamed', {}],
     ['book', {}],
