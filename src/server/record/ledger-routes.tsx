@@ -37,6 +37,8 @@ export function addLedgerRoutes(app: Page, server: Pick<ServerOptions, 'store'>)
     const { startedAt, result } = progress;
     // Reloads the page until the result is available, also without scripts.
     if (result === undefined) context.header('Refresh', `1; url=/ledger/verify?started=${startedAt}`);
+    // A live update of this address would start another verification.
+    context.set('viewer', { ...context.get('viewer'), replyTo: '/ledger' });
     return showLedger(context, <VerificationNotice progress={progress} viewer={context.get('viewer')} />);
   });
 
