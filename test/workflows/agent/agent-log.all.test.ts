@@ -40,7 +40,8 @@ it('uses the last event of type error if the log contains no error', async () =>
 });
 
 it('the log keeps its last 64 KiB, whole characters alone, without credentials', async () => {
-  const code = "console.error('ä'.repeat(100_000) + 'x'); console.error('token=ghp_0123456789abcdef'); process.exit(1)";
+  const code =
+    "console.error('ä'.repeat(100_000) + 'x'); console.error('token=ghp_0123456789abcdef'); process.exitCode = 1";
   const log = await client.log((await run(node(code))).runId, 'work');
 
   expect(Buffer.byteLength(log)).toBeGreaterThan(65_500);

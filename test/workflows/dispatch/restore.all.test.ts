@@ -110,7 +110,8 @@ it.each([
   const draftId = await proposed();
   const database = new Sqlite(path.join(mandate.folder, 'mandate.db'), { timeout: 5_000 });
   database.exec(`delete from proposals; delete from requests where id = '${draftId}'; delete from effect_claims`);
-  database.exec(`delete from action_digests where request_id = '${draftId}'`);
+  for (const table of ['action_digests', 'request_keys'])
+    database.exec(`delete from ${table} where request_id = '${draftId}'`);
   database.exec('delete from mandate_uses; update mandates set uses = 0');
   database.close();
   await until('it being missed', async () => (await mandate.store.recovery.listUnacceptedLostWorkflows()).length > 0);
