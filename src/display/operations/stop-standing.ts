@@ -39,6 +39,12 @@ const STEP_LABELS: Readonly<Record<GlobalStopStep, string>> = {
   runs: 'Continue runs',
 };
 
+const TAKEN_STEPS: Readonly<Record<GlobalStopStep, string>> = {
+  decisions: 'reopened approvals',
+  effects: 'let approved actions run again',
+  runs: 'lifted the global stop',
+};
+
 const HOLDS: Readonly<Record<StopPart, string>> = {
   decisions: 'Everything is stopped. You can decide once an operator allows it again.',
   approvedActions: 'Approved actions are on hold until an operator resumes them.',
@@ -107,4 +113,9 @@ export function describeStopStanding({ label, held, goesOn, ...stop }: StopStand
 export function describeStopCommands(stop: Pick<StopStanding, 'next' | 'resumeCommand' | 'stopCommand'>): string {
   const again = stop.stopCommand === undefined ? '' : `Stop everything again with "${stop.stopCommand}". `;
   return `${again}${stop.next.label} with: ${stop.resumeCommand}`;
+}
+
+/** Says what an operator did with a step, after their name. */
+export function describeTakenStep(step: GlobalStopStep): string {
+  return TAKEN_STEPS[step];
 }
