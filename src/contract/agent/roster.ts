@@ -23,7 +23,7 @@ export const AgentActivity = z.object({
   stage: z.object({ runId: z.string(), pipeline: z.string(), name: z.string() }).exactOptional(),
   /** Its latest session outside runs, if that made a call in the last five minutes and does not wait for people. */
   session: z.object({ sessionId: z.string(), folder: z.string() }).exactOptional(),
-  /** The stages that started in the last seven days and have ended. */
+  /** The stages that started in the last seven days and have ended. A rejected or cancelled one is in neither count. */
   stages: z.object({ completed: z.number(), failed: z.number() }),
   /** The calls of the sessions that were active in the last seven days. */
   calls: z.object({ allowed: z.number(), asked: z.number(), denied: z.number() }),

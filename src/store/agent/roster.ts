@@ -9,6 +9,7 @@ import { countWatched } from '../call/watched-calls.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { sqlIsRealRun } from '../run/dry-runs.ts';
+import { HAS_FAILED } from '../run/run-failures.ts';
 import { sqlCountCalls } from './agent-sessions.ts';
 import { RUN_OF_SESSION, sqlAgentOfSession } from './timeline.ts';
 import { toAgentTrust } from './trust.ts';
@@ -128,7 +129,8 @@ export function createRoster(database: Database) {
         (select 1 from principals where id = ${agent} and ${IS_AGENT}) as has_key
       from (
         select count(*) filter (where status = 'COMPLETED') as completed,
-          count(*) filter (where status in ('FAILED', 'REVOKED')) as failed
+          count(*) filter (where status in ('FAILED', 'REVOKED')
+            and exists (select 1 from runs where runs.id = agents.run and ${HAS_FAILED})) as failed
         from agents where agent = ${agent} and started_at >= ${since} and ${sqlIsRealRun('agents.run')}
       ) as stages, (${sqlCountCalls(database, agent, { from: since, to: '9999' })}) as calls`.execute(db);
     const trust = await db.selectFrom('trust').selectAll().where('agent', '=', agent).executeTakeFirst();

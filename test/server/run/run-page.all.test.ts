@@ -71,6 +71,7 @@ describe('a cancelled run', () => {
     for (const view of [...views, JSON.stringify(wordRunEnd(report))]) expect(view).not.toMatch(/failed/i);
     expect(await readHtml(`/runs/${id}`)).toMatch(/stage-status is-idle">Cancelled/);
     expect(report.stages).toMatchObject([{ status: 'failed', endCause: 'cancelled' }]);
+    expect((await world.mandate.store.roster.get('oncall', Date.now())).activity.stages.failed).toBe(0);
   });
 
   it('links to its continuation, and no longer offers to run again', async () => {
@@ -116,6 +117,7 @@ it('has no button for the log of a workflow agent, which keeps none here', async
   const shown = await readPage(`/runs/${run.id}`);
   expect(shown).toMatch(/Failed.*Run again/);
   expect(shown).not.toContain('Open log');
+  expect(await readPage('/agents')).toMatch(/Jobs.* [1-9] failed/);
 });
 
 it('has no link to the run of an action that was dispatched without one', async () => {
