@@ -25,8 +25,11 @@ const STYLES = [
   'agents',
   'overview',
   'rules',
+  'live',
 ];
 const SCRIPTS = [
+  'match',
+  'merge',
   'drafts',
   'forms',
   'page',
@@ -37,6 +40,9 @@ const SCRIPTS = [
   'plan-search',
   'step-editor',
   'comments',
+  'steady',
+  'live-holds',
+  'changes',
   'live',
 ];
 

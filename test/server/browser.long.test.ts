@@ -92,7 +92,7 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
   it('learns that a colleague was faster, and of new requests on an open page', async () => {
     const id = await ask('Only once');
     const [ana, ben] = [await world.signIn('ana'), await world.signIn('ben')];
-    // A live update would disable the button of the slower approver before the press.
+    // A live update would remove the button of the slower approver before the press.
     await Promise.all([ana, ben].map((page) => page.route('**/events', (route) => route.abort())));
     await Promise.all([ana, ben].map((page) => page.goto(`${world.url}/requests/${id}`)));
     const watching = await world.signIn('ana');
@@ -106,7 +106,7 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
 
     expect(answers.filter((text) => text.includes('You approved'))).toHaveLength(1);
     expect(answers.filter((text) => text.includes('already closed'))).toHaveLength(1);
-    await watching.getByText('Show 1 new request').waitFor();
+    await watching.getByRole('link', { name: 'Something new' }).waitFor();
   });
 
   it('allows an agent to repeat an action in its run until the approval is withdrawn', async () => {

@@ -69,7 +69,6 @@ describe.skipIf(NGINX === undefined || inject('chromium') === '')('a team server
     // Once the stream is open, only an event that passes nginx can make the request appear.
     await Promise.all([page.waitForResponse('**/events'), page.goto(`${nginx.url}/inbox`)]);
     const refund = agent.refund('A-1', 249);
-    await page.getByRole('link', { name: 'Show 1 new request' }).click();
     await page.getByRole('link', { name: /A-1/ }).waitFor();
 
     await server.stop('SIGKILL');

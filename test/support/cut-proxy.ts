@@ -8,6 +8,8 @@ export interface CutProxy {
   mend(): void;
   /** Keeps back what connected clients send, until the returned function is called. Answers still reach them. */
   hold(): () => void;
+  /** Leaves the present connections open, but passes on none of their answers. */
+  mute(): void;
   close(): Promise<void>;
 }
 
@@ -52,6 +54,9 @@ export async function startCutProxy(target: string): Promise<CutProxy> {
       return () => {
         for (const socket of held) socket.uncork();
       };
+    },
+    mute() {
+      for (const socket of open) if (upstreams.has(socket)) socket.unpipe();
     },
     async close() {
       cut();

@@ -19,8 +19,8 @@ export interface PageInBrowser {
   readonly mandate: Mandate;
   /** Changes when the page restarts on another port. */
   readonly url: string;
-  /** Starts the server again, by default on the same port. */
-  restart(options?: Partial<ServerOptions>): Promise<void>;
+  /** Starts the server again, by default on the same port. It stays down until `outage` has ended. */
+  restart(options?: Partial<ServerOptions>, outage?: Promise<unknown>): Promise<void>;
   /** Opens a separate browser context without a session, until the test ends. */
   open(how?: BrowserContextOptions): Promise<Page>;
   /** Opens a path with a new session, by default the inbox. */
@@ -30,13 +30,14 @@ export interface PageInBrowser {
 
 interface BrowserOptions extends MandateOptions {
   readonly executablePath?: string;
+  readonly browserArguments?: readonly string[];
   /** A Mandate that the caller has started, and stops. */
   readonly running?: Mandate;
 }
 
 export async function startPageInBrowser(
   people: readonly string[],
-  { executablePath = inject('headlessShell'), running, ...options }: BrowserOptions = {},
+  { executablePath = inject('headlessShell'), browserArguments = [], running, ...options }: BrowserOptions = {},
 ): Promise<PageInBrowser> {
   const mandate = running ?? (await startMandate(options));
   const { store, client } = mandate;
@@ -60,7 +61,7 @@ export async function startPageInBrowser(
     );
   };
   let server = await start(0);
-  const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
+  const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', ...browserArguments] });
 
   const open = async (how: BrowserContextOptions = DESK): Promise<Page> => {
     const context = await browser.newContext(how);
@@ -75,9 +76,10 @@ export async function startPageInBrowser(
     get url() {
       return `http://127.0.0.1:${server.port}`;
     },
-    async restart(more) {
+    async restart(more, outage) {
       const { port } = server;
       await server.close();
+      await outage;
       server = await start(port, more);
     },
     open,

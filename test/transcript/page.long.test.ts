@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { SCREENS } from '../server/approval/offboarding-in-browser.ts';
+import { expectEqualsReloaded } from '../support/live-page.ts';
 import { DESK, PHONE, startPageInBrowser, type PageInBrowser } from '../support/page-browser.ts';
 import { findPageFaults } from '../support/page-faults.ts';
 import type { TranscriptContent } from '../../src/contract/agent/transcript.ts';
@@ -66,6 +67,7 @@ describe.skipIf(inject('chromium') === '')('a transcript in a browser', () => {
     ]);
     ending.release();
     await page.locator('.transcript').getByText('Nothing is due.').waitFor();
+    await expectEqualsReloaded(page);
   });
 
   it('fits 300 reads and 100 steps on one page', async () => {

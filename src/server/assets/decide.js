@@ -32,7 +32,6 @@ for (const sheet of document.querySelectorAll('#reject, #changes')) {
 }
 
 const line = () => document.querySelector('[data-edited]');
-let asShown = line()?.textContent;
 // An amount or a date has one line.
 const SHORT_KINDS = ['money', 'date', 'word'];
 const edited = [];
@@ -196,6 +195,7 @@ function showEdits() {
     );
   }
   const text = `Approves your version (${count === 1 ? '1 change' : `${count} changes`})`;
+  const asShown = servedBody.querySelector('[data-edited]')?.textContent;
   if (line()) line().textContent = count === 0 ? asShown : text + line().dataset.edited;
 }
 
@@ -250,3 +250,4 @@ function compareWords(was, is) {
 }
 
 if (edited.length > 0) showEdits();
+document.addEventListener('page-updated', () => edited.length > 0 && line() && showEdits());

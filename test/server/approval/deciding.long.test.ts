@@ -382,7 +382,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       webmail.close();
     });
 
-    it('disables the buttons when a colleague decides, and says who did', async () => {
+    it('removes the buttons when a colleague decides, and says who did', async () => {
       const ana = await newPerson();
       const id = await ask(ana);
       const page = await show(id, ana, look);
@@ -392,10 +392,10 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       await castVote(mandate, id, { by: 'ben', verdict: 'approve' });
 
       await page.getByText(/^Approved by ben at (\w+ )?\d\d:\d\d\.$/).waitFor();
-      expect(await button.isDisabled()).toBe(true);
+      expect(await button.count()).toBe(0);
     });
 
-    it('disables the buttons at the deadline', async () => {
+    it('removes the buttons at the deadline', async () => {
       const ana = await newPerson();
       const id = await ask(ana, { timeoutSeconds: 20 });
       const page = await show(id, ana, look);
@@ -453,7 +453,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
     expect(sheet.y + sheet.height).toBeLessThanOrEqual(390);
   });
 
-  it('enables the buttons again after a global stop', async () => {
+  it('brings the buttons back after a global stop', async () => {
     const ana = await newPerson();
     const id = await ask(ana);
     const page = await show(id, ana, PHONE);
@@ -461,7 +461,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
 
     await order('stop');
     await page.getByText('You can decide once an operator allows it again').waitFor();
-    expect(await page.getByRole('button', { name: /^Approve/ }).isDisabled()).toBe(true);
+    expect(await page.getByRole('button', { name: /^Approve/ }).count()).toBe(0);
     for (let step = 1; step <= 3; step += 1) await order('start');
     await approve(page);
     await page.waitForURL('**/inbox?**');

@@ -40,6 +40,7 @@ describe.skipIf(inject('chromium') === '')('notifications of the browser', () =>
 
     await until('the notification', () => page.evaluate('window.hasShown'));
     expect(await titles()).toEqual(['1 request is waiting for you']);
+    expect(await page.title()).toBe('(1) Inbox · Mandate');
   });
 
   it('replace the notice of an empty inbox when a request arrives', async () => {
@@ -50,7 +51,7 @@ describe.skipIf(inject('chromium') === '')('notifications of the browser', () =>
 
     await createMandate(world.mandate.client).ask(aRequest({ approvers: [{ id: 'cleo' }] }));
 
-    await page.getByText('Show 1 new request').waitFor();
+    await page.getByRole('link', { name: 'Send a note' }).waitFor();
     expect(await notice.isVisible()).toBe(false);
   });
 });

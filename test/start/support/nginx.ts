@@ -26,6 +26,13 @@ export async function startNginx(folder: string, port: number, upstream: string)
     .replace(/listen \d+/, `listen 127.0.0.1:${port}`)
     .replace(/127\.0\.0\.1:8320/g, upstream)
     .replaceAll('/etc/letsencrypt/live/mandate.example.org', folder);
+  const stop = await runNginx(folder, server);
+  return { url: `https://localhost:${port}`, certificate: inFolder('fullchain.pem'), stop };
+}
+
+/** Starts nginx with any server block, and returns the function that stops it. */
+export async function runNginx(folder: string, server: string): Promise<() => Promise<void>> {
+  const inFolder = (name: string): string => path.join(folder, name);
   // Only root can write to the default folders.
   const tempPaths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((use) => `${use}_temp_path nginx-${use};`);
   await writeFile(
@@ -39,5 +46,5 @@ export async function startNginx(folder: string, port: number, upstream: string)
     if (nginx.hasEnded()) throw new Error(await nginx.lastLines());
     return existsSync(inFolder('nginx.pid'));
   });
-  return { url: `https://localhost:${port}`, certificate: inFolder('fullchain.pem'), stop: () => nginx.stop() };
+  return () => nginx.stop();
 }
