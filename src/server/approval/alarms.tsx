@@ -63,7 +63,7 @@ export function countAlarms({ gap, pauses, breakers, revoked, undelivered }: Ala
 export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }): Html {
   const { gap, pauses, breakers, revoked, undelivered } = alarms;
   return (
-    <div data-live="alarms">
+    <div class="alarms">
       {countAlarms(alarms) > 0 && (
         <section class="warnings" aria-label="Alarms">
           <ul>

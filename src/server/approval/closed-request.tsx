@@ -28,7 +28,7 @@ export function ClosedRequest({ item, state, viewer, unused, continuation }: Clo
     unused && explainUnusedCall(state, unused, viewer.clock),
   ].filter((each) => each !== undefined);
   return (
-    <div class="closed-request" data-live="result">
+    <div class="closed-request">
       <p>
         <Result state={state} viewer={viewer} />
       </p>

@@ -31,7 +31,7 @@ export function DecisionHistory({ item, state, viewer: { clock }, setting, attem
   const isCall = readCodingAgentCall(item)?.isFromHook === true;
   const accepted = state.question?.approval.accepted ?? [];
   return (
-    <section data-live="history">
+    <section>
       <h2>History</h2>
       <dl class="pairs">
         <dt>{clock.formatDateTime(item.createdAt)}</dt>

@@ -81,7 +81,7 @@ export function InboxPage(props: InboxProps): Html {
       notice={notice}
     >
       <AlarmList alarms={alarms} viewer={viewer} />
-      <div class="tabs" data-live="tabs">
+      <div class="tabs">
         <Tab tab="mine" now={selection} count={mine}>
           For me
         </Tab>
@@ -97,13 +97,8 @@ export function InboxPage(props: InboxProps): Html {
         )}
       </div>
       {props.news}
-      {tab !== 'decided' && (
-        <p class="new-rows" data-new>
-          <a href={inboxPath(selection)} hidden></a>
-        </p>
-      )}
       <FilterMenus selection={selection} choices={choices} clock={viewer.clock} />
-      <div data-live="rows">
+      <div class="inbox-rows">
         {tab === 'decided' && <DecidedNotes selection={selection} decided={decided} isComplete={isComplete} />}
         <BlockingCalls calls={props.blocking} others={props.otherUnknowns} viewer={viewer} back="inbox" />
         {rows.length + decided.length + props.blocking.length + props.otherUnknowns === 0 ? (

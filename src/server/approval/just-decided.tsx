@@ -48,7 +48,7 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
       found.map(({ item }) => item),
     );
     const approved = found.filter(({ item }) => item.status === 'approved');
-    return <Notice liveUpdateName="decided">{`${votes} ${actionOutcomeCountsText(approved)}`}</Notice>;
+    return <Notice isDecision>{`${votes} ${actionOutcomeCountsText(approved)}`}</Notice>;
   }
   const { item, state } = first;
   const mandate = context.req.query('mandate');
@@ -62,10 +62,7 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
   const title = finding?.title ?? summarizeRequest(item).sentence;
   const missing = countMissingApprovals(item.needs);
   return (
-    <Notice
-      liveUpdateName="decided"
-      action={mayTakeBack(state, person) && <TakeBackForm item={item} viewer={viewer} />}
-    >
+    <Notice isDecision action={mayTakeBack(state, person) && <TakeBackForm item={item} viewer={viewer} />}>
       You {finding === undefined ? verb : verdict === 'approve' ? continued : 'chose to stop:'}{' '}
       {plan !== undefined && `${countTickedText(plan.steps.length, plan.skip.length)} in `}
       <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(dropFullStop(title))}</a>

@@ -45,7 +45,7 @@ export function OtherCalls({ session, requestId, isFolded, clock }: OtherCallsPr
   if (calls.length === 0) return <></>;
   const list = (
     <>
-      <div data-live="calls">
+      <div>
         <Timeline events={calls.slice(0, MAX_OTHER_CALLS)} clock={clock} />
       </div>
       {calls.length > MAX_OTHER_CALLS && (

@@ -58,7 +58,7 @@ export function DecidedPlan(props: StateProps & { readonly progress: AppliedPlan
   const explained = reason !== undefined && isError ? explainOtherError(reason) : { reason };
   const sentences = [explained.reason && capitalizeFirstLetter(explained.reason), hold?.text].filter(Boolean).join(' ');
   return (
-    <div class="closed-request plan-state" data-live="result">
+    <div class="closed-request plan-state">
       <p>
         <PlanResult standing={standing} />
       </p>

@@ -75,7 +75,7 @@ export function RequestPage(props: RequestProps): Html {
           {item.mayRequestChanges === false && warnings.length === 0 && (
             <p class="warnings">The agent has made this call more than once. Check below whether a copy has run.</p>
           )}
-          <div data-live="pause" hidden={!isHeld && !isPlanHeld}>
+          <div hidden={!isHeld && !isPlanHeld}>
             {isPlanHeld && <PlanHoldNotice standing={standing} runId={item.runId} viewer={viewer} />}
             {isHeld && (
               <p class="warnings">This won't run until an operator resumes {escapeMisleadingCharacters(paused)}.</p>
@@ -183,7 +183,7 @@ function CannotDecideNotice({
   return (
     <div class="decide">
       <div class="decision-bar">
-        <p class="bar-line" aria-live="polite" data-live="bar-line">
+        <p class="bar-line" aria-live="polite">
           {escapeMisleadingCharacters(cannotDecideReasonText(item, decidedAt, viewer))}
           {hasMovedOn && ` Now: ${standing.label.toLowerCase()}.`}
         </p>

@@ -36,7 +36,7 @@ export function RunNotices({ job }: { job: RunContext }): Html {
   const notice = job.stepNotice ?? job.textPlanNotice;
   const unticked = job.actions.filter(({ isUnticked }) => isUnticked);
   return (
-    <div class="notices" data-live="job" hidden={(notice ?? job.problemNotice) === undefined}>
+    <div class="notices" hidden={(notice ?? job.problemNotice) === undefined}>
       <EarlierProblems job={job} />
       {notice !== undefined && (
         <div class={job.stepNotice === undefined ? 'run-note' : undefined}>
@@ -90,7 +90,7 @@ export function RunSoFar({ job: { plan, planId, actions }, author }: { job: RunC
           )}
         </section>
       )}
-      <section data-live="other-actions" hidden={others.length === 0}>
+      <section hidden={others.length === 0}>
         <h2>
           Other actions <small>latest first</small>
         </h2>

@@ -41,16 +41,16 @@ export function sendNotFound(context: Context, text: string): Response | Promise
 
 interface NoticeProps extends PropsWithChildren {
   readonly isBad?: boolean;
-  /** The name under which the page updates the notice. */
-  readonly liveUpdateName?: string;
+  /** Whether it follows the viewer's decision, after which the page ignores a second tap. */
+  readonly isDecision?: boolean;
   /** A form beside the text. */
   readonly action?: Html | false;
 }
 
 /** Shows the result of the viewer's last action. */
-export function Notice({ children, isBad = false, liveUpdateName: live, action }: NoticeProps): Html {
+export function Notice({ children, isBad = false, isDecision = false, action }: NoticeProps): Html {
   return (
-    <section class="notice" role="status" data-live={live}>
+    <section class={isDecision ? 'notice notice-decided' : 'notice'} role="status">
       <p class={isBad ? 'danger' : ''}>{children}</p>
       {action}
     </section>

@@ -33,8 +33,7 @@ interface NoticeProps {
 export function VisitNotice({ viewer, news, calls, period, isFirst, back }: NoticeProps): Html {
   const { expired, approvedByTimeout, notRun, isNotRunPartial, run } = news;
   const { clock, person } = viewer;
-  // An open page fills the empty element.
-  if (expired.count + approvedByTimeout.count + notRun.count + run === 0) return <div data-live="visit"></div>;
+  if (expired.count + approvedByTimeout.count + notRun.count + run === 0) return <></>;
   const when = isFirst ? `in the last ${LOOK_BACK_DAYS} days` : 'since your last visit';
   const missed = inboxPath({ tab: 'decided', missed: period.missedSince });
   const decided = inboxPath({ tab: 'decided', person });
@@ -42,7 +41,7 @@ export function VisitNotice({ viewer, news, calls, period, isFirst, back }: Noti
   const shared = { clock, calls, isOpen: viewer.counts.requests === 0 };
   const hasUnknown = notRun.listed.some(({ row }) => row.outcome === 'unknown');
   return (
-    <section class="visit" data-live="visit" aria-label="While you were away">
+    <section class="visit" aria-label="While you were away">
       <div>
         <NewsList {...shared} kind="expired" requests={expired} all={missed} hasResults={false}>
           {formatCount(expired.count)} expired {when}

@@ -33,7 +33,7 @@ export function LaptopsPage({ viewer, laptops, next }: LaptopsProps): Html {
   return (
     <Frame title="Laptops" place="Agents" viewer={viewer} top={<h1>Agents</h1>}>
       <AgentTabs current="/laptops" hasLaptops />
-      <div data-live="laptops">
+      <div>
         {laptops.length === 0 ? (
           <Empty icon="agent" title="No laptops yet">
             Laptops appear here once they connect to this server.
@@ -94,7 +94,7 @@ export function LaptopSection({ laptop, viewer: { clock, isOperator } }: LaptopP
       <h2>
         Laptop <a href="/laptops">All laptops</a>
       </h2>
-      <div class="card" data-live="laptop">
+      <div class="card">
         <p>
           <ResultBadge kind={kind}>{label}</ResultBadge> Last seen {clock.formatAge(laptop.seenAt)}
         </p>

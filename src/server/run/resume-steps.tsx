@@ -7,7 +7,7 @@ import type { Html } from '../frame/icon.tsx';
 export function ResumeSteps({ stop, viewer }: { readonly stop: StopStanding; readonly viewer: Viewer }): Html {
   const { steps, next, stopCommand } = stop;
   return (
-    <section class="group" data-live="steps">
+    <section class="group">
       <h2>Start again, step by step</h2>
       <ol class="steps">
         {steps.map(({ step, label, effect, isDone }) => (

@@ -19,7 +19,7 @@ interface RunTabsProps {
 /** Shows links to the lists of runs, without empty ones. */
 export function RunListTabs({ currentTab: now, counts, search }: RunTabsProps): Html {
   return (
-    <nav class="tabs" aria-label="Runs" data-live="tabs">
+    <nav class="tabs" aria-label="Runs">
       {TABS.filter(([tab]) => counts[tab] > 0 || tab === now || tab === 'all').map(([tab, label]) => (
         <a href={runsPath(tab, search)} aria-current={tab === now ? 'page' : undefined}>
           {label} <span class="count">{counts[tab].toLocaleString('en')}</span>

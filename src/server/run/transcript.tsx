@@ -54,10 +54,9 @@ interface SectionProps {
 export function TranscriptSection({ runId, shown, isGrowing }: SectionProps): Html {
   const { entries = [], withheld = [], hasMore = false } = shown ?? {};
   const growing = isGrowing ? '' : undefined;
-  // A live update can only replace a section that the page already has.
-  if (entries.length + withheld.length === 0) return <section data-live="transcript" data-growing={growing} hidden />;
+  if (entries.length + withheld.length === 0) return <section data-growing={growing} hidden />;
   return (
-    <section class="group transcript" id="transcript" data-live="transcript" data-growing={growing}>
+    <section class="group transcript" id="transcript" data-growing={growing}>
       <h2>Transcript</h2>
       {withheld.length > 0 && <p class="small">{WITHHELD_TRANSCRIPT}</p>}
       {hasMore && (

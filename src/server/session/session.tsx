@@ -90,7 +90,7 @@ function SessionCalls({ viewer, session, inRun, events, next }: SessionProps): H
   return (
     <section aria-labelledby="calls">
       <h2 id="calls">Calls</h2>
-      <div class="agent-timeline" data-live="timeline">
+      <div class="agent-timeline">
         <ResultCounts of="" counts={[...listCallCounts({ allowed, asked, denied }), ['done', approved, 'approved']]} />
         {events.length === 0 ? (
           <p class="card small">No calls were denied or needed approval.</p>

@@ -26,7 +26,7 @@ export function CodingAgentSessionListPage({ viewer, firstSteps, sessions, hasLa
   return (
     <Frame title="Sessions" place="Agents" viewer={viewer} top={<h1>Agents</h1>}>
       <AgentTabs current="/sessions" hasLaptops={hasLaptops} />
-      <div data-live="sessions">
+      <div>
         {sessions.length === 0 ? (
           <Empty icon="agent" title="No sessions yet" commands={firstSteps}>
             A session appears here as soon as an agent makes its first call.
