@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { wordRunEnd } from '../../../src/activities/notification/run-end-wording.ts';
 import { eventText } from '../../../src/cli/run/event-text.ts';
@@ -122,18 +123,25 @@ it('has no button for the log of a workflow agent, which keeps none here', async
 
 it('has no link to the run of an action that was dispatched without one', async () => {
   const action = { kind: 'revoke_access', target: { employee: 'Jonas', system: 'Unreachable' }, payload: {} };
-  const request = { draftId: 'alone', run: 'nightly', stage: 'sync', agent: 'cron', requester: 'priya', action };
+  const [alone, asked] = [randomUUID(), randomUUID()];
+  const request = { draftId: alone, run: 'nightly', stage: 'sync', agent: 'cron', requester: 'priya', action };
   await world.client.dispatch({ ...request, approval: 'none' });
   await until('an unknown outcome', async () => (await world.client.unknowns()).some(({ run }) => run === 'nightly'));
   await world.client.dispatch({
     ...request,
-    draftId: 'asked',
+    draftId: asked,
     approval: ANA,
     action: { ...action, payload: { reason: 'again' } },
   });
   await until('a request', async () => (await world.client.inbox({ run: 'nightly' })).length > 0);
 
-  for (const path of ['/requests/alone', '/requests/asked', '/unknown', '/agents/cron', '/agents/cron/actions.csv']) {
+  for (const path of [
+    `/requests/${alone}`,
+    `/requests/${asked}`,
+    '/unknown',
+    '/agents/cron',
+    '/agents/cron/actions.csv',
+  ]) {
     const html = await readHtml(path);
     expect(html, path).toMatch(/Revoke|revoke_access/);
     expect(html, path).not.toContain('/runs/nightly');

@@ -75,13 +75,14 @@ describeOnEachDatabase('the states of runs', (fresh) => {
   });
 
   it.each(['24h', '7d'])("give the overview's counts of %s as many rows as their links have", async (period) => {
-    const world = new PageWorld(await openFresh(fresh));
+    const database = await fresh();
+    const world = new PageWorld(await database.open());
+    await world.store.migrate();
     await fill(world.store);
     // The overview's first hour starts later than 24 hours ago.
     await addRun(world.store, 'yesterday', BROKEN, Date.now() - 24 * HOUR_MS + 20_000);
-    const plan = { agent: true, exact: true, approval: { approvers: [{ id: 'ana' }] } } as const;
-    const stage = anAgentStage(undefined, { plan, actions: [{ kind: 'webhook', approval: 'none' }] });
-    await new RunOnStore(world.store, 'dry').open({ ...aRunRequest([stage]), dryRun: true });
+    await addRun(world.store, 'dry');
+    await database.execute("update runs set is_dry = 1 where id = 'dry'");
     await world.people('gus');
     const cookie = await world.signIn('gus');
     const read = async (path = ''): Promise<string> => (await world.get(path.replaceAll('&amp;', '&'), cookie)).text();
