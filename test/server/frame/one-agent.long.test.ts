@@ -47,7 +47,8 @@ describe.skipIf(inject('chromium') === '')('the pages of a job with one agent', 
 
   const ids: string[] = [];
   async function expectPlain(page: Page): Promise<void> {
-    const found = await findJobJargon(page, ids);
+    // A transcript quotes the model's calls as it made them.
+    const found = (await findJobJargon(page, ids)).filter((line) => !/^Call \d+: /.test(line));
     expect.soft(found.map((line) => `${new URL(page.url()).pathname}: ${line}`)).toEqual([]);
   }
 
@@ -95,7 +96,7 @@ describe.skipIf(inject('chromium') === '')('the pages of a job with one agent', 
   async function plan(sam: Page, system: string) {
     const { run, ask } = await start(sam);
     (await ask()).call('revoke_access', { target: { employee: 'Jonas', system }, payload: {} });
-    (await ask()).call('finish', { text: 'He loses his access.' });
+    (await ask()).say('He loses his access.');
     const planId = await run.request();
     ids.push(planId);
     return { run, ask, planId };
@@ -107,7 +108,7 @@ describe.skipIf(inject('chromium') === '')('the pages of a job with one agent', 
   it('are plain from the start form to the ledger, and so are its refusals', async () => {
     const [sam, ana, gus] = await signIn();
     await expectPlainPages([ana], ['/inbox', '/overview', '/agents', '/rules', '/runs']);
-    const { run, planId } = await plan(sam, 'Unreachable');
+    const { run, ask, planId } = await plan(sam, 'Unreachable');
     const [runPage, planPage] = [`/runs/${run.id}`, `/requests/${planId}`];
     await expectPlainPages([ana, gus], ['/inbox?tab=all', '/runs', '/agents', runPage, planPage]);
 
@@ -131,6 +132,7 @@ describe.skipIf(inject('chromium') === '')('the pages of a job with one agent', 
     await expectPlainPages([ana, gus], ['/unknown', runPage, planPage, `/requests/${draftId}`]);
     const answer = { outcome: 'happened', reason: 'Seen in Okta' };
     await world.client.reconcile(draftId, { ...answer, outcome: 'happened', by: 'gus' });
+    (await ask()).call('finish', { text: 'His access is gone.' });
     await run.result();
     expect(await sendOutdated(gus, `/unknown/${draftId}`, answer)).toContain('already recorded as done');
     await gus.getByRole('link', { name: 'Open the action' }).click();
@@ -163,7 +165,7 @@ describe.skipIf(inject('chromium') === '')('the pages of a job with one agent', 
     const [sam, , gus] = await signIn();
     const { run, ask } = await start(sam, 'Preview the plan');
     (await ask()).fail(400, 'The model is retired');
-    await run.result();
+    await sam.getByText('There is no plan').waitFor();
 
     await expectPlainPages([sam, gus], [`/runs/${run.id}`, '/runs', `/runs/${run.id}/plan`]);
     expect(await gus.locator('.notice p').first().innerText()).toMatch(

@@ -110,12 +110,12 @@ describeOnEachDatabase('the overview', (fresh) => {
     expect(await read()).toMatch(/Calls allowed 0 .*Calls denied 0 .*Time to a decision None/);
   });
 
-  it('is joined by an empty list of runs that suggests a pipeline', async () => {
+  it('is joined by an empty list of runs that suggests a job', async () => {
     const { page } = await openOverview(await openFresh(fresh));
 
     const text = textOf(await (await page.get('/runs', await page.signIn('ana'))).text());
 
-    expect(text).toContain('No runs yet Start a pipeline mandate run PIPELINE');
+    expect(text).toContain('Start a job mandate run FILE');
     expect(text).not.toContain('mandate do');
   });
 

@@ -65,7 +65,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     await startStage(store);
 
     expect(listRows(await read('/agents'), 'agent-row')).toEqual([
-      expect.stringMatching(/^worker-1 Jobs Working triage: work/),
+      expect.stringMatching(/^worker-1 Jobs Working triage /),
       expect.stringMatching(/^Claude Code Coding agent Working in shop Calls 40 allowed 1 denied \d+ min ago$/),
       expect.stringMatching(/^ana-laptop Coding agent Idle Calls 1 allowed/),
       expect.stringMatching(/^support Own agent Idle Calls 2 allowed/),
@@ -81,7 +81,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
 
     const page = textOf(await read('/agents/worker-1'));
 
-    expect(page).toMatch(/1 denied.*Track record It has worked in 1 run\. By default/);
+    expect(page).toMatch(/1 denied.*Track record It has worked in 1 run\. Technical details By default/);
   });
 
   it('shows no agent as working during a global stop', async () => {
@@ -90,7 +90,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     await store.globalStops.stopEverything({ orderId: 'stop', by: 'ana', reason: 'drill', time: ago(0) });
 
     for (const path of ['/agents', '/agents/worker-1', '/overview'])
-      expect(textOf(await read(path))).toContain('Told to stop triage: work');
+      expect(textOf(await read(path))).toContain('Stopped triage');
   });
 
   it('tells work from waiting for people and from an end', async () => {

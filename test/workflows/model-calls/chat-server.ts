@@ -10,6 +10,7 @@ export interface ChatRequest {
   readonly authorization: string | undefined;
   /** A string is sent as it is. */
   call(name: string, input: object | string): void;
+  say(text: string): void;
   fail(status: number, message: string): void;
 }
 
@@ -59,6 +60,7 @@ export class ChatServer {
         const call = { id: randomUUID(), type: 'function', function: { name, arguments: json } };
         reply({ content: null, tool_calls: [call] }, 'tool_calls');
       },
+      say: (content) => reply({ content }, 'stop'),
       fail: (status, message) => send(status, { error: { message } }),
     });
   }
