@@ -45,6 +45,9 @@ afterAll(async () => {
 async function failOver(backup: Backup): Promise<void> {
   backup.restore();
   await until('the failover being noticed', () => mandate.store.recovery.guardLedger().then(() => true));
+  // An unsettled loss would hold the action before its claim, which is what these tests are about.
+  const loss = await mandate.store.gaps.getLoss();
+  if (loss !== undefined) await mandate.store.gaps.settleLoss(loss, undefined);
   await resumeEverything(mandate.store);
 }
 
