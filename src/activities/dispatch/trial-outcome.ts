@@ -6,6 +6,7 @@ import { EVERYTHING, type SessionStop } from '../../policy/call/stop-text.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import type { Store } from '../../store/open.ts';
 import type { Stop } from '../../store/run/stops.ts';
+import type { ApprovalPath } from '../approval/request-deps.ts';
 import { describePause } from './claim-refusal.ts';
 
 // Nothing here decides anything. It only reads what the gate or an executor has made of a rehearsed action.
@@ -36,7 +37,7 @@ export async function describeTriedAction(
   if (draft.status === 'pending' && question !== undefined) return describeQuestion(question, byRules);
 
   const subject = { ...draft.request, ...currentAction(draft) };
-  const stop = await store.claims.findStopOfEffects(subject);
+  const stop = await store.claims.findStopOfEffects({ ...subject, id: draft.request.draftId });
   const { deferred, error = '', errorCause } = draft;
   if (draft.status === 'approved' || draft.status === 'pending') {
     if (draft.restoredFrom !== undefined) return { outcome: 'waits', cause: 'restored', because: '' };
@@ -61,6 +62,12 @@ function describeQuestion(
   const [warning] = warnings;
   if (warning !== undefined && grounds?.code === 'other') return { ...asks, cause: 'warning', because: warning.text };
   return { ...asks, ...byRules, ...(typeof because === 'string' && { because, grounds }) };
+}
+
+/** Returns the outcome of an action that the rules don't deny, but for which no request can be made. */
+export function describeUnaskable(path: ApprovalPath | undefined): TrialOutcome | undefined {
+  if (path?.kind !== 'refused' || path.errorCause !== undefined) return undefined;
+  return { outcome: 'refused', cause: 'cannot_ask', because: path.reason };
 }
 
 export function describeEffectStop(stop: Stop, subject: TriedSubject): TrialOutcome {

@@ -21,14 +21,14 @@ import type { Store } from '../../store/open.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createUnsignedDraft, findApprovalPath } from '../approval/approval-path.ts';
 import { buildDraftUpdate } from '../approval/request-change.ts';
-import type { ApprovalPath, RequestDeps } from '../approval/request-deps.ts';
+import type { RequestDeps } from '../approval/request-deps.ts';
 import { adjustNewAction, checkActionForApproval, type AdmittedAction } from './admission.ts';
 import { checkParsedAction, type DraftRefusal } from './claim-checks.ts';
 import { applyRefusal } from './claim-refusal.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import { judgeByRules } from './rules-at-claim.ts';
 import { rehearseFor, savePath, type TrialDeps, type TrialSettings } from './trial-deps.ts';
-import { describeTriedAction } from './trial-outcome.ts';
+import { describeTriedAction, describeUnaskable } from './trial-outcome.ts';
 import { tryClaim } from './try-claim.ts';
 
 export interface ActionTrial {
@@ -82,8 +82,12 @@ export async function tryAction(trial: ActionTrial, viewer: Store, settings: Tri
       const { notCoveredBy } = state.draft;
       const origin = { isProven: true, mayUseStandingApproval: true, notCoveredBy, adjustments, admitted };
       const path = await findApprovalPath(input, deps, Date.now(), origin);
-      const { because = '', grounds } = path.judged ?? {};
-      if (isLeftToPipeline(path)) return { outcome: 'asks', cause: 'rules', because, grounds };
+      const { judged } = path;
+      const { because = '', grounds } = judged ?? {};
+      const unaskable = judged && describeUnaskable(path);
+      if (unaskable && toNamedSets(judged.terms).sets.length > 0) return unaskable;
+      // If the rules name no approvers, those of the pipeline decide.
+      if (unaskable) return { outcome: 'asks', cause: 'rules', because, grounds };
 
       await savePath(state, path, store);
       const opened = await readTried();
@@ -119,12 +123,6 @@ function makeUnique(
     action: { ...action, payload: { ...action.payload, [id]: true } },
     admitted: { ...admitted, ready: { ...admitted.ready, key: undefined, isRepeatable: true } },
   };
-}
-
-/** If the rules name no approvers, those of the pipeline decide. */
-function isLeftToPipeline(path: ApprovalPath): boolean {
-  if (path.kind !== 'refused' || path.errorCause !== undefined || path.judged === undefined) return false;
-  return toNamedSets(path.judged.terms).sets.length === 0;
 }
 
 async function claim(existing: Tried, { ready }: AdmittedAction, trialDeps: TrialDeps): Promise<void> {

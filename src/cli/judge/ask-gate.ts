@@ -14,7 +14,7 @@ import { fitText } from '../wrap-text.ts';
 // A suspended server mustn't make the command hang.
 const ANSWER_WITHIN_MS = 5_000;
 
-export const OUTCOME_LABELS = {
+const OUTCOME_LABELS = {
   runs: 'Allowed',
   asks: 'Needs approval',
   waits: 'Waits',
@@ -50,7 +50,8 @@ export function requireApproval({ allowNone, where }: MinimumApprovalRule): Tria
 
 export function formatOutcome(answer: TrialAnswer): string {
   const why = explainTrial(answer, (iso) => iso);
-  return escapeControls(`${OUTCOME_LABELS[answer.outcome]}: ${ensureEndPunctuation(why)}`);
+  const detail = answer.cause === 'cannot_ask' ? ` (${answer.because})` : '';
+  return escapeControls(`${OUTCOME_LABELS[answer.outcome]}: ${ensureEndPunctuation(why + detail)}`);
 }
 
 /** Returns a paragraph, unless everything was checked. */

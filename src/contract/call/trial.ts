@@ -63,7 +63,8 @@ const TrialCause = z.enum([
   'key_taken',
   'done',
   'outcome_unknown',
-  // Such as approvers who can't be asked, or arguments that the kind refuses.
+  'cannot_ask',
+  // Such as arguments that the kind refuses.
   'other',
 ]);
 export type TrialCause = z.infer<typeof TrialCause>;

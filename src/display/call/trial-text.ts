@@ -13,7 +13,7 @@ export const OUTCOME_VERDICTS = {
 } as const satisfies Record<TrialOutcome['outcome'], Permission>;
 
 const UNCHECKED: Readonly<Record<Unchecked, string>> = {
-  server: 'pauses, budgets, limits, approvers and earlier decisions, because no running Mandate could be asked',
+  server: 'pauses, budgets, limits, approvers and earlier decisions, because no running Mandate could try the call',
   caller: 'pauses, budgets, limits, approvers and earlier decisions, which take an agent with a key',
   agent: 'what only applies to a particular agent, such as its pauses, limits and standing approvals',
   conversation: 'earlier calls and decisions in the same conversation',
@@ -70,6 +70,8 @@ export function explainTrial(answer: TrialAnswer, formatTime: (iso: string) => s
       return 'the same call was started earlier, and its outcome is unknown';
     case 'out_of_scope':
       return "the agent's trust tier doesn't permit this call";
+    case 'cannot_ask':
+      return "this call needs approval, but its approvers can't be asked";
     case 'revoked':
       return because || 'the agent is revoked';
     case 'paused':

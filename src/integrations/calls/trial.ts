@@ -2,12 +2,16 @@
 // the worker that would open its request runs in place.
 
 import { findPathForUncoveredDraft } from '../../activities/approval/approval-path.ts';
+import type { ApprovalPath } from '../../activities/approval/request-deps.ts';
 import { rehearseFor, savePath, type TrialDeps } from '../../activities/dispatch/trial-deps.ts';
-import { describeSessionStop, describeTriedAction } from '../../activities/dispatch/trial-outcome.ts';
+import {
+  describeSessionStop,
+  describeTriedAction,
+  describeUnaskable,
+} from '../../activities/dispatch/trial-outcome.ts';
 import type { CallAnswer } from '../../contract/call/call.ts';
 import type { TrialOutcome } from '../../contract/call/trial.ts';
 import { listDefaultApprovers } from '../../policy/approval/default-approvers.ts';
-import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { Store } from '../../store/open.ts';
 import { createCall, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
@@ -22,6 +26,8 @@ interface Passage {
   readonly answer: CallAnswer;
   /** The last one, if the rules were asked. */
   readonly ruling: Ruling | undefined;
+  /** The last one that a worker would have chosen. */
+  readonly path: ApprovalPath | undefined;
   /** The actions that only exist in the trial. */
   readonly createdIds: ReadonlySet<string>;
 }
@@ -41,30 +47,29 @@ async function pass(first: Call, trialDeps: TrialDeps): Promise<Passage> {
   const deps = { ...trialDeps, client: NO_TEMPORAL };
   const createdIds = new Set<string>();
   let ruling: Ruling | undefined;
+  let path: ApprovalPath | undefined;
   const take: typeof takeStep = async (step, ...rest) => {
     if ('ruling' in step) ruling = step.ruling ?? ruling;
-    if (step.do === 'wait' && step.action.unsaved === undefined && (await open(step.action.state, trialDeps)))
+    const waiting = step.do === 'wait' && step.action.unsaved === undefined ? step.action.state : undefined;
+    const found = waiting && (await findPathForUncoveredDraft(waiting, Date.now(), trialDeps));
+    if (waiting !== undefined && found !== undefined) {
+      path = found;
+      await savePath(waiting, found, deps.store);
       return 'changed';
+    }
     const result = await takeStep(step, ...rest);
     if (step.do === 'create' && result !== 'changed' && 'state' in result) createdIds.add(result.state.requestId);
     return result;
   };
   for (let call = first, count = 1; ; count += 1) {
     const { answer } = await passGate(call, deps, take);
-    if (answer.status !== 'ready' || count === MAX_CALLS) return { answer, ruling, createdIds };
+    if (answer.status !== 'ready' || count === MAX_CALLS) return { answer, ruling, path, createdIds };
     call = { ...call, given: { ...call.given, edits: answer.edits } };
   }
 }
 
-/** Returns whether the action was waiting for a worker. */
-async function open(state: CallRequest, deps: TrialDeps): Promise<boolean> {
-  const path = await findPathForUncoveredDraft(state, Date.now(), deps);
-  if (path !== undefined) await savePath(state, path, deps.store);
-  return path !== undefined;
-}
-
 async function describePassage(call: Call, passage: Passage, store: Store): Promise<TrialOutcome> {
-  const { answer, ruling, createdIds } = passage;
+  const { answer, ruling, path, createdIds } = passage;
   const action = answer.id === undefined ? undefined : await store.toolCalls.get(answer.id);
   const requestId = action === undefined || createdIds.has(action.state.requestId) ? undefined : answer.id;
   const earlier = { because: '', requestId };
@@ -92,7 +97,8 @@ async function describePassage(call: Call, passage: Passage, store: Store): Prom
       const isBusy = answer.status === 'ready' || (answer.status === 'waiting' && answer.waitsFor === 'call');
       if (isBusy) return { outcome: 'waits', cause: 'busy', ...earlier };
       if (action === undefined) return { outcome: 'refused', cause: 'other', because: '' };
-      const outcome = await describeTriedAction(action.state, ruling ?? action.state.draft.call, store);
+      const outcome =
+        describeUnaskable(path) ?? (await describeTriedAction(action.state, ruling ?? action.state.draft.call, store));
       const isOpen = outcome.outcome === 'asks' && requestId !== undefined;
       return { ...outcome, requestId, ...(isOpen && { cause: 'open_request' }) };
     }

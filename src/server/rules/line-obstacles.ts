@@ -34,7 +34,8 @@ export async function createObstacleFinder(
         : minimumRuleForRuledKind(approvalRules, aimed.kind)
     ).allowNone;
   const isPaused = async (aimed: Aimed): Promise<boolean> =>
-    hasPauses && (await store.claims.findStopOfEffects({ ...aimed, agent, run: '' }))?.kind === 'paused';
+    hasPauses &&
+    (await store.claims.findStopOfEffects({ ...aimed, agent, run: '', part: 'allowedActions' }))?.kind === 'paused';
 
   return async (line) => {
     const subjects = line.verdict === 'allow' && line.kind === 'tool' ? listSubjects(line, shown, sources) : [];

@@ -29,9 +29,12 @@ export function TrialResult({ byRules, answer, viewer }: TriedCall & { readonly 
           {requestId !== undefined && <a href={requestPath(requestId)}>Open the earlier call</a>}
           <small>
             The rules alone would {RULES_ALONE[verdict]}
-            {byRules.rule !== '' && ` (${escapeMisleadingCharacters(citeRule(byRules))})`}.
+            {byRules.rule !== '' && escapeMisleadingCharacters(` (${citeRule(byRules)})`)}.
           </small>
         </>
+      )}
+      {viewer.isOperator && answer?.cause === 'cannot_ask' && (
+        <small>{escapeMisleadingCharacters(answer.because)}</small>
       )}
       {approvers.length > 0 && <small>{toSentence(`it would go to ${joinWords(approvers)}`)}</small>}
       {notes.map((note) => (

@@ -90,7 +90,7 @@ async function tryInRun(query: SceneQuery, scene: TrialScene): Promise<TrialOutc
     if (runTool.isReading) {
       // A read has no claim, so only a stop holds it.
       const subject = { run: randomUUID(), agent, kind, target: {} };
-      const stop = await store.unfiltered.claims.findStopOfEffects(subject);
+      const stop = await store.unfiltered.claims.findStopOfEffects({ ...subject, part: 'agents' });
       return stop === undefined ? { outcome: 'runs', ...byRules } : describeEffectStop(stop, subject);
     }
   }

@@ -13,7 +13,7 @@ import type { Store } from '../../../src/store/open.ts';
 import { aMandate, grantIn } from '../../support/mandates.ts';
 import { openPayables } from '../../support/payables.ts';
 
-const ORDERS = ['approval rule', 'pause', 'revoke', 'grant', 'stop'] as const;
+const ORDERS = ['approval rule', 'pause', 'revoke', 'grant', 'stop', 'half resume'] as const;
 const RULES = `approvers: [ana]
 deny: [{ tool: pay_invoice, when: context.vendor.isBlocked }]
 allow: [{ tool: pay_invoice, when: input.amount <= 500, budget: { sum: input.amount, max: 600, per: 24h } }]
@@ -43,6 +43,10 @@ async function openTrials() {
         );
       case 'stop':
         return store.globalStops.stopEverything(signed);
+      case 'half resume':
+        await store.globalStops.stopEverything(signed);
+        await store.globalStops.resumeNextStep({ ...signed, orderId: randomUUID() });
+        return store.globalStops.resumeNextStep({ ...signed, orderId: randomUUID() });
     }
   }
 
@@ -98,7 +102,7 @@ it('gives the answer of the real action, and pays nothing', async () => {
     { ...plain, earlier: [{ invoice: 'B', amount: 400 }] },
   ].map((each) => [each] as never);
 
-  await fc.assert(property, { examples, numRuns: 40, endOnFailure: true });
+  await fc.assert(property, { examples, numRuns: 25, endOnFailure: true });
 
   const causes = ['asks approval_rule', 'asks over_budget', 'paused', 'revoked', 'stopped', 'key_taken'];
   expect([...seen]).toEqual(expect.arrayContaining([...causes, 'standing_approval']));

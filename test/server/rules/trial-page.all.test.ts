@@ -114,16 +114,16 @@ describeOnSharedDatabases('the Rules page', (useDatabase) => {
   });
 
   it('says that an approval rule overrules an allow rule, in its line and in a trial', async () => {
-    expect(toText(await read('agent?id=support'))).toMatch(/Ask wire Line 5 · this rule allows it, but your/);
+    expect(toText(await read('agent?id=support'))).toMatch(/Ask wire Line \d · this rule allows it, but your/);
     expect(await tryOut({ tool: 'wire' })).toMatch(
-      /^Ask An approval is required by .* The rules alone would allow it \(line 5\)\. It would go to ana\. Not checked: earlier calls/,
+      /^Ask An approval is required by .* The rules alone would allow it \(line \d\)\. It would go to ana\. Not checked: earlier calls/,
     );
   });
 
   it('says that a pause holds a tool, in its line and in a trial', async () => {
     await pause('notify');
 
-    expect(toText(await read('agent?id=support'))).toContain('Allow notify Line 6 · paused right now');
+    expect(toText(await read('agent?id=support'))).toMatch(/Allow notify Line \d · paused right now/);
     expect(await tryOut({ tool: 'notify' })).toMatch(/^Waits Gus paused .*notify: an audit\./);
   });
 
@@ -156,7 +156,7 @@ describeOnSharedDatabases('the Rules page', (useDatabase) => {
     expect(await tryCommand('make')).toMatch(/^Ask .*budget/);
 
     const [, id = ''] = /request ([\w-]+)/.exec(await sendHook('make release')) ?? [];
-    await castVote(world.client, id, { verdict: 'reject', by: 'ana' });
+    await castVote(world.client, id, { verdict: 'reject', by: 'ana', reason: 'not today' });
 
     await until('the rejection', async () => (await sendHook('make release')).includes('A person rejected'));
     expect(await tryCommand('make release')).toMatch(/^Deny An approver has rejected the same call/);

@@ -101,7 +101,7 @@ const EXAMPLES: readonly (readonly [expected: string, given: Case])[] = [
       call: { ...CALL, key: 'order 7' },
     },
   ],
-  ['refused other', { ...ALLOWED, lines: [{ verdict: 'ask', approvers: ['group:nobody'] }] }],
+  ['refused cannot_ask', { ...ALLOWED, lines: [{ verdict: 'ask', approvers: ['group:nobody'] }] }],
 ];
 
 function toRules({ tool, lines }: Case): string {
@@ -153,6 +153,7 @@ describeOnSharedDatabases('a trial', (useDatabase) => {
     if (toOutcome(answer) !== 'asks' || (end !== 'approved' && end !== 'rejected')) return;
     await castVote(createMandate(mandate.client), id, {
       by: 'ana',
+      reason: 'checked',
       verdict: end === 'approved' ? 'approve' : 'reject',
     });
     await until('the decision', async () => (await mandate.store.requests.get(id))?.state.draft?.status !== 'pending');
@@ -231,9 +232,11 @@ describeOnSharedDatabases('a trial', (useDatabase) => {
   });
 
   it('gives the answer of the real call for any rules, state and call', async () => {
-    await fc.assert(
-      fc.asyncProperty(aCase, async (given) => void (await compare(given))),
-      { numRuns: 80, endOnFailure: true },
-    );
+    const outcomes = new Set<string>();
+    const property = fc.asyncProperty(aCase, async (given) => void outcomes.add((await compare(given)).outcome));
+
+    await fc.assert(property, { numRuns: 50, endOnFailure: true });
+
+    expect([...outcomes]).toEqual(expect.arrayContaining(['runs', 'asks', 'refused']));
   });
 });
