@@ -33,7 +33,12 @@ describe('what the agent read about a step', () => {
     ];
 
     expect(find('git/update_issue', { ...SHOP, issue_number: 8, milestone: 4 }, reads)).toEqual([
-      { index: 0, source: 'List issues', line: 'Number: 8; Title: Saved address disappears; ID: 108' },
+      {
+        index: 0,
+        source: 'List issues',
+        line: 'Number: 8; Title: Saved address disappears; ID: 108 (and 1 more field)',
+        whole: expect.stringContaining('ben'),
+      },
       { index: 1, source: 'List milestones', line: 'ID: 4; Title: 3.3' },
     ]);
   });
@@ -101,7 +106,9 @@ describe('what the agent read about a step', () => {
     };
 
     expect(quote(40)).toMatchObject([{ line: expect.stringMatching(/Signed by Ana$/) }]);
-    expect(quote(60)).toMatchObject([{ line: expect.stringMatching(/^A clause.{200,240}…$/) }]);
+    expect(quote(60)).toMatchObject([
+      { line: expect.stringMatching(/^A clause.{200,240}…$/), whole: expect.stringMatching(/Signed by Ana$/) },
+    ]);
   });
 
   describe('for an SQL statement', () => {

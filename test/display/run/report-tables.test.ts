@@ -52,5 +52,7 @@ it.each([
 it('a report gives a result as one line with its link', () => {
   const receipt = { number: 7, html_url: 'https://git.example/7', annotations: null, user: { login: 'ana' } };
 
-  expect(describeEffect({ status: 'completed', receipt })).toBe('pay: completed; Number: 7; at https://git.example/7');
+  expect(describeEffect({ status: 'completed', receipt })).toBe(
+    'pay: completed; Number: 7 (and 1 more field); at https://git.example/7',
+  );
 });

@@ -81,7 +81,7 @@ describe('how a later plan opens', () => {
       earlierSteps: [
         {
           text: 'Plan 1, step 1: “Pay Ana” ran.',
-          result: { line: 'Transfer ID: T-7', rest: { transferId: 'T-7', fees: [{ amount: 2 }] } },
+          result: { line: 'Transfer ID: T-7 (and 1 more field)', rest: { transferId: 'T-7', fees: [{ amount: 2 }] } },
         },
         { text: 'Plan 1, step 5: “Pay Lea” was unticked.' },
       ],

@@ -13,7 +13,10 @@ const ISSUE = {
   number: 1,
   html_url: 'https://git.example/ana/shop/issues/1',
 };
-const ISSUE_LINE = { line: 'Number: 1; Title: Checkout fails; State: closed', link: ISSUE.html_url };
+const ISSUE_LINE = {
+  line: 'Number: 1; Title: Checkout fails; State: closed (and 34 more fields)',
+  link: ISSUE.html_url,
+};
 
 describe('a result in one line', () => {
   it.each([
@@ -42,7 +45,21 @@ describe('a result in one line', () => {
     [{ errors: ['Label not found'] }, 'Errors: Label not found'],
     [{ error: { message: 'Label not found' } }, 'Error: Message: Label not found'],
   ])('starts with the error in %j', (problem, start) => {
-    expect(summarizeResult({ id: 1, name: 'a', status: 'ok', ...problem }).line).toBe(`${start}; Name: a; Status: ok`);
+    expect(summarizeResult({ id: 1, name: 'a', status: 'ok', ...problem }).line).toBe(
+      `${start}; ID: 1; Name: a (and 1 more field)`,
+    );
+  });
+
+  it.each([
+    [{ success: true, invoice: { id: 'in_7', total: 5 } }, 'Invoice ID: in_7; Success: true (and 1 more field)'],
+    [
+      { ok: true, message: 'Created', data: { user: { id: 7 } } },
+      'User ID: 7; Message: Created; Ok: true (and 1 more field)',
+    ],
+    [{ success: true, a: 1, b: 2, c: 3, refundId: 'R-1' }, 'Refund ID: R-1; A: 1; B: 2 (and 2 more fields)'],
+    [{ id: 7, errors: [], success: false }, 'Success: false; ID: 7 (and 1 more field)'],
+  ])('leads with what is new in %j, and counts what it leaves out', (receipt, line) => {
+    expect(summarizeResult(receipt)).toEqual({ line, rest: receipt });
   });
 
   it('keeps the whole of a text that it cuts', () => {

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { text } from 'node:stream/consumers';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import type { PlanStep } from '../../../src/contract/agent/exact-plan.ts';
@@ -6,7 +7,7 @@ import { approvalWorkflowId } from '../../../src/contract/ids.ts';
 import { ask } from '../../support/ask.ts';
 import { listPayments, listReminders } from '../../support/long-plans.ts';
 import { DESK, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
-import { preparePlanRequest } from '../../support/page-plan.ts';
+import { aPlanStep, preparePlanRequest } from '../../support/page-plan.ts';
 import { selectRepetitions } from '../../support/repetitions.ts';
 import { until } from '../../support/until.ts';
 import { expectReadable, SCREENS } from './offboarding-in-browser.ts';
@@ -61,15 +62,30 @@ describe.skipIf(inject('chromium') === '')('a plan of 500 steps', () => {
     await page.getByRole('link', { name: 'step 153' }).click();
     expect(await box(page, 153).isVisible()).toBe(true);
 
-    const download = await page.request.get(
-      await page.getByRole('link', { name: 'Download as CSV' }).evaluate((link) => link.href),
-    );
-    expect((await download.text()).match(/^\d+(?=,"[^"]*","no")/gm)).toEqual(['1', '2', '206']);
+    const download = page.waitForEvent('download');
+    await page.getByRole('button', { name: 'Download as CSV' }).click();
+    const file = await text(await (await download).createReadStream());
+    expect(file.match(/^\d+(?=,"[^"]*","no")/gm)).toEqual(['1', '2', '206']);
 
     await search.fill('no such customer');
     await page.getByRole('button', { name: 'Approve 497 of 500 actions' }).click();
     await page.waitForURL(/decided=/);
     expect(await readApproval()).toMatchObject({ status: 'approved', action: { payload: { skip: [1, 2, 206] } } });
+  });
+
+  it("finds the rows that have every word, and ignores the rows' buttons", async () => {
+    const steps = Array.from({ length: 20 }, (_, index) => {
+      const payload = { to: index % 2 === 0 ? 'Rowan Ltd' : 'Birch Ltd', amount: 450 + Math.floor(index / 2) };
+      return aPlanStep('Pay', 'pay', payload, { editable: ['amount'] });
+    });
+    const page = await site.signIn('ana', DESK, (await propose(steps)).path);
+    const countFound = async (words: string) => {
+      await page.getByRole('searchbox', { name: 'Search the steps' }).fill(words);
+      return page.locator('[data-steps]:visible').count();
+    };
+
+    expect(await page.locator('.edit-step').count()).toBe(20);
+    expect([await countFound('450 rowan'), await countFound('rowan'), await countFound('edit')]).toEqual([1, 10, 0]);
   });
 
   it('can be decided without a script', async () => {

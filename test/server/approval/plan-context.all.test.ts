@@ -25,7 +25,7 @@ it("says on a plan's own page that it has stopped", async () => {
   await run.decide('approve');
   await run.next();
 
-  expect(await read(`/requests/${planId}`)).toMatch(/1 of 2 done.*stopped at step 2.*read-only.*2 actions approved/);
+  expect(await read(`/requests/${planId}`)).toMatch(/Stopped at step 2.*1 of 2 done.*read-only.*2 actions approved/);
 });
 
 it('adds up the amounts of a plan, and only the ticked ones in its confirmation', async () => {

@@ -4,6 +4,7 @@ import type { KeptRead } from '../../../src/contract/agent/kept-reads.ts';
 import { newId } from '../../../src/lib/new-id.ts';
 import { PHONE, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
 import { findPageFaults } from '../../support/page-faults.ts';
+import { aPlanStep } from '../../support/page-plan.ts';
 import { aKeptRead, aPlanAfterWithdrawal, preparePlanWithReads } from '../../support/plan-reads.ts';
 import { until } from '../../support/until.ts';
 import { SCREENS } from './offboarding-in-browser.ts';
@@ -21,10 +22,10 @@ describe.skipIf(inject('chromium') === '')("a plan's reads in a browser", () => 
   beforeAll(async () => void (site = await startPageInBrowser(['ana'])));
   afterAll(() => site?.stop());
 
-  async function ask(reads: KeptRead[]): Promise<string> {
+  async function ask(reads: KeptRead[], plan = aPlanAfterWithdrawal()): Promise<string> {
     const { store, client } = site.mandate;
     const requestId = newId();
-    const request = await preparePlanWithReads(store, requestId, { reads, changes: CHANGES }, aPlanAfterWithdrawal());
+    const request = await preparePlanWithReads(store, requestId, { reads, changes: CHANGES }, plan);
     await createMandate(client).ask(request, { requestId });
     await until('the plan', () => store.requests.get(requestId));
     return `/requests/${requestId}`;
@@ -49,6 +50,19 @@ describe.skipIf(inject('chromium') === '')("a plan's reads in a browser", () => 
     expect(await page.locator('#reads tbody tr').count()).toBe(12);
     expect(await findPageFaults(page)).toEqual([]);
     expect(await page.evaluate(OVERFLOW)).toBeLessThanOrEqual(0);
+  });
+
+  it("counts the fields that a step's quote leaves out, and opens them in place", async () => {
+    const others = Object.fromEntries(Array.from({ length: 12 }, (_, index) => [`field_${index}`, index]));
+    const customer = JSON.stringify({ id: 7, name: 'Rowan Ltd', ...others, legal_hold: true });
+    const steps = [aPlanStep('Delete customer 7', 'crm/delete_customer', { customer_id: 7 })];
+    const path = await ask([aKeptRead('crm/get_customer', { customer_id: 7 }, customer)], { steps });
+    const page = await site.signIn('ana', { ...PHONE, javaScriptEnabled: false }, path);
+    const quote = page.locator('.step-evidence');
+
+    expect(await quote.innerText()).toMatch(/Rowan Ltd.*\(and 12 more fields\)\s+Show all$/);
+    await quote.getByText('Show all').click();
+    expect(await quote.innerText()).toContain('Legal hold: true');
   });
 
   const toRead = (text: string, page = 0) => aKeptRead('crm/find', { page }, text);

@@ -75,6 +75,32 @@ describe("a plan's form", () => {
     expect(await (await (await open(id)).approve([1, 5])).text()).toContain('name="confirmation"');
   });
 
+  it("names on the confirmation the other approvals that it needs, and a colleague's untick", async () => {
+    await world.people('cem');
+    const id = await ask({}, { approvers: [...BOTH.approvers, { id: 'cem' }], rule: { quorum: 3 } });
+    await (await open(id, 'ben')).approve([1, 3, 5], { confirmation: 'approve' });
+    const { approve } = await open(id);
+    const confirm = async (ticked: number[]) => readUnfoldedText(await (await approve(ticked)).text());
+
+    const same = await confirm([1, 3, 5]);
+    expect(same).toMatch(/needs 1 more approval besides yours.*Left out ben unticked steps 2 and 4\./s);
+    expect(same).not.toContain('clear');
+    expect(await confirm([1, 2, 3, 5])).toMatch(
+      /ticking step 2 again, which ben unticked.*clear the approval of ben.*needs 2 more approvals.*ben unticked step 4\./s,
+    );
+  });
+
+  it("doesn't let a step that may be permanent soften one that cannot be undone", async () => {
+    const unknown = aPlanStep('Call', 'call', {}, { irreversible: true, undo: 'unknown' });
+    const { approve } = await open(
+      await ask({ steps: [unknown, aPlanStep('Erase', 'erase', {}, { irreversible: true })] }),
+    );
+
+    expect(readUnfoldedText(await (await approve([1, 2])).text())).toMatch(
+      /1 action cannot be undone, and 1 more action may be permanent\. Cannot be undone 2\. Erase.* May be permanent 1\. Call/s,
+    );
+  });
+
   it('needs none for a step that can be partly undone', async () => {
     const id = await ask({ steps: [aPlanStep('Post', 'post', {}, { irreversible: true, undo: 'partly: delete it' })] });
 

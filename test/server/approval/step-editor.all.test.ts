@@ -56,6 +56,27 @@ describe("a step's editor", () => {
     expect(sent.map(({ edits }) => edits)).toEqual([{ corrections: { 2: { amount: 750.5 } } }]);
   });
 
+  it("tells the viewer's unsent edit from a colleague's", async () => {
+    const { run, fields, post } = await openEditors();
+    await run.vote('fay', { edits: { corrections: { 1: { amount: 600 } } } });
+
+    const { html } = await post('/summary', { ...fields, 'edit.2.amount': '750' });
+
+    expect(html).toMatch(/Edited by an approver:<\/b> <a href="#step-1".*Edited by you:<\/b> <a href="#step-2"/);
+  });
+
+  it("gives the file of the steps the viewer's unsent edits and ticks", async () => {
+    const { fields, post } = await openEditors();
+    const { 'step.1': _, ...unticked } = fields;
+
+    const [, first, second] = (await post('/steps.csv', { ...unticked, 'edit.2.amount': '750,50' })).html.split('\r\n');
+    const refused = await post('/steps.csv', { ...fields, 'edit.2.amount': '7,50,0' });
+
+    expect(first).toMatch(/^1,"no",.*,900,/);
+    expect(second).toMatch(/^2,"yes",.*Edited by you.*,750\.5,/);
+    expect(refused.html).toMatch(/name="edit\.2\.amount"[^>]*aria-invalid/);
+  });
+
   it('says so if the edited step is unticked', async () => {
     const { fields, approve } = await openEditors();
     const { 'step.2': _, ...unticked } = fields;

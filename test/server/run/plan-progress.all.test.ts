@@ -54,7 +54,7 @@ describe.concurrent('the progress of an exact plan', () => {
 
     const text = await readPage(run);
     expect(text).toContain(
-      "1 of 2 done, 1 skipped 1. Revoke Jonas's access to Slack Done Result Ticket: HD-4711 2. Revoke Jonas's access to Payroll Skipped by an approver",
+      "1 of 2 done, 1 skipped, needs a decision 1. Revoke Jonas's access to Slack Done Result Ticket: HD-4711 2. Revoke Jonas's access to Payroll Skipped by an approver",
     );
     for (const shown of [text, runText(await world.client.show(run.id))]) {
       expect(shown.match(/Slack/g)).toHaveLength(1);
@@ -70,7 +70,7 @@ describe.concurrent('the progress of an exact plan', () => {
     expect(JSON.stringify(report)).not.toContain('DE02');
     expect(summaryText(report).match(/Slack|Payroll/g)).toEqual(['Payroll']);
     for (const shown of [reportText(report), await readPage(run, '/report')])
-      expect(shown).toMatch(/Slack.*ana, as step 1 of the plan.*Payroll +work +Skipped/s);
+      expect(shown).toMatch(/Slack.*ana, as step 1 of the plan.*Payroll +1 +Skipped/s);
     expect(await follow(run)).toMatch(
       /skipped.*step 2 of 3[^]*step 1 of 3, .*Slack: running[^]*Slack: completed\n +Ticket: HD-4711/,
     );

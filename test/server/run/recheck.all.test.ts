@@ -91,10 +91,26 @@ describe('how a recheck ended', () => {
       await follow(run),
     ];
     for (const text of texts) {
-      expect(text).toContain('withdrawn before it started');
+      expect(text).toMatch(/withdrawn before it started/i);
       expect(text).not.toMatch(/stopped at step/i);
     }
+    expect(texts[0]).not.toMatch(/action approved|Result Approved/);
+    expect(await readHtml(`/requests/${planId}`)).toContain(`<a href="/requests/${nextId}">See the next plan`);
     expect(await readPage('/inbox?tab=decided')).toContain('Withdrawn before it started · approved by ana');
+  });
+
+  it('is open while the agent decides, and no longer once the plan has ended without that', async () => {
+    const { run, pages } = await approvePlan('gale');
+    const readAll = async () => [...(await Promise.all(pages.map(readPage))), runText(await world.client.show(run.id))];
+    await run.next();
+    for (const text of await readAll()) expect(text).toMatch(/rechecking.*only runs if the agent keeps it/is);
+
+    await world.client.operate(run.id, { order: 'cancel', by: 'olga', reason: 'over' });
+    await world.client.result(run.id);
+    for (const text of await readAll()) {
+      expect(text).toMatch(/stopped at step 1/i);
+      expect(text).not.toContain('only runs if');
+    }
   });
 
   it.each([
