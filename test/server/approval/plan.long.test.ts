@@ -53,7 +53,7 @@ describe.skipIf(inject('chromium') === '')('an exact plan in a browser', () => {
     await page.getByText('Step 14 of a plan approved by ana').waitFor();
     await expectReadable(page);
     await page.getByRole('link', { name: 'a plan' }).click();
-    await button(page, 'Let the agent ask again').waitFor();
+    await page.getByText('Steps: 13 of 13 done').waitFor();
     expect(await readMain(page)).toMatch(
       /13 of 14 actions approved.*11 × Revoke access.*Payroll Skipped.*without step 4/,
     );
