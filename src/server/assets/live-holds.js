@@ -1,8 +1,9 @@
 // The parts of a page that an update must not replace. Each rule copies them from the rendering on the screen into the
 // new one, so that the merge finds nothing to change there.
 
-const DECIDING = `:is(#decide, .confirm) button, :is(#reject, #changes) button:not([type=button]),
+const DECIDING = `#decide button, :is(#reject, #changes) button:not([type=button]),
   .plan-steps :is(button, input)`;
+const CONFIRMATION = 'form.confirm[data-address]';
 const OWN_NOTICE = 'main > .notice:not(.notice-stop)';
 
 /** For the answer to a form, the page that the form was on. Loading that one doesn't bring the answer back. */
@@ -19,7 +20,7 @@ const hasReturnedInput =
  */
 // oxlint-disable-next-line no-unused-vars -- the scripts that are joined after this one use it
 function holdParts(fresh) {
-  if (servedBody.querySelector('form.confirm')) return holdConfirmation(fresh);
+  if (servedBody.querySelector(CONFIRMATION)) return holdConfirmation(fresh);
   if (replyTo !== undefined) holdReply(fresh);
   if (!servedBody.querySelector('[data-version]') || !fresh.querySelector('[data-version]')) return {};
   if (servedBody.querySelector('#decide')) return holdDecision(fresh);
@@ -41,15 +42,21 @@ function holdContent(fresh) {
   fresh.ownerDocument.title = document.title;
 }
 
+/** How many warnings the request had when its confirmation opened. A pause that starts or ends changes that. */
+let confirmedWarnings;
+
 /** A confirmation repeats the viewer's own ticks and edits, so `fresh` is the page of its request. */
 function holdConfirmation(fresh) {
   const readVersion = (page) => ['digest', 'duplicates'].map((name) => page.querySelector(`[name=${name}]`)?.value);
   const isOpen = fresh.querySelector('#decide') !== null;
-  const isSame = isOpen && String(readVersion(servedBody)) === String(readVersion(fresh));
-  const reason = isOpen ? 'This request has changed.' : fresh.querySelector('.bar-line')?.textContent;
+  const warnings = fresh.querySelectorAll('.request-head .warnings').length;
+  confirmedWarnings ??= warnings;
+  const isSameVersion = String(readVersion(servedBody)) === String(readVersion(fresh));
+  const isSame = isOpen && isSameVersion && warnings === confirmedWarnings;
+  const reason = isOpen ? 'This request or its warnings have changed.' : fresh.querySelector('.bar-line')?.textContent;
   holdContent(fresh);
 
-  const form = fresh.querySelector('form.confirm');
+  const form = fresh.querySelector(CONFIRMATION);
   for (const button of form.querySelectorAll('[name=verdict]:is(button), [type=submit]')) button.disabled = !isSame;
   form.querySelector('.outdated-note')?.remove();
   if (isSame) return {};

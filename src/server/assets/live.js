@@ -122,7 +122,7 @@ async function fetchPage() {
 
 function findSource() {
   const request = document.querySelector('[data-address]')?.dataset.address;
-  if (replyTo !== undefined || document.querySelector('form.confirm')) return request ?? replyTo;
+  if (replyTo !== undefined || document.querySelector(CONFIRMATION)) return request ?? replyTo;
   return location.pathname + location.search;
 }
 

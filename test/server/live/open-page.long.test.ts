@@ -83,14 +83,11 @@ describe.skipIf(inject('chromium') === '')('an open page', () => {
       await expectEqualsReloaded(page);
     });
 
-    it('the reason for cancelling a run that has ended meanwhile', async () => {
+    it('the reason for ending a run that has ended meanwhile', async () => {
       const { runId } = await mandate.start(aRunRequest([aGate({ approvers: [{ id: 'ben' }] })]));
       const { requestId } = await until('the gate', async () => (await mandate.inbox({ run: runId }))[0]);
       const page = await site.signIn('ana', DESK, `/runs/${runId}`);
-      await page
-        .getByRole('button', { name: /^Cancel/ })
-        .first()
-        .click();
+      await page.getByRole('button', { name: 'End run…' }).click();
       const reason = page.locator(':popover-open').getByRole('textbox');
       await reason.fill('The customer has called');
 
