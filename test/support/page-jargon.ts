@@ -28,7 +28,10 @@ export function findJobJargon(page: Page, raw: readonly string[] = []): Promise<
 
 async function findLines(page: Page, patterns: readonly RegExp[], raw: readonly string[]): Promise<string[]> {
   const text = `${await page.title()}\n${await page.locator('body').innerText()}`;
-  const hasJargon = (line: string) =>
-    patterns.some((each) => each.test(line)) || raw.some((each) => line.includes(each));
+  const hasJargon = (line: string) => {
+    // The names of files and folders are the user's own.
+    const words = line.replaceAll(/(?<!\S)\/\S+/g, '');
+    return patterns.some((each) => each.test(words)) || raw.some((each) => line.includes(each));
+  };
   return text.split('\n').filter(hasJargon);
 }
