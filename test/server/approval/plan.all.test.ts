@@ -17,7 +17,7 @@ let world: PageWorld;
 beforeAll(async () => {
   shared = await openSharedStore();
   world = new PageWorld(shared.store);
-  await world.people('ana', 'ben');
+  await world.people('ana', 'ben', 'eve');
 });
 afterAll(() => shared.close());
 
@@ -157,6 +157,22 @@ describe("a plan's form", () => {
 
     expect(listTicked(await (await outdated.approve(ticked)).text())).toEqual([1, 4]);
     expect(await readOutcome(id)).toEqual({ status: 'pending', skip: [2, 5] });
+  });
+
+  it("doesn't untick again what one colleague unticked and another has ticked since", async () => {
+    const id = await ask({}, { approvers: [...BOTH.approvers, { id: 'eve' }], rule: { quorum: 3 } });
+    await (await open(id, 'ben')).approve([1, 4]);
+    const outdated = await open(id);
+    await (await open(id, 'eve')).approve([1, 2, 4]);
+
+    expect(listTicked(await (await outdated.approve([3, 4])).text())).toEqual([2, 3, 4]);
+  });
+
+  it("only takes the viewer's own unticks back from the confirmation", async () => {
+    const id = await ask({}, { ...BOTH, rule: { quorum: 2 } });
+    await (await open(id, 'ben')).approve([1, 2, 3]);
+
+    expect(await (await (await open(id)).approve([1, 3, 5])).text()).toContain(`href="/requests/${id}?skip=2"`);
   });
 
   it('approves an empty plan, but not as a batch', async () => {

@@ -119,6 +119,16 @@ describe("a step's editor", () => {
     expect(readExactPlan((await run.readPlan()).action)?.steps[0]?.action.payload['amount']).toBe(600);
   });
 
+  it('repeats an edit of the value that a colleague has edited, without applying it', async () => {
+    const { run, fields, approve } = await openEditors();
+    await run.vote('fay', { edits: { corrections: { 1: { amount: 600 } } } });
+
+    const outdated = await approve({ ...fields, 'edit.1.amount': '850' });
+
+    expect(outdated.text).toMatch(/You had entered: Amount: 850/);
+    expect(outdated.fields).toMatchObject({ 'edit.1.amount': '600.00' });
+  });
+
   it('adds little to the page and nothing to the form of 500 steps until it is opened', async () => {
     const { desk } = await openPaymentRuns();
     const world = new PageWorld(desk.store);

@@ -99,6 +99,13 @@ describe('a start by name', () => {
     expect((await desk.send(desk.proof('gus'), `${RUNS}/${runId}`)).status).toBe(404);
   });
 
+  it('refuses a required text that is blank', async () => {
+    const { status, body } = await post({ runId: newId(), inputs: { ...inputs, request_text: '   ' } });
+
+    expect(status).toBe(400);
+    expect(JSON.stringify(body)).toContain('inputs.request_text');
+  });
+
   it('refuses everyone but starters and operators', async () => {
     const body = { runId: newId(), inputs };
     const agentKey = await issueAgentKey(desk.mandate.store, 'helpdesk');

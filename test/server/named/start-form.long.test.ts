@@ -97,6 +97,40 @@ describe.skipIf(inject('chromium') === '')('the form that starts a pipeline', ()
     expect(await countRuns()).toBe(before + 1);
   });
 
+  it('keeps what was typed through a reload, and starts one run if its first answer is lost', async () => {
+    const page = await site.signIn('sam', DESK, '/pipelines/erasure');
+    const before = await countRuns();
+    await fill(page, '7');
+    await page.reload();
+    await page.route('**/pipelines/erasure', async (route) => {
+      if (route.request().method() !== 'POST') return route.continue();
+      await route.fetch({ maxRedirects: 0 });
+      return route.abort();
+    });
+
+    await Promise.all([page.waitForEvent('load'), start(page).click()]);
+    expect(await countRuns()).toBe(before + 1);
+    await page.unrouteAll();
+    await page.goto(`${site.url}/pipelines/erasure`);
+    await start(page).click();
+    const run = await waitForRun(page);
+
+    expect(await countRuns()).toBe(before + 1);
+    const inputs = { customer: 7, request_text: TEXT, region: 'US', notify: false };
+    expect((await desk.mandate.store.runs.get(run.id))?.request.inputs).toMatchObject(inputs);
+    await page.waitForLoadState();
+    await page.goto(`${site.url}/pipelines/erasure`);
+    expect(await page.getByLabel('Customer').inputValue()).toBe('');
+  });
+
+  it('says at a required field that spaces are not enough', async () => {
+    const page = await site.signIn('sam', DESK, '/pipelines/erasure');
+    await page.getByLabel('Request text').fill('   ');
+
+    const field = "document.getElementById('inputs.request_text')";
+    expect(await page.evaluate(`${field}.validationMessage`)).toContain('Spaces alone');
+  });
+
   it("shows the pipeline's own objection beside its field", async () => {
     const page = await site.signIn('sam', DESK, '/pipelines/erasure');
     await fill(page, '1');

@@ -2,7 +2,13 @@ import { expect, it } from 'vitest';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
 
-const FORM = { form: 'old', verdict: 'reject', reason: 'wrong </textarea> campaign', 'edit.text': 'On Tuesday' };
+const FORM = {
+  form: 'old',
+  verdict: 'reject',
+  reason: 'wrong </textarea> campaign',
+  'edit.text': 'On Tuesday',
+  'edit.skip': 'ticks',
+};
 
 describeOnSqlite('a session of the page', (fresh) => {
   async function open(): Promise<PageWorld> {
@@ -25,6 +31,7 @@ describeOnSqlite('a session of the page', (fresh) => {
     expect(page).toContain('Your decision was not recorded');
     expect(page).toContain('>wrong &lt;/textarea&gt; campaign</textarea>');
     expect(page).toContain('>On Tuesday</textarea>');
+    expect(page).not.toContain('>ticks<');
     expect(await world.votesOn(id)).toEqual([]);
   });
 

@@ -55,7 +55,7 @@ it(
 );
 
 it.skipIf(inject('chromium') === '')(
-  'the form for items that were set aside is accessible, and fits a phone',
+  'the form for items that were set aside is accessible, fits a phone, and keeps its answers after a look at a step',
   async () => {
     const { mandate } = shop.world;
     await mandate.work(['worker']);
@@ -74,6 +74,15 @@ it.skipIf(inject('chromium') === '')(
 
       expect(await findPageFaults(page)).toEqual([]);
       expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0);
+
+      const chosen = page.getByRole('radio', { checked: true });
+      expect(await chosen.count()).toBe(0);
+      await page.getByLabel('It did not happen').first().check();
+      await page.getByLabel('It happened').first().check();
+      await page.getByRole('link', { name: /^step/ }).first().click();
+      await page.waitForURL('**/requests/**');
+      await page.goBack();
+      expect(await chosen.getAttribute('value')).toBe('happened');
     }
   },
 );
