@@ -3,7 +3,6 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { summarizeRequest } from './request-summary.ts';
 import type { ShownItem } from './requests.tsx';
-import { ValueRows } from './value-rows.tsx';
 
 /** Something that a request's own page would say beside its buttons. */
 export type BatchFact = readonly [label: string, text: string];
@@ -17,7 +16,15 @@ export function listBatchFacts(items: readonly ShownItem[]): { common: BatchFact
 }
 
 export function BatchFacts({ facts }: { facts: readonly BatchFact[] }): Html {
-  return <ValueRows pairs={facts.map(([label, text]) => [label, escapeMisleadingCharacters(text)])} />;
+  return (
+    <>
+      {facts.map(([label, text]) => (
+        <p class="batch-fact">
+          <b>{label}:</b> {escapeMisleadingCharacters(text)}
+        </p>
+      ))}
+    </>
+  );
 }
 
 function listFacts(item: ShownItem): BatchFact[] {

@@ -43,8 +43,8 @@ describeOnSqlite('a group in the inbox', (fresh) => {
     const shared = await (await openInbox({ risk: 'Money' }, { risk: 'Money' })).listGroups();
     const own = await (await openInbox({}, { risk: 'A legal hold' })).listGroups();
 
-    expect(shared[0]?.text.match(/At risk Money/g)).toHaveLength(1);
-    expect(own[0]?.text).toMatch(/Refund 1 [^R]*Open At risk A legal hold/);
+    expect(shared[0]?.text.match(/At risk: Money/g)).toHaveLength(1);
+    expect(own[0]?.text).toMatch(/Refund 1 [^R]*Open At risk: A legal hold/);
   });
 
   it('only has requests with the same effect at their deadline, and names it', async () => {
