@@ -119,6 +119,32 @@ it('names the command that resumes effects while everything is stopped', async (
   expect(last).toMatchObject({ stdout: expect.stringMatching(/^Resumed the executors/), stderr: '' });
 });
 
+it('says what a global stop still holds, and holds everything again before its last step', async () => {
+  await cli.json(['stop-all', '--as', 'olga']);
+  for (let step = 0; step < 2; step += 1) await cli.json(['start-again', '--as', 'olga']);
+  const partly = await Promise.all([['status'], ['paused'], ['runs']].map((args) => cli.run(args)));
+  const again = await cli.json(['stop-all', '--as', 'ada']);
+  for (let step = 0; step < 3; step += 1) await cli.json(['start-again', '--as', 'olga']);
+
+  for (const { stdout, stderr } of partly)
+    expect(`${stdout}${stderr}`.replaceAll(/\s+/g, ' ')).toMatch(/Agents are stopped.* are executed.*mandate stop-all/);
+  expect(again).toMatchObject({ standstill: { still: ['decisions', 'effects', 'runs'] } });
+});
+
+it('is unhealthy without an executor only while an action needs one', async () => {
+  await until("earlier tests' actions", async () => !(await mandate.store.health.readFacts(Date.now())).needsExecutor);
+  await mandate.rest(['executor']);
+  const idle = await cli.run(['status', '--json']);
+  const action = await createMandate(mandate.client).dispatch(aDispatch(`${receiver.url}/ok`, { approval: 'none' }));
+  await until('its approval', async () => (await mandate.store.readStatus(Date.now())).waiting.executor.count);
+  const needed = await cli.run(['status', '--json']);
+  await mandate.work(['executor']);
+  await action.result();
+
+  expect([idle.exitCode, needed.exitCode]).toEqual([0, 1]);
+  expect(JSON.parse(needed.stdout)).toMatchObject({ outages: [{ check: 'role executor' }] });
+});
+
 it('lists a running agent after a resume only in JSON', async () => {
   const client = createMandate(mandate.client);
   const stage = anAgentStage([aProposal(), 'answer', DONE], {

@@ -26,11 +26,11 @@ describeOnEachDatabase('held work', (fresh) => {
     const connection = await Connection.connect({ address: inject('temporalAddress') });
     onTestFinished(() => connection.close());
     const release = watchEndedHolds(store, new WorkflowClient({ connection, namespace: 'pool-1' }));
-    await store.globalStops.stopEverything(order());
-    await store.pauses.pause({ scope: 'agent', agent: 'packer' }, order());
     await holdAction(store);
     const readWait = { code: 'read_paused', tool: MODEL_CALL, seenAtMs: Date.now() } as const;
     await stallAgent(store, { stall: 'read_paused', readWait });
+    await store.globalStops.stopEverything(order());
+    await store.pauses.pause({ scope: 'agent', agent: 'packer' }, order());
     const look = async () => {
       await release();
       const { waiting } = await store.readStatus(Date.now());

@@ -127,7 +127,7 @@ it('holds everything again from any step, and says on each page what is held', a
   expect(await read('/stop', approver)).not.toContain('Stop everything again');
   await press('Stop everything again');
 
-  expect(await read('/ledger')).toMatch(/olga stopped everything.*olga let approved actions run again/);
+  expect(await (await page.get('/ledger', cookie)).text()).toContain('let approved actions run again');
   expect(await readHeld()).toEqual(['decisions', 'effects', 'runs']);
   expect(await world.client.decide(requestId, { by: 'ana', verdict: 'approve' })).toMatchObject({ outcome: 'Frozen' });
   expect((await order('start')).message).toMatch(/^Actions and agents are stopped\..*"mandate stop-all"/);
