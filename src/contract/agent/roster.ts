@@ -18,7 +18,7 @@ export const AgentActivity = z.object({
   sorts: z.array(AgentSort).readonly(),
   lastActiveAt: z.string().exactOptional(),
   /** Its newest request that people have not decided. */
-  request: z.object({ requestId: z.string(), title: z.string() }).exactOptional(),
+  request: z.object({ requestId: z.string(), title: z.string(), runId: z.string().exactOptional() }).exactOptional(),
   /** Its newest running stage that does not wait for people. */
   stage: z.object({ runId: z.string(), pipeline: z.string(), name: z.string() }).exactOptional(),
   /** Its latest session outside runs, if that made a call in the last five minutes and does not wait for people. */

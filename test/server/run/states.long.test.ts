@@ -4,6 +4,7 @@ import { openCli, type Cli } from '../../cli/support/mandate-cli.ts';
 import { expectEqualsReloaded } from '../../support/live-page.ts';
 import { DESK, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
 import { findPageFaults } from '../../support/page-faults.ts';
+import { until } from '../../support/until.ts';
 import { Offboarding, REPLAN, revoke } from '../../workflows/plan/offboarding.ts';
 import { Run } from '../../workflows/workflow-agent/world.ts';
 
@@ -47,6 +48,11 @@ describe.skipIf(inject('chromium') === '')('a run in a browser and a terminal', 
     await world.close();
   });
 
+  async function startRun(): Promise<void> {
+    run = await world.start(REPLAN);
+    await until('the run', () => world.mandate.store.runs.has(run.id));
+  }
+
   async function openTabs(): Promise<void> {
     const overview = await site.signIn('gus', DESK, '/overview');
     const open = async (path: string): Promise<Page> => {
@@ -55,7 +61,7 @@ describe.skipIf(inject('chromium') === '')('a run in a browser and a terminal', 
       await page.goto(site.url + path);
       return page;
     };
-    tabs = { overview, list: await open('/runs'), run: await open(`/runs/${run.id}`), plan: await open('/inbox') };
+    tabs = { overview, list: await open('/runs'), run: await open(`/runs/${run.id}`), plan: await open('/agents') };
   }
 
   /** Lets the agent plan to revoke these accesses, and opens the plan's page. */
@@ -87,7 +93,7 @@ describe.skipIf(inject('chromium') === '')('a run in a browser and a terminal', 
     const row = tabs.list.locator('.runs .row').filter({ has: tabs.list.locator(link) });
     const listed = await Promise.all(TABS.map((tab) => listRuns(`/runs?tab=${tab}`)));
     return {
-      overview: await readTexts(tabs.overview, `p:has(> ${link}) > b`),
+      overview: await readTexts(tabs.overview, '.agent-now b'),
       list: await row.locator('.badge, svg[aria-label]').evaluateAll(readLabels),
       tab: TABS.filter((_tab, index) => listed[index]?.includes(run.id)),
       page: await readTexts(tabs.run, '.byline .badge'),
@@ -132,7 +138,7 @@ describe.skipIf(inject('chromium') === '')('a run in a browser and a terminal', 
 
   it('reads the same everywhere, in every state', { timeout: 1_200_000 }, async () => {
     const { client } = world;
-    run = await world.start(REPLAN);
+    await startRun();
     await openTabs();
     await expectEverywhere({ run: 'Running', tab: 'running', buttons: OPEN });
 
@@ -192,7 +198,7 @@ describe.skipIf(inject('chromium') === '')('a run in a browser and a terminal', 
     await expectEverywhere({ run: 'Failed', tab: 'failed', plan: 'Stopped', buttons: ['Report', 'Run again'] });
     expect(await readTexts(tabs.overview, '.metric small a[href^="/runs?"]')).toEqual(['1 failed']);
 
-    run = await world.start(REPLAN);
+    await startRun();
     await tabs.run.goto(`${site.url}/runs/${run.id}`);
     await plan('Notion');
     await run.decide('approve');
