@@ -193,12 +193,12 @@ function toActivity(presence: Presence, details: Details): AgentActivity {
   const { agent, requestId, runId, sessionId } = presence;
   const { summary, pipeline, stage, folder, completed, failed, allowed, asked, denied } = details;
   const row = summary === null ? undefined : (JSON.parse(summary) as InboxRow);
-  const asked = row && { title: row.summary ?? row.title, ...omitUndefined({ runId: row.runId }) };
+  const waiting = row && { title: row.summary ?? row.title, ...omitUndefined({ runId: row.runId }) };
   const lastMs = getLastActiveMs(presence);
   return {
     sorts: listSorts(agent, details),
     ...omitUndefined({ lastActiveAt: lastMs === 0 ? undefined : new Date(lastMs).toISOString() }),
-    ...(requestId !== null && asked && { request: { requestId, ...asked } }),
+    ...(requestId !== null && waiting && { request: { requestId, ...waiting } }),
     ...(runId !== null && stage !== null && { stage: { runId, pipeline: pipeline ?? runId, name: stage } }),
     ...(sessionId !== null && { session: { sessionId, folder: folder ?? '' } }),
     stages: { completed, failed },
