@@ -5,6 +5,8 @@ import type { StepRow } from './step-details.ts';
 
 type Cell = string | number;
 
+export const STEPS_FILE = 'steps.csv';
+
 // A spreadsheet keeps 15 digits of a number.
 const MAX_DIGITS = 15;
 

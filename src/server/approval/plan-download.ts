@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import type { Context } from 'hono';
-import { createPlanSheet } from '../../display/plan/plan-sheet.ts';
+import { createPlanSheet, STEPS_FILE } from '../../display/plan/plan-sheet.ts';
 import { showPlan, type ShownPlan } from '../../display/plan/show-plan.ts';
 import { showDryRun } from '../../display/run/show-dry-run.ts';
 import { escapeControls } from '../../values/plain-text.ts';
@@ -10,8 +10,6 @@ import { streamCsvFile, type CsvCell } from '../record/csv.ts';
 import type { Page, PageEnv } from '../routes.ts';
 import { findApprovalRequest } from './requests.tsx';
 import { readPlanForm, showEditedPlan, showRequest } from './show-request.tsx';
-
-export const STEPS_FILE = 'steps.csv';
 
 /** The routes read through the viewer's store, so they find exactly the plans whose pages that person can open. */
 export function addPlanDownloadRoutes(app: Page): void {

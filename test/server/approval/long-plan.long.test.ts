@@ -55,7 +55,7 @@ describe.skipIf(inject('chromium') === '')('a plan of 500 steps', () => {
 
     await box(page, 1).click();
     expect(await box(page, 2).isChecked()).toBe(false);
-    await search.fill('muller & sohne 103');
+    await search.fill('sohne muller billing103');
     await page.getByText('Showing 2 of 500 steps').waitFor();
     await box(page, 206).click();
     await page.getByText('248 × Update customer').waitFor();
