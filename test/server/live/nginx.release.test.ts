@@ -45,7 +45,9 @@ describe.skipIf(NGINX === undefined || inject('chromium') === '')('twenty open t
     const tab = await workInTwentyTabs(site, nginx.url, person);
     const refused = tab.waitForResponse((answer) => answer.url().endsWith('/events') && answer.status() === 502);
     await site.restart({ page }, refused);
-    await createMandate(site.mandate.client).ask(aRequest({ title: 'After the restart', approvers: [{ id: person }] }));
+    await createMandate(site.mandate.client).ask(
+      aRequest({ title: 'After the restart', requester: 'fay', approvers: [{ id: person }] }),
+    );
 
     await tab.getByRole('link', { name: 'After the restart' }).waitFor();
     expect(await tab.title()).toBe('(2) Inbox · Mandate');

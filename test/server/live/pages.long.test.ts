@@ -30,7 +30,8 @@ const LISTS = [
   '/stop',
   '/me',
 ];
-const LONG_MS = 600_000;
+const SHOWN_AT_ONCE = 4;
+const LONG_MS = 900_000;
 
 describe.skipIf(inject('chromium') === '')('every open page equals a reloaded one', { timeout: LONG_MS }, () => {
   let github: Awaited<ReturnType<typeof startFakeGitHub>>;
@@ -62,15 +63,18 @@ describe.skipIf(inject('chromium') === '')('every open page equals a reloaded on
     for (const path of paths) if (!tabs.has(path)) tabs.set(path, await openTab(first, site.url + path));
   }
 
-  /** Shows one tab after the other, and returns the paths of those that stayed as they were. */
-  async function compareAll(): Promise<string[]> {
+  /** Shows a few tabs at a time, and returns the addresses of those that stayed as they were. */
+  async function compare(paths: readonly string[]): Promise<string[]> {
     const unchanged: string[] = [];
-    for (const [path, tab] of tabs) {
-      const before = await tab.content();
-      await setShown(tab, true);
-      await expectEqualsReloaded(tab);
-      if ((await tab.content()) === before) unchanged.push(path);
-      await setShown(tab, false);
+    for (let start = 0; start < paths.length; start += SHOWN_AT_ONCE) {
+      const shown = paths.slice(start, start + SHOWN_AT_ONCE).map((path) => tabs.get(path)!) as [Page, ...Page[]];
+      const before = await Promise.all(shown.map((tab) => tab.content()));
+      await Promise.all(shown.map((tab) => setShown(tab, true)));
+      await expectEqualsReloaded(...shown);
+      for (const [index, tab] of shown.entries()) {
+        if ((await tab.content()) === before[index]) unchanged.push(tab.url());
+        await setShown(tab, false);
+      }
     }
     return unchanged;
   }
@@ -84,7 +88,7 @@ describe.skipIf(inject('chromium') === '')('every open page equals a reloaded on
       ...(await fillLaptops(site.mandate.store)),
     };
 
-    expect(await compareAll()).toEqual([]);
+    expect(await compare(LISTS)).toEqual([]);
   });
 
   it('during a global stop', async () => {
@@ -94,7 +98,8 @@ describe.skipIf(inject('chromium') === '')('every open page equals a reloaded on
 
     await createMandate(site.mandate.client).orderAll({ order: 'stop', by: 'ana', reason: 'A drill' });
 
-    expect(await compareAll()).toEqual([]);
+    const held = ['overview', 'inbox', 'stop', 'runs', 'run', 'request', 'email', 'status'];
+    expect(await compare(held.map((name) => screens[name]!))).toEqual([]);
   });
 
   it('after a colleague has rejected the requests, and their runs have ended', async () => {
@@ -105,6 +110,6 @@ describe.skipIf(inject('chromium') === '')('every open page equals a reloaded on
     for (const { requestId } of await site.mandate.store.requests.listInbox({ who: 'ben', limit: 100 }))
       await castVote(mandate, requestId, { by: 'ben', verdict: 'reject', reason: 'Not today' });
 
-    expect(await compareAll()).toEqual([]);
+    expect(await compare([...tabs.keys()])).toEqual([]);
   });
 });

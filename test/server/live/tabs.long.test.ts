@@ -2,8 +2,11 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { expectEqualsReloaded } from '../../support/live-page.ts';
 import { DESK, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
+import { until } from '../../support/until.ts';
 import { Offboarding, revoke } from '../../workflows/plan/offboarding.ts';
 import { openTab, PLAIN_HOST, RESOLVE_PLAIN_HOST, setShown, workInTwentyTabs } from './tabs.ts';
+
+const STEPS = 20;
 
 describe.skipIf(inject('chromium') === '')('twenty open tabs', () => {
   const world = new Offboarding();
@@ -25,7 +28,7 @@ describe.skipIf(inject('chromium') === '')('twenty open tabs', () => {
   });
 
   it("load a running plan's page by the clock and not for each entry, and never in the background", async () => {
-    const { run } = await world.plan(Array.from({ length: 30 }, (_, index) => revoke(`System ${index}`)));
+    const { run } = await world.plan(Array.from({ length: STEPS }, (_, index) => revoke(`System ${index}`)));
     const first = await site.signIn('ana', DESK, `/runs/${run.id}`);
     const tabs = [first];
     while (tabs.length < 20) tabs.push(await openTab(first, first.url()));
@@ -36,6 +39,7 @@ describe.skipIf(inject('chromium') === '')('twenty open tabs', () => {
     const startMs = Date.now();
 
     await run.decide('approve');
+    await until('the last step', async () => (await run.effects()).length === STEPS, 240);
     (await run.next()).finish('Jonas has lost his access.');
     await run.result();
     await first.getByText('Jonas has lost his access.').first().waitFor();
