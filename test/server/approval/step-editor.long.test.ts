@@ -114,12 +114,15 @@ describe.skipIf(inject('chromium') === '')("a plan's steps in a browser", () => 
     const page = await site.signIn('ana', DESK, `/requests/${planId}`);
     await button(page, 'Edit step 3').click();
     await field(page, 3, 'Amount').fill('12.50');
+    // The summary is dimmed until it has the new total.
+    await page.locator('.plan-summary', { hasText: '406.50 EUR' }).waitFor();
     await expectReadable(page);
 
     await world.approve(planId, { edits: { corrections: { 2: { amount: 1000 } } } }, 'fay');
     await page.getByRole('link', { name: 'Show the new version' }).click();
 
     await page.getByText('Will be 12.50 EUR instead of 32.00 EUR').waitFor();
+    await page.locator('.plan-summary', { hasText: '385.50 EUR' }).waitFor();
     expect(await readMain(page)).toMatch(/Birch.*10\.00 EUR.*Before the edit.*31\.00 EUR/);
     await expectReadable(page);
   });
