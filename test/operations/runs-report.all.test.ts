@@ -118,6 +118,7 @@ describeOnEachDatabase('the report of runs', (fresh) => {
       runId: 'one',
       pipeline: 'refunds',
       status: 'running',
+      condition: 'needs_operator',
       startedAt: expect.any(String),
       requester: 'gus',
       approvers: ['ana', 'ben'],

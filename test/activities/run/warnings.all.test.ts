@@ -74,7 +74,7 @@ describe.concurrent("a run's warnings", () => {
     await work(run, scale('shop', TOO_MANY));
     const report = await world.client.result(run.id);
     const actionId = report.effects[0]?.draftId;
-    const text = `The scale action (${actionId}) failed.`;
+    const text = `The scale action in stage work (${actionId}) failed.`;
     expect(report.warnings).toEqual([{ code: 'action_failed', stage: 'work', kind: 'scale', actionId, text }]);
 
     const [end] = await world.mandate.store.ledger.listEntries({ run: run.id, type: 'run.ended' });

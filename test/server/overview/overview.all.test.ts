@@ -146,6 +146,10 @@ describeOnEachDatabase('the overview', (fresh) => {
           askingAbout: undefined,
           askedAt: undefined,
           hasFailedAction: undefined,
+          hasFailed: undefined,
+          continues: undefined,
+          searchText: undefined,
+          ...(table === 'runs' && { requester: undefined }),
           isDry: undefined,
           usage: undefined,
           // These had other names then.

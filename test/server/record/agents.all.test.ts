@@ -104,7 +104,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
 
     const requestId = await world.propose({ agent: 'worker-1', run: 'run-1', action: COMMENT, approval: ASKED });
     const [waiting] = await listBusy();
-    expect(waiting?.activity.request).toEqual({ requestId, title: 'Comment on acme/site#12' });
+    expect(waiting?.activity.request).toEqual({ requestId, title: 'Comment on acme/site#12', runId: 'run-1' });
     expect(waiting?.activity.stage).toBeUndefined();
 
     await run.end({ 'stages[0]': { status: 'completed' } });
