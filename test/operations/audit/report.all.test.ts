@@ -32,6 +32,7 @@ const FORGERIES: Record<string, Forgery> = {
   'the end': ['time', 'quorum', ({ question }) => (question.approval.endedAtMs -= 1)],
   'the start': ['askedAt', 'quorum', (state) => (state.createdAtMs -= HOUR)],
   'the requester': ['requester', 'quorum', ({ question }) => (question.approval.terms.requester = 'eve')],
+  'the run': ['runId', 'quorum', ({ question }) => (question.subject.run = 'another')],
   'the agent': ['agent', 'quorum', ({ draft }) => (draft.request.agent = 'eve')],
   'the tool': ['tool', 'quorum', ({ question }) => (question.approval.action.target['tool'] = 'label')],
   'the title': ['title', 'edit', ({ question }) => (question.subject.title = 'Payout 1.00 EUR')],
