@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import type { LocalTrialQuery, TrialAnswer, Unchecked } from '../../contract/call/trial.ts';
-import { describeUnchecked, explainTrial, OUTCOME_VERDICTS } from '../../display/call/trial-text.ts';
+import { nameUnchecked, explainTrial, OUTCOME_VERDICTS } from '../../display/call/trial-text.ts';
 import { HOOK_FOLDER, findRunningHookServer, postToServer } from '../../integrations/hook/hook-server.ts';
 import { citeApprovalRules } from '../../judge/grounds.ts';
 import type { MinimumApprovalRule } from '../../policy/approval/approval-rules.ts';
@@ -58,7 +58,7 @@ export function formatOutcome(answer: TrialAnswer): string {
 export function formatUnchecked(unchecked: readonly Unchecked[], options = OPTIONS): string | undefined {
   const lines = unchecked.map((each) => {
     const option = options[each] ?? OPTIONS[each];
-    return fitText('Not checked: ', `${describeUnchecked(each)}.${option === undefined ? '' : ` Add: ${option}`}`);
+    return fitText('Not checked: ', `${nameUnchecked(each)}.${option === undefined ? '' : ` Add: ${option}`}`);
   });
   return lines.length === 0 ? undefined : lines.join('\n');
 }

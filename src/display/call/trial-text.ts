@@ -24,7 +24,7 @@ const UNCHECKED: Readonly<Record<Unchecked, string>> = {
 };
 
 /** Completes "Not checked: ". */
-export function describeUnchecked(unchecked: Unchecked): string {
+export function nameUnchecked(unchecked: Unchecked): string {
   return UNCHECKED[unchecked];
 }
 
@@ -57,7 +57,7 @@ export function explainTrial(answer: TrialAnswer, formatTime: (iso: string) => s
     case 'restored':
       return 'Mandate was restored from a backup, so an operator has to confirm that this call has not run';
     case 'busy':
-      return 'another call of this tool has to finish first';
+      return 'the same call is still running';
     case 'no_key':
       return 'the agent is disabled, or its keys have expired';
     case 'rejected':

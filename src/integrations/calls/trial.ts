@@ -32,7 +32,7 @@ interface Passage {
   readonly createdIds: ReadonlySet<string>;
 }
 
-// After `ready`, a client looks up its facts and calls again: for an approver's edits, and for its tool's turn.
+// After `ready`, a client looks up its facts and calls again, as it must for an approver's edits.
 const MAX_CALLS = 3;
 
 /** Returns what would happen to a call now. `viewer` is the store of the person who asks. */
@@ -44,7 +44,10 @@ export async function tryAtGate(trial: CallTrial, viewer: Store, settings: CallD
 }
 
 async function pass(first: Call, trialDeps: TrialDeps): Promise<Passage> {
-  const deps = { ...trialDeps, client: NO_TEMPORAL };
+  const { store } = trialDeps;
+  // A client waits for its tool's turn, so the answer that matters is the one that it gets then.
+  const toolTurns = { ...store.toolTurns, get: async () => undefined, replace: async () => true };
+  const deps = { ...trialDeps, store: { ...store, toolTurns }, client: NO_TEMPORAL };
   const createdIds = new Set<string>();
   let ruling: Ruling | undefined;
   let path: ApprovalPath | undefined;

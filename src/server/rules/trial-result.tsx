@@ -2,7 +2,7 @@ import type { TrialAnswer } from '../../contract/call/trial.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { rewordForAuthor } from '../../display/call/author-reason.ts';
 import { rewordReason } from '../../display/call/reword.ts';
-import { confirmsVerdict, describeUnchecked, explainTrial, OUTCOME_VERDICTS } from '../../display/call/trial-text.ts';
+import { confirmsVerdict, nameUnchecked, explainTrial, OUTCOME_VERDICTS } from '../../display/call/trial-text.ts';
 import { joinWords } from '../../values/join-words.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { requestPath } from '../approval/request-summary.ts';
@@ -53,7 +53,7 @@ export function TrialResult({ byRules, answer, viewer }: TriedCall & { readonly 
       ))}
       {unchecked.map((each) => (
         <small>
-          <b>Not checked:</b> {describeUnchecked(each)}.
+          <b>Not checked:</b> {nameUnchecked(each)}.
         </small>
       ))}
     </p>

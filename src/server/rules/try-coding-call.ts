@@ -17,7 +17,7 @@ import { listDefaultApprovers } from '../../policy/approval/default-approvers.ts
 import { describeTarget } from '../../policy/pause.ts';
 import { judgeTrialCall } from '../agent-calls/judge-call.ts';
 import { isFreeToRead } from '../mcp/reading.ts';
-import type { SceneQuery, TrialScene } from './try-gate.ts';
+import type { SceneQuery, TrialScene } from './trial-scene.ts';
 
 const SERVER_TOOL = /^([\w.-]+)\/([\w.-]+)$/;
 

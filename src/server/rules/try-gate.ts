@@ -4,30 +4,15 @@ import { ToolCall } from '../../contract/call/call.ts';
 import type { LocalTrialQuery, TrialAnswer, TrialOutcome, Unchecked } from '../../contract/call/trial.ts';
 import { findConfiguredTool, NO_KINDS } from '../../contract/rules.ts';
 import { createFrameworkEntrance } from '../../integrations/calls/entrances/framework.ts';
-import type { Calls } from '../../integrations/calls/gate.ts';
 import { judgeRunTool, predictRunTool } from '../../integrations/coding-judge/run-call.ts';
-import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { listFacts } from '../../judge/tool-rules.ts';
 import { splitTrialInput } from '../../kinds/trial-input.ts';
 import type { ActionRules } from '../../rules/action-rules.ts';
 import type { Store } from '../../store/open.ts';
 import { checkAgentKey, LapsedKey } from '../api/agent-key.ts';
-import type { ServerOptions } from '../routes.ts';
 import type { ShownRules } from './rule-sets.ts';
+import type { SceneQuery, TrialScene } from './trial-scene.ts';
 import { createPlace, tryHookCall, tryServerCall } from './try-coding-call.ts';
-
-/** Who tries a call, and under which rules. */
-export interface TrialScene extends Pick<ServerOptions, 'agentCalls'>, Pick<ShownRules, 'kinds'> {
-  readonly calls: Calls;
-  /** The store of the person who asks. */
-  readonly store: Store;
-  readonly loaded: LoadedRules;
-  /** Whether the judge reads the scripts that a command names, and the rules of other projects. */
-  readonly mayReadFiles: boolean;
-}
-
-/** A query with an agent, and without what its sender may not ask about. */
-export type SceneQuery = LocalTrialQuery & { readonly agent: string };
 
 /** Returns what would happen to a call now. Nothing is stored, charged, sent or executed. */
 export async function tryGate(given: LocalTrialQuery, scene: TrialScene): Promise<TrialAnswer> {

@@ -19,7 +19,7 @@ import type { ClientToolCall } from '../../judge/tool-names.ts';
 import { createTrialReader } from '../../kinds/trial-input.ts';
 import { isForCodingAgents, type ShownRules } from './rule-sets.ts';
 import { createPlace, findServerTool } from './try-coding-call.ts';
-import type { TrialScene } from './try-gate.ts';
+import type { TrialScene } from './trial-scene.ts';
 
 /** The fields of the form, as typed. */
 export type TrialCall = Readonly<

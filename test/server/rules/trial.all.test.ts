@@ -139,8 +139,9 @@ describeOnSharedDatabases('a trial', (useDatabase) => {
     await mandate.stop();
   });
 
-  /** Calls again after `ready`, as the libraries do. */
+  /** Calls again after `ready`, as the libraries do. They would also wait for the tool's turn. */
   async function send(agent: string, call: ToolCall): Promise<CallAnswer> {
+    await database.write((tx) => tx.deleteFrom('tool_turns').execute());
     const answer = await calls.govern(agent, call);
     return answer.status === 'ready' ? send(agent, call) : answer;
   }
