@@ -43,6 +43,7 @@ const aLine = fc.record(
   },
   { requiredKeys: ['verdict'] },
 );
+type Line = typeof aLine extends fc.Arbitrary<infer Value> ? Value : never;
 const aCall = fc.record(
   {
     amount: fc.constantFrom(10, 90),
@@ -53,11 +54,23 @@ const aCall = fc.record(
   },
   { requiredKeys: ['amount', 'session'] },
 );
+// Budgets and limits only show if an earlier call has run and nothing else is in the way, so such cases are frequent.
+const someLines = fc.oneof(
+  fc.uniqueArray(aLine, { maxLength: 3, selector: ({ when }) => when }),
+  fc.array(
+    aLine.map(({ max = 100 }): Line => ({ verdict: 'allow', max })),
+    { minLength: 1, maxLength: 1 },
+  ),
+);
+const anEnd = fc.oneof(fc.constantFrom(...ENDS), fc.constant('happened' as const));
 const aCase = fc.record({
   tool: fc.constantFrom(...TOOLS),
-  lines: fc.uniqueArray(aLine, { maxLength: 3, selector: ({ when }) => when }),
-  earlier: fc.array(fc.record({ call: aCall, end: fc.constantFrom(...ENDS) }), { maxLength: 2 }),
-  orders: fc.uniqueArray(fc.constantFrom(...ORDERS), { maxLength: 2, size: 'xsmall' }),
+  lines: someLines,
+  earlier: fc.array(fc.record({ call: aCall, end: anEnd }), { maxLength: 3 }),
+  orders: fc.oneof(
+    fc.uniqueArray(fc.constantFrom(...ORDERS), { minLength: 1, maxLength: 2 }),
+    fc.array(fc.constantFrom(...ORDERS), { maxLength: 0 }),
+  ),
   call: aCall,
 });
 type Case = typeof aCase extends fc.Arbitrary<infer Value> ? Value : never;
