@@ -4,6 +4,7 @@ import { sqlAgentOfSession } from './agent/timeline.ts';
 import { toKey } from './approval/request-keys.ts';
 import { sqlContains } from './database/contains.ts';
 import type { Database, DatabaseKind } from './database/database.ts';
+import { readEntryId } from './database/entry-id.ts';
 import { readStateField } from './database/state-field.ts';
 import type { Tables } from './database/tables.ts';
 import { addContents } from './ledger-contents.ts';
@@ -106,7 +107,7 @@ function listUnindexed(
   inSessions: boolean,
   kind: DatabaseKind,
 ): Condition[] {
-  const isFound = sqlEntryMatches(text, phrases);
+  const isFound = sqlEntryMatches(kind, text, phrases);
   const ofPerson = PERSON_FIELDS.map((field) => sqlHas(`"${field}":${JSON.stringify(person)}`));
   if (person !== undefined) ofPerson.push(sqlRanWithApprovalOf(person, kind), sqlRanInPlanOf(person, kind));
   return [
@@ -120,7 +121,7 @@ function listUnindexed(
 
 /** The entry of a claim names no people, but its id has that of its request. */
 function sqlRanWithApprovalOf(person: string, kind: DatabaseKind): Condition {
-  const requestId = sql`replace(substr(ledger.entry_id, length(ledger.run) + 2), '/claimed', '')`;
+  const requestId = sql`replace(substr(${sql.raw(readEntryId(kind))}, length(ledger.run) + 2), '/claimed', '')`;
   // The key also finds a vote that an edit has removed. Under a standing approval, the request has no votes of its own.
   const votes = readStateField(kind, ['question', 'approval', 'approvals']);
   const counts = sql`${votes} is null or replace(${votes}, ${`"by":${JSON.stringify(person)}`}, '') <> ${votes}`;
@@ -132,7 +133,7 @@ function sqlRanWithApprovalOf(person: string, kind: DatabaseKind): Condition {
 function sqlRanInPlanOf(person: string, kind: DatabaseKind): Condition {
   // The entry's ID is action/REQUEST/VERSION/INDEX.
   const dropNumber = (id: Condition): Condition => sql`rtrim(rtrim(${id}, '0123456789'), '/')`;
-  const requestId = dropNumber(dropNumber(sql`substr(ledger.entry_id, length('action/') + 1)`));
+  const requestId = dropNumber(dropNumber(sql`substr(${sql.raw(readEntryId(kind))}, length('action/') + 1)`));
   const isCovered = sql`${readStateField(kind, ['draft', 'planApproval'])} is not null`;
   return sql`case when type in ('effect.claimed', 'effect.settled') and not (${sqlHas('"kind":"tool_call"')}) then (
     select (select ${isCovered} from requests where id = request_keys.request_id) from request_keys

@@ -46,7 +46,7 @@ function addViews(kind: DatabaseKind, statement: string, [person = '', ...marks]
   // A condition may use the tables before its own, so they're chosen from the last to the first.
   const views: string[] = [];
   let text = statement;
-  for (const [table, condition] of listRowConditions(keys).toReversed()) {
+  for (const [table, condition] of listRowConditions(kind, keys).toReversed()) {
     if (!new RegExp(`\\b${table}\\b`).test(text)) continue;
     // Only SQLite would take the table's name for that of the view.
     const source = kind === 'sqlite' ? `main.${table}` : table;

@@ -1,4 +1,6 @@
 import { ACTIONS_OWNER, ALL_AGENTS } from '../../contract/rules.ts';
+import type { DatabaseKind } from './database.ts';
+import { readEntryId } from './entry-id.ts';
 import type { Tables } from './tables.ts';
 
 /** SQL for the visible rows of a table, in which the row is `own`. `all` is for settings, and what names no work. */
@@ -25,9 +27,9 @@ const ofAgent = (id: string): string =>
 
 // The entries of a request are WORKFLOW/VERSION/INDEX, and those of its call are SESSION/REQUEST[/claimed].
 const dropNumber = (id: string): string => `rtrim(rtrim(${id}, '0123456789'), '/')`;
-const WORKFLOW_OF_ENTRY = `case when own.entry_id like 'session/%'
-  then 'action/' || replace(substr(own.entry_id, length(own.run) + 2), '/claimed', '')
-  else ${dropNumber(dropNumber('own.entry_id'))} end`;
+const workflowOfEntry = (id: string): string => `case when ${id} like 'session/%'
+  then 'action/' || replace(substr(${id}, length(own.run) + 2), '/claimed', '')
+  else ${dropNumber(dropNumber(id))} end`;
 
 // Trimming every character but the slash leaves the folder of a project's rules file.
 const PROJECT_FOLDER = `rtrim(own.owner, replace(own.owner, '/', ''))`;
@@ -37,7 +39,7 @@ const IS_IN_PROJECT = `substr(folder || '/', 1, length(${PROJECT_FOLDER})) = ${P
  * Returns the condition for the rows that a person may see, for each table that has others too. `keys` is SQL for
  * the list of their watcher keys. A condition only sees the visible rows of earlier tables.
  */
-export function listRowConditions(keys: string): (readonly [table: string, condition: string])[] {
+export function listRowConditions(kind: DatabaseKind, keys: string): (readonly [table: string, condition: string])[] {
   // `|| ''` makes the database read the few watchers of a record, instead of looking each key up.
   const isReader = `who || '' in (${keys}) and ${IS_STILL_MEMBER}`;
   const watchesRun = (id: string): string => sqlHasRow(`run_watchers where run = ${id} and ${isReader}`);
@@ -48,7 +50,7 @@ export function listRowConditions(keys: string): (readonly [table: string, condi
     runs: watchesRun('own.id'),
     requests: `${watchesRequest('own.workflow_id')} or ${watchesRun('own.run')}`,
     mandates: ofRequest(),
-    ledger: `${watchesRun('own.run')} or ${watchesRequest(WORKFLOW_OF_ENTRY)} or case
+    ledger: `${watchesRun('own.run')} or ${watchesRequest(workflowOfEntry(readEntryId(kind, 'own')))} or case
       when own.run like 'approval/%' then ${watchesRequest('own.run')}
       when own.run like 'mandate/%' then ${sqlHasRow('mandates where id = substr(own.run, 9)')}
       else false end`,

@@ -5,6 +5,8 @@ import { nameAgent } from '../../policy/display-names.ts';
 import { splitFolded } from '../../values/search-words.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import { sqlContains } from '../database/contains.ts';
+import type { DatabaseKind } from '../database/database.ts';
+import { readEntryId } from '../database/entry-id.ts';
 import { sqlHasEachWord, sqlHasWord, sqlRunNameHasWord, toSearchText } from './search-text.ts';
 
 // Each word that finds an entry is stored beside its source, and erased with it. Entries are redacted when they're added.
@@ -37,6 +39,7 @@ export function toLoggedCallText({ requestId, input }: Pick<LoggedCall, 'request
 
 /** Returns a condition on `ledger`. An entry is also found by what its request is about, and by its run's name. */
 export function sqlEntryMatches(
+  kind: DatabaseKind,
   search: string | undefined,
   phrases: readonly EntryPhrase[] = [],
 ): RawBuilder<boolean> | undefined {
@@ -50,7 +53,7 @@ export function sqlEntryMatches(
     sql`(select ${sqlHasWord('kept', word)} from ledger_contents as kept where kept.position = ledger.position)`,
     sqlRunNameHasWord('ledger.run', word),
     sql`case when ledger.type = 'call.denied' then (select ${sqlHasWord('call_log', word)} from call_log
-      where call_log.id = substr(ledger.entry_id, length(ledger.run) + 2)) end`,
+      where call_log.id = substr(${sql.raw(readEntryId(kind))}, length(ledger.run) + 2)) end`,
   ]);
 }
 

@@ -1,6 +1,9 @@
 import { randomBytes } from 'node:crypto';
+import { sql } from 'kysely';
 import { expect, it, onTestFinished } from 'vitest';
-import { openStore, type Store } from '../../../src/store/open.ts';
+import { listRowConditions } from '../../../src/store/database/visible-rows.ts';
+import { openDatabase, openStore, type Store } from '../../../src/store/open.ts';
+import { sqlEntryMatches } from '../../../src/store/search/entry-text.ts';
 import { describeOnEachDatabase, describeOnPostgresql, openFresh } from '../../support/databases.ts';
 import { findColumnsAt } from '../../support/erasure.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';
@@ -157,6 +160,25 @@ describeOnEachDatabase('a search', (fresh) => {
     await openOn(store, { context: { project: 'österreich' } });
 
     expect(await store.requests.listInbox({ project: 'Österreich', limit: 9 })).toMatchObject([{ requestId }]);
+  });
+});
+
+describeOnPostgresql("a search of one person's ledger", (fresh) => {
+  it('finds the watchers and the denied call of each entry by an index', async () => {
+    const { location } = await fresh();
+    const database = await openDatabase(location);
+    onTestFinished(() => database.close());
+    const query = sql`select * from ledger where ${sqlEntryMatches('postgresql', 'order')}`;
+    const views = new Map(listRowConditions('postgresql', "'person/ana'"));
+
+    const plan = await database.write(async (tx) => {
+      await sql`set local enable_seqscan = off`.execute(tx);
+      return sql`explain with reader_groups as (select '' as group_name),
+        ledger as (select * from ledger as own where ${sql.raw(views.get('ledger')!)}) ${query}`.execute(tx);
+    });
+
+    expect(JSON.stringify(plan.rows)).toMatch(/Index Cond: \(workflow_id = CASE/);
+    expect(JSON.stringify(plan.rows)).toMatch(/Index Cond: \(id = substr\(\(?\w+\.entry_id/);
   });
 });
 
