@@ -52,7 +52,7 @@ async function compareWithCopy(page: Page, copy: Page): Promise<void> {
       if (open !== undefined && open === reloaded) return;
       await sleep(250);
     }
-    if (Date.now() > giveUpAt) return expect(open ?? 'a page that is loading', page.url()).toBe(reloaded);
+    if (Date.now() > giveUpAt) return expect(`${page.url()}\n${open}`).toBe(`${page.url()}\n${reloaded}`);
   }
 }
 

@@ -176,7 +176,8 @@ describe.skipIf(inject('chromium') === '')('an open page', () => {
       await page.waitForResponse(async (answer) => answer.url() === page.url() && /Sooner/.test(await answer.text()));
       await page.mouse.up();
 
-      await page.waitForURL(`**/requests/${pressed}`);
+      await page.waitForURL('**/requests/*');
+      expect(page.url()).toBe(`${site.url}/requests/${pressed}`);
     });
 
     it('takes no tap on a row that has just moved there', async () => {
@@ -226,8 +227,8 @@ describe.skipIf(inject('chromium') === '')('an open page', () => {
 
       await site.restart({}, outage);
 
-      await row(page, 'Meanwhile').waitFor();
       await expectEqualsReloaded(page);
+      expect(await row(page, 'Meanwhile').count()).toBe(1);
     });
 
     it('after a sleep that has left its stream open and dead', async () => {
@@ -245,6 +246,7 @@ describe.skipIf(inject('chromium') === '')('an open page', () => {
       ]);
 
       await row(page, 'Overnight').waitFor();
+      expect(await page.title()).toBe('(1) Inbox · Mandate');
     });
 
     it('with the end of its session, and keeps what was typed', async () => {
