@@ -40,7 +40,8 @@ const readTurn = async (run: Run) => (await world.mandate.store.agents.get(run.a
 /** Submits the form of the stop's page that has this button. */
 async function press(label: string): Promise<void> {
   const forms = (await (await page.get('/stop', cookie)).text()).match(/<form.*?<\/form>/gs) ?? [];
-  const form = forms.find((each) => each.includes(`>${label}</button>`)) ?? expect.unreachable(`no "${label}"`);
+  const form = forms.find((each) => each.includes(`>${label}</button>`));
+  if (form === undefined) throw new Error(`The page has no button "${label}".`);
   const fields = [...form.matchAll(/name="(\w+)" value="([^"]*)"/g)].map(([, name, value]) => [name, value]);
   expect((await page.send('/stop', Object.fromEntries(fields), cookie)).status).toBe(303);
 }
@@ -112,7 +113,7 @@ it('holds everything again from any step, and says on each page what is held', a
   const approver = await page.signIn('eve');
   const expectSaid = async (sentences: RegExp): Promise<void> => {
     for (const path of ['/inbox', '/overview', '/runs', `/runs/${run.id}`, '/status', '/stop'])
-      expect(await read(path), path).toMatch(sentences);
+      expect(await read(path)).toMatch(sentences);
     expect(await read('/inbox', approver)).toMatch(sentences);
   };
 
