@@ -246,6 +246,7 @@ describe('the API for the owner of a token', () => {
     const first = await call('ledger', {}, { limit: 2 });
     const second = await call('ledger', {}, { limit: 2, after: first.next });
     expect([...first.rows, ...second.rows].map(({ position }) => position)).toEqual([1, 2, 3, 4]);
+    expect((await call('searchLedger', {}, { search: 'gus', limit: 1 })).rows).toHaveLength(1);
     expect(await call('me', {})).toEqual({ id: 'gus', groups: [], role: 'operator' });
 
     const streams = Object.entries(OPERATIONS).flatMap(([name, each]) =>
