@@ -115,6 +115,8 @@ async function fetchPage() {
   if (answer.status >= 500 || answer.status === 429) return { problem: 'lost' };
   if (answer.redirected && new URL(answer.url).pathname === '/sign-in') return { problem: 'signedOut' };
   const fresh = new DOMParser().parseFromString(await answer.text(), 'text/html').body;
+  // A parser without scripts makes real buttons of these, where the open page only has text.
+  for (const fallback of fresh.querySelectorAll('noscript')) fallback.textContent = fallback.innerHTML;
   if (answer.ok && fresh.dataset.viewer === viewerId) return { fresh };
   // The address of a form isn't always a page.
   return { problem: replyTo === undefined ? 'held' : undefined };
