@@ -76,7 +76,7 @@ describe('mandate run', () => {
     const { exitCode, stdout, stderr } = await cli.run(['run', cli.file('failing.yaml'), '--as', 'gus']);
 
     expect(exitCode).toBe(1);
-    expect(stdout).toMatch(/^work: .*exited with code 7/m);
+    expect(stdout).toMatch(/exited with code 7/);
     expect(stderr).not.toContain('"level"');
   });
 

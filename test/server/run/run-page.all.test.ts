@@ -143,8 +143,8 @@ it('has no link to the run of an action that was dispatched without one', async 
     '/agents/cron/actions.csv',
   ]) {
     const html = await readHtml(path);
-    expect(html, path).toMatch(/Revoke|revoke_access/);
-    expect(html, path).not.toContain('/runs/nightly');
+    expect(html).toMatch(/Revoke|revoke_access/);
+    expect(html).not.toContain('/runs/nightly');
   }
 });
 

@@ -132,7 +132,7 @@ describe.skipIf(inject('chromium') === '')('a run in a browser and a terminal', 
     expect(links).not.toEqual([]);
     for (const link of links) {
       const [text, path] = [await link.innerText(), await link.getAttribute('href')];
-      expect(await listRuns(path ?? ''), text).toHaveLength(Number(/\d+/.exec(text)?.[0]));
+      expect(await listRuns(path ?? '')).toHaveLength(Number(/\d+/.exec(text)?.[0]));
     }
   }
 
