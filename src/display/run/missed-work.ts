@@ -13,7 +13,7 @@ const MAX_NAMED = 4;
 
 type Effect = Pick<EffectRecord, 'draftId' | 'kind' | 'status'>;
 
-interface ShownRun<E> extends Pick<RunState, 'stages' | 'warnings'> {
+interface DescribedRun<E> extends Pick<RunState, 'stages' | 'warnings'> {
   readonly endedAt?: string;
   readonly effects: readonly E[];
   readonly plans?: readonly AppliedPlan[];
@@ -48,7 +48,7 @@ export interface MissedWork<E> {
   readonly otherEffects: readonly E[];
 }
 
-export function findMissedWork<E extends Effect>(run: ShownRun<E>): MissedWork<E> {
+export function findMissedWork<E extends Effect>(run: DescribedRun<E>): MissedWork<E> {
   const { plans = [], warnings = [] } = run;
   const hasEnded = Boolean(run.endedAt);
   const steps = plans.flatMap((plan) => plan.steps.map((step) => ({ plan, step })));
@@ -115,7 +115,7 @@ export function summarizePlanStop(
 function isMissed(
   step: AppliedStep,
   plan: AppliedPlan,
-  { stages, plans = [] }: ShownRun<Effect>,
+  { stages, plans = [] }: DescribedRun<Effect>,
   warned: ReadonlySet<string>,
 ): boolean {
   if (step.status === 'unknown') return true;

@@ -3,12 +3,12 @@ import { classifyRun } from '../../policy/run/classify.ts';
 import { isInsideStage } from '../../policy/run/stage-paths.ts';
 import { listInnermostFailedStages, readEndCause } from '../../policy/run/status-text.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { getConditionLook, getRunStanding, type RunStanding, type ShownRun } from './standing.ts';
+import { getConditionLook, getRunStanding, type RunStanding, type DescribedRun } from './standing.ts';
 
 export type StageStanding = Pick<RunStanding, 'kind' | 'label' | 'text' | 'reason' | 'wait'>;
 
 /** Returns how one stage stands, whatever the stages beside it wait for. */
-export function getStageStanding(run: ShownRun, stage: StageResult): StageStanding {
+export function getStageStanding(run: DescribedRun, stage: StageResult): StageStanding {
   switch (stage.status) {
     case 'pending':
       return { kind: 'idle', label: 'Not started', text: 'pending' };
@@ -24,7 +24,7 @@ export function getStageStanding(run: ShownRun, stage: StageResult): StageStandi
 }
 
 /** Returns whether an agent's latest activity is what it does now. */
-export function isAgentAtWork(run: ShownRun, stage: StageResult): boolean {
+export function isAgentAtWork(run: DescribedRun, stage: StageResult): boolean {
   if (stage.status !== 'running') return false;
   const { condition, wait } = getRunStanding(narrowToStage(run, stage));
   // An agent that waits for its model or its worker says so in its activity.
@@ -36,12 +36,15 @@ export function hasOneAgent({ stages }: Pick<RunState, 'stages'>): boolean {
   return stages.length === 1 && stages[0]?.kind === 'agent';
 }
 
-function narrowToStage({ waits = [], pause, standstill, termination }: ShownRun, { name }: StageResult): ShownRun {
+function narrowToStage(
+  { waits = [], pause, standstill, termination }: DescribedRun,
+  { name }: StageResult,
+): DescribedRun {
   const own = waits.filter(({ stage }) => stage === name);
   return { status: 'running', stages: [], waits: own, ...omitUndefined({ pause, standstill, termination }) };
 }
 
-function classifyFailedStage(run: ShownRun, stage: StageResult): RunCondition {
+function classifyFailedStage(run: DescribedRun, stage: StageResult): RunCondition {
   // A stage that contains others ends as the first of them did.
   const first = listInnermostFailedStages(run).find(({ path }) => isInsideStage(path, stage.path));
   const cause = readEndCause(first ?? stage);

@@ -7,7 +7,7 @@ import { isHeldByStop } from '../stop-holds.ts';
 import { findRunEndCause, hasOnlyIdleAgents } from './status-text.ts';
 
 /** What decides the state of a run. */
-export type RunFacts = Pick<
+export type ClassifiedRun = Pick<
   RunState,
   | 'status'
   | 'stages'
@@ -23,7 +23,7 @@ export type RunFacts = Pick<
 const NOT_EXECUTED: readonly DraftStatus[] = ['rejected', 'verify_failed', 'expired', 'cancelled'];
 const MAY_HAVE_EFFECT: readonly DraftStatus[] = ['completed', 'pending', 'approved', 'executing'];
 
-export function classifyRun(run: RunFacts): RunCondition {
+export function classifyRun(run: ClassifiedRun): RunCondition {
   switch (run.status) {
     case 'running':
     case 'paused':
@@ -41,17 +41,17 @@ export function classifyRun(run: RunFacts): RunCondition {
 }
 
 /** Returns whether something broke. A run also has the status `failed` if a person said no, or nobody decided in time. */
-export function hasRunFailed(run: Pick<RunFacts, 'status' | 'stages' | 'hasFailedAction'>): boolean {
+export function hasRunFailed(run: Pick<ClassifiedRun, 'status' | 'stages' | 'hasFailedAction'>): boolean {
   if (run.status === 'completed') return run.hasFailedAction === true;
   return classifyRun(run) === 'failed';
 }
 
-export function needsOperator({ cause }: RunWait): boolean {
+export function awaitsOperator({ cause }: RunWait): boolean {
   return cause === 'unknown_outcome' || cause === 'restored';
 }
 
 /** Returns whether the run has a request that an approver can decide right now. */
-export function canBeDecided({ waits = [], standstill }: RunFacts): boolean {
+export function canBeDecided({ waits = [], standstill }: ClassifiedRun): boolean {
   return waits.some(({ cause }) => cause === 'decision') && !isHeldByStop(standstill, 'decisions');
 }
 
@@ -60,10 +60,10 @@ export function toTermination({ as, by, reason }: RunTermination): NonNullable<R
 }
 
 /** What a person can do now comes before a global stop, which comes before the waits that pass by themselves. */
-function classifyOpenRun(run: RunFacts): RunCondition {
+function classifyOpenRun(run: ClassifiedRun): RunCondition {
   const { status, termination, pause, standstill, waits = [] } = run;
   if (pause !== undefined) return 'paused';
-  if (waits.some(needsOperator)) return 'needs_operator';
+  if (waits.some(awaitsOperator)) return 'needs_operator';
   if (termination !== undefined) return 'ending';
   if (standstill !== undefined && !canBeDecided(run)) return 'held';
   // An overdue request or a finding pauses a run until it's decided.
@@ -73,7 +73,7 @@ function classifyOpenRun(run: RunFacts): RunCondition {
 }
 
 /** A run can complete although its actions were rejected or failed. */
-function classifyCompletedRun(run: RunFacts): RunCondition {
+function classifyCompletedRun(run: ClassifiedRun): RunCondition {
   const { stages, warnings = [], actionStatuses = [] } = run;
   const hasAny = (statuses: readonly DraftStatus[]): boolean => actionStatuses.some((each) => statuses.includes(each));
   if (hasAny(['needs_reconciliation'])) return 'unknown_outcome';
@@ -85,7 +85,7 @@ function classifyCompletedRun(run: RunFacts): RunCondition {
 }
 
 /** A run also has the status `rejected` if its request has expired. */
-function hasExpired({ stages, actionStatuses = [] }: RunFacts): boolean {
+function hasExpired({ stages, actionStatuses = [] }: ClassifiedRun): boolean {
   if (actionStatuses.includes('rejected')) return false;
   const failed = stages.filter(({ status }) => status === 'failed');
   return failed.some(({ errorCode, agentId }) =>

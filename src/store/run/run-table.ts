@@ -3,7 +3,7 @@ import type { StageUsage } from '../../contract/run/evidence.ts';
 import type { ActionCounts, RunRow } from '../../contract/run/run-table.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import { sumCost } from '../../policy/agent/cost.ts';
-import { classifyRun, type RunFacts } from '../../policy/run/classify.ts';
+import { classifyRun, type ClassifiedRun } from '../../policy/run/classify.ts';
 import { JobTotals } from '../../policy/run/job-totals.ts';
 import { listRunWarnings, type RunRecord } from '../../policy/run/record.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -89,7 +89,7 @@ export function createRunTable(database: Database) {
         ({ runId, pipeline, isDry, status, hasFailedAction, startedAt, endedAt, request, state }): RunRow => {
           const { label, endCause, stages } = JSON.parse(state) as Pick<RunRecord, 'label' | 'endCause' | 'stages'>;
           // A finished run waits for nothing, which spares an export most of the queries.
-          const facts: RunFacts = open.get(runId) ?? {
+          const facts: ClassifiedRun = open.get(runId) ?? {
             status,
             stages,
             warnings: listRunWarnings({ stages }),

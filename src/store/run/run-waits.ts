@@ -2,7 +2,7 @@ import { sql, type Kysely, type RawBuilder } from 'kysely';
 import type { RunWait } from '../../contract/run/run.ts';
 import type { AgentRecord, Stall } from '../../policy/agent/record.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { needsOperator } from '../../policy/run/classify.ts';
+import { awaitsOperator } from '../../policy/run/classify.ts';
 import { findWait } from '../../policy/run/waits.ts';
 import { ownValue } from '../../values/own-value.ts';
 import type { DatabaseKind } from '../database/database.ts';
@@ -92,7 +92,7 @@ export async function readRunWaits(
     if (run === null || wait === undefined) continue;
     const known = byRun.get(run) ?? [];
     const isNew =
-      needsOperator(wait) || !known.some(({ stage, cause }) => stage === wait.stage && cause === wait.cause);
+      awaitsOperator(wait) || !known.some(({ stage, cause }) => stage === wait.stage && cause === wait.cause);
     if (isNew && known.length < MAX_WAITS) byRun.set(run, [...known, wait]);
   }
   return byRun;

@@ -16,7 +16,7 @@ export interface Searchable {
 }
 
 /** The parts of a row's text that a search reads, besides its IDs. */
-export type Scope = 'all' | 'subject';
+export type SearchScope = 'all' | 'subject';
 
 // "42" occurs in every seventh run ID, so only a longer word is looked for in IDs and digests.
 const MIN_WORD_IN_IDS = 6;
@@ -62,7 +62,7 @@ export function sqlHasEachWord(
 }
 
 /** Returns a condition that the text of a table's row has a folded word. */
-export function sqlHasWord(table: string, word: string, scope: Scope = 'all'): RawBuilder<boolean> {
+export function sqlHasWord(table: string, word: string, scope: SearchScope = 'all'): RawBuilder<boolean> {
   const end = scope === 'subject' ? '%\n%' : '%';
   const start = word.length < MIN_WORD_IN_IDS ? '%\t%' : '%';
   const spellings = [word.replaceAll(/[!%_]/g, '!$&'), ...listStoredAmounts(word).map((amount) => ` ${amount} `)];

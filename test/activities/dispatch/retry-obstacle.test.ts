@@ -164,7 +164,7 @@ describe('a retry is prevented by', () => {
     };
 
     expect(await desk.follow(request)).toMatchObject({
-      error: expect.stringMatching(/^olga found that/),
+      error: expect.stringMatching(/olga found that the action did not happen/),
     });
     expect(starts).toHaveLength(1);
   });
