@@ -22,6 +22,7 @@ import {
   summarizeEarlier,
   toDuplicateWarning,
 } from '../../policy/call/possible-repeat.ts';
+import { wasDelayed } from '../../policy/dispatch/draft-state.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { readOtherCorrections, type OtherCorrections } from '../../store/call/corrections.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -191,7 +192,7 @@ function findJudgedBefore({ given }: Call, { action, latest, replaced, progress 
   }
   if (action.unsaved !== undefined) return undefined;
   const isAsked = action.state.question !== undefined || getCallStatus(action.state) === 'pending';
-  // A call that a limit has delayed runs without its model, which could otherwise notice the change.
-  const isDelayed = given.dueId !== undefined || (given.later === true && action.state.draft.deferred !== undefined);
+  // A call that a limit or a pause has delayed runs without its model, which could otherwise notice the change.
+  const isDelayed = given.dueId !== undefined || (given.later === true && wasDelayed(action.state.draft));
   return isAsked || isDelayed ? action.state : undefined;
 }

@@ -64,7 +64,7 @@ export function awaitResume(changing: DraftLifecycle, reason: string, untilMs: n
   changing.draft = { ...changing.draft, deferred: { result: 'frozen', reason, untilMs } };
 }
 
-/** Keeps `waits`, because a plan's first step needs a recheck after any delay. */
+/** Keeps `waits` for `wasDelayed`, because facts and a plan's reads may be outdated after any delay. */
 export function endDelay(changing: DraftLifecycle): void {
   const { deferred: _over, ...draft } = changing.draft;
   changing.draft = draft;

@@ -8,7 +8,7 @@ import type { ActionError } from '../../contract/dispatch/error-cause.ts';
 import type { AgentRecord } from '../agent/record.ts';
 import type { RequestState } from '../approval/request-state.ts';
 import type { DraftLifecycle } from '../dispatch/draft-lifecycle.ts';
-import type { DraftState } from '../dispatch/draft-state.ts';
+import { wasDelayed, type DraftState } from '../dispatch/draft-state.ts';
 import { findCurrentStep } from './progress.ts';
 import { hasRecheck } from './recheck.ts';
 import { countDoneInPlan } from './replan.ts';
@@ -42,11 +42,11 @@ function hasBegun(progress: PlanProgress): boolean {
 /** A step that was passed over or refused may have done the waiting. */
 export function hasStepWaited(
   { question, createdAtMs }: RequestState,
-  { deferred, waits }: DraftState,
+  draft: DraftState,
   { planProgress }: AgentRecord,
   nowMs: number,
 ): boolean {
-  const wasHeld = question !== undefined || deferred !== undefined || waits > 0;
+  const wasHeld = question !== undefined || wasDelayed(draft);
   return (
     wasHeld ||
     (planProgress?.passedOver ?? planProgress?.failures) !== undefined ||
