@@ -1,4 +1,11 @@
-import type { CompiledQuery, Kysely, PostgresPool, PostgresPoolClient, Transaction } from 'kysely';
+import {
+  sql,
+  type CompiledQuery,
+  type Kysely,
+  type PostgresPool,
+  type PostgresPoolClient,
+  type Transaction,
+} from 'kysely';
 import type { Tables } from './tables.ts';
 
 interface Statement {
@@ -23,6 +30,22 @@ export async function send(tx: Transaction<Tables>, statement: Statement): Promi
 export async function sendAndWait(tx: Transaction<Tables>, statement: Statement): Promise<void> {
   const query = statement.compile(tx);
   await (PIPELINES.get(tx)?.query(query.sql, query.parameters) ?? tx.executeQuery(query));
+}
+
+/** Runs work whose failure only undoes its own statements, so that the transaction can go on. */
+export async function runInSavepoint<T>(tx: Transaction<Tables>, work: () => Promise<T>): Promise<T> {
+  await sql`savepoint part`.execute(tx);
+  try {
+    const result = await work();
+    // Like a commit, this reports the failures of `send`.
+    await sql`release savepoint part`.execute(tx);
+    return result;
+  } catch (error) {
+    PIPELINES.get(tx)?.forgetFailure();
+    await sql`rollback to savepoint part`.execute(tx);
+    await sql`release savepoint part`.execute(tx);
+    throw error;
+  }
 }
 
 /** Runs a transaction that sends each statement at once, without waiting for the answers to earlier ones. */
@@ -72,6 +95,10 @@ class Pipeline {
     this.send(text, parameters);
     return this.#answered;
   };
+
+  forgetFailure(): void {
+    this.#answered = this.#answered.catch(() => undefined);
+  }
 
   commit(): Promise<unknown> {
     this.send('commit', []);

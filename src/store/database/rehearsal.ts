@@ -1,5 +1,6 @@
-import { sql, type Transaction } from 'kysely';
+import type { Transaction } from 'kysely';
 import type { Database } from './database.ts';
+import { runInSavepoint } from './pipeline.ts';
 import type { Tables } from './tables.ts';
 
 class RolledBack<Result> extends Error {
@@ -36,15 +37,7 @@ function createScratch({ kind }: Database, tx: Transaction<Tables>): Database {
     kind,
     isRehearsal: true,
     read: (work) => work(tx),
-    async write(work) {
-      await sql`savepoint rehearsed`.execute(tx);
-      try {
-        return await work(tx);
-      } catch (error) {
-        await sql`rollback to savepoint rehearsed`.execute(tx);
-        throw error;
-      }
-    },
+    write: (work) => runInSavepoint(tx, () => work(tx)),
     // Real claims take this lock last, so holding it from one write to the next could deadlock with them.
     lockLedger: skip,
     // Nothing outside the transaction may learn of it.

@@ -208,15 +208,20 @@ describeOnSharedDatabases('a trial', (useDatabase) => {
       await globalStops.resumeNextStep({ ...signed, orderId: randomUUID() });
   }
 
-  /** Sets a case up for a new agent, tries its call, and expects the same of the real one. */
-  async function compare(given: Case): Promise<TrialAnswer> {
+  async function addAgent(given: Case) {
     const { store, folder } = mandate;
-    const [agent, { tool }] = [`agent-${randomUUID()}`, given];
+    const agent = `agent-${randomUUID()}`;
     const file = join(folder, `${agent}.yaml`);
     await issueAgentKey(store, agent);
     writeFileSync(file, toRules(given));
     await store.rules.save(readInto(createSource(agent, 'applied', file), file), { by: 'ana' });
-    const shown = (await listShownRules({ store })).find(({ id }) => id === agent)!;
+    return { agent, shown: (await listShownRules({ store })).find(({ id }) => id === agent)! };
+  }
+
+  /** Sets a case up for a new agent, tries its call, and expects the same of the real one. */
+  async function compare(given: Case): Promise<TrialAnswer> {
+    const [{ store }, { tool }] = [mandate, given];
+    const { agent, shown } = await addAgent(given);
     for (const { call, end } of given.earlier) await makeEarlierCall(agent, toToolCall(tool, call), end);
     try {
       for (const order of given.orders) await giveOrder(order, agent, tool);
@@ -243,6 +248,25 @@ describeOnSharedDatabases('a trial', (useDatabase) => {
     const { outcome, cause, grounds } = await compare(given);
 
     expect(`${outcome} ${cause} ${grounds?.code}`).toMatch(new RegExp(`^${expected}`));
+  });
+
+  it('takes nothing from real calls that arrive at the same time, not even from identical ones', async () => {
+    const { agent, shown } = await addAgent({ ...ALLOWED, lines: [{ verdict: 'allow', max: 50 }] });
+    const sessions = Array.from({ length: 8 }, (_, index) => `chat-${index}`);
+    const tryIn = (session: string) =>
+      tryCall(
+        shown,
+        { tool: 'pay', session, input: '{"amount": 10}', facts: '' },
+        { calls, store: mandate.store },
+        false,
+      );
+    const payIn = (session: string) => calls.govern(agent, { ...toToolCall('pay', { ...CALL, amount: 10 }), session });
+
+    const pairs = await Promise.all(sessions.map((session) => Promise.all([tryIn(session), payIn(session)])));
+
+    const outcomes = pairs.map(([, real]) => toOutcome(real));
+    expect(outcomes.toSorted()).toEqual([...Array(3).fill('asks'), ...Array(5).fill('runs')]);
+    expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
   });
 
   it('gives the answer of the real call for any rules, state and call', async () => {
