@@ -99,10 +99,10 @@ it('names the command that resumes effects while everything is stopped', async (
   expect(deferred.reason).toMatch(/^olga stopped everything at .*: a drill\. .*mandate start-again$/);
   expect(status.exitCode).toBe(3);
   expect(started.stdout).toMatch(/^Resumed the executors; paused by ada/);
-  for (const text of [started.stderr, status.stdout, doctor.stdout]) {
+  for (const text of [status.stdout, doctor.stdout]) {
     expect(text).toMatch(/(stopped|paused).* by olga.*: a drill(;|\n +fix:) resume with: mandate start-again/i);
   }
-  for (const { exitCode, stderr } of lists) {
+  for (const { exitCode, stderr } of [started, ...lists]) {
     expect(exitCode).toBe(0);
     expect(stderr).toMatch(/^Everything is stopped, by olga since .*: a drill\. .*: mandate start-again$/);
   }

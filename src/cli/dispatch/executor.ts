@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidArgumentError, type Command } from 'commander';
+import type { Reader } from '../../client/reader.ts';
 import { readConfig } from '../../config/config.ts';
-import { isHeldByStop } from '../../policy/stop-holds.ts';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../values/duration.ts';
 import { isTaken } from '../../contract/orders.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import type { ExecutorStatus } from '../../store/dispatch/executors.ts';
 import type { Store } from '../../store/open.ts';
-import { withReader } from '../access/reader.ts';
+import { warnAboutStop, withReader } from '../access/reader.ts';
 import { EXIT } from '../errors.ts';
 import { printAnswer, colors, printToStderr, formatTable } from '../output.ts';
 import { formatLocalTime } from '../times.ts';
@@ -58,12 +58,14 @@ async function resumeExecutors(options: OrderOptions): Promise<void> {
   const answer = await orderPause('executor start', 'resume', EXECUTORS, options, readConfig(process.env));
   const outcome = answer.outcome === 'accepted' ? 'started' : answer.outcome;
   printOrderAnswer(options.json, answer, { outcome, ...answer.pause });
-  const pauses = await withReader((reader) => reader.pauses(), { prefersStore: true });
-  const stop = pauses.find((each) => isHeldByStop(each, 'approvedActions'));
-  const pause = stop ?? pauses.find(({ scope, tool }) => scope === 'tool' && tool === undefined);
-  if (pause === undefined) return;
-  const what = pause === stop ? 'everything is stopped' : 'all actions are paused';
-  printToStderr(`Actions are still on hold: ${what} ${pauseTextWithResumeCommand(pause)}`);
+  await withReader(warnAboutHolds, { prefersStore: true });
+}
+
+async function warnAboutHolds(reader: Reader): Promise<void> {
+  await warnAboutStop(reader);
+  const pause = (await reader.pauses()).find(({ scope, tool }) => scope === 'tool' && tool === undefined);
+  if (pause !== undefined)
+    printToStderr(`Actions are still on hold: all actions are paused ${pauseTextWithResumeCommand(pause)}`);
 }
 
 const LOOK_MS = 500;
