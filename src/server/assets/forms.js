@@ -35,7 +35,9 @@ document.addEventListener('input', ({ target }) => saveDraft(target.form));
 document.addEventListener('submit', ({ target: form, submitter }) => {
   if (!hasDraft(form)) return;
   saveDraft(form);
-  const keys = submitter?.matches('[data-keeps-draft]') ? [] : listControls(form).map(nameControl);
+  // A request that was left out of its group is still open, and must not come back ticked with the next similar one.
+  const sent = listControls(form).filter((control) => !control.matches('.batch-form [name=request]:not(:checked)'));
+  const keys = submitter?.matches('[data-keeps-draft]') ? [] : sent.map(nameControl);
   drafts.set('sent', JSON.stringify({ name: nameDraft(form), keys }));
 });
 

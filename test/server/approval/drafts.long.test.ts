@@ -74,6 +74,26 @@ describe.skipIf(inject('chromium') === '')('what a person has entered', () => {
     expect(statuses).toEqual(['pending', 'pending', 'approved', 'approved']);
   });
 
+  it('stays for a request that was left out when the rest of its group was approved', async () => {
+    const askSimilar = (to: string) =>
+      ask({
+        title: `Note to ${to}`,
+        action: { kind: 'note', target: { to }, payload: {} },
+        approvers: [{ id: 'ben' }],
+      });
+    for (const to of ['Alder', 'Birch']) await askSimilar(to);
+    const page = await world.signIn('ben', PHONE);
+    await page.getByText('and 1 similar').click();
+    await page.getByRole('checkbox', { name: 'Birch' }).uncheck();
+    await page.getByRole('button', { name: 'Approve 1' }).click();
+    await page.waitForURL(/decided=/);
+
+    await askSimilar('Cedar');
+    await page.goto(`${world.url}/inbox`);
+
+    expect(await page.getByRole('checkbox', { name: 'Birch', includeHidden: true }).isChecked()).toBe(false);
+  });
+
   it('stays after Back from the confirmation and after a failed network, apart from the typed word', async () => {
     const { id, page } = await open({ irreversible: true });
     const word = page.getByLabel('To approve, type approve');
