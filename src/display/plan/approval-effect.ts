@@ -39,15 +39,19 @@ export function describeApprovalEffect(approval: ApprovalState, own: OwnVersion,
       authors.filter(({ number }) => own.skip.includes(number) === areKept),
       ({ by }) => by,
     ).map((group) => [group[0].by, nameSteps(group.map(({ number }) => number))]);
-  const votes = `the ${cleared.length === 1 ? 'approval' : 'approvals'} of ${joinWords(cleared)}`;
   return {
     outcome: describeOutcome(others, isHeld),
     undone: [
       ...listUnticks(false).map(([by, named]) => `You're ticking ${named} again, which ${by} unticked.`),
-      ...(cleared.length === 0 ? [] : [`Your changes clear ${votes}, who approved another version.`]),
+      ...(cleared.length === 0 ? [] : [describeClearedApprovals(cleared)]),
     ],
     unticks: listUnticks(true).map(([by, named]) => `${by} unticked ${named}.`),
   };
+}
+
+export function describeClearedApprovals(people: readonly string[]): string {
+  const votes = `the ${people.length === 1 ? 'approval' : 'approvals'} of ${joinWords(people)}`;
+  return `Your changes clear ${votes}, who approved another version.`;
 }
 
 function describeOutcome(others: number, isHeld: boolean): string {

@@ -21,7 +21,7 @@ import { ChangesSheet, RejectSheet } from './reject-sheets.tsx';
 import { RequestBody } from './request-body.tsx';
 import type { RequestProps } from './request-props.ts';
 import { TechnicalDetails } from './request-sections.tsx';
-import { findAgentNamedInRequest, findAuthor, requestPath, summarizeRequest } from './request-summary.ts';
+import { findAgentNamedInRequest, findAuthor, markVotes, requestPath, summarizeRequest } from './request-summary.ts';
 import { RequestHeading, RequestTitle } from './request-title.tsx';
 import type { RequestPlace, ShownItem } from './requests.tsx';
 import { countFailures, RunNotices } from './run-context.tsx';
@@ -55,6 +55,7 @@ export function RequestPage(props: RequestProps): Html {
         class="request"
         data-address={requestPath(item.requestId)}
         data-version={`${item.digest} ${isMine} ${markSeenDuplicates(warnings)} ${countFailures(job)}`}
+        data-votes={markVotes(item)}
         data-deadline={item.deadline}
         data-comments={takesComments ? item.requestId : undefined}
       >

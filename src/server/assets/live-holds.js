@@ -52,8 +52,12 @@ function holdConfirmation(fresh) {
   const warnings = fresh.querySelectorAll('.request-head .warnings').length;
   confirmedWarnings ??= warnings;
   const isSameVersion = String(readVersion(servedBody)) === String(readVersion(fresh));
-  const isSame = isOpen && isSameVersion && warnings === confirmedWarnings;
-  const reason = isOpen ? 'This request or its warnings have changed.' : fresh.querySelector('.bar-line')?.textContent;
+  const isSameRequest = isSameVersion && warnings === confirmedWarnings;
+  // After a colleague's approval, "needs more approvals besides yours" would hide that this press runs the action.
+  const readVotes = (page) => page.querySelector('[data-votes]')?.dataset.votes;
+  const isSame = isOpen && isSameRequest && readVotes(servedBody) === readVotes(fresh);
+  const changed = isSameRequest ? 'Someone else has voted meanwhile.' : 'This request or its warnings have changed.';
+  const reason = isOpen ? changed : fresh.querySelector('.bar-line')?.textContent;
   holdContent(fresh);
 
   const form = fresh.querySelector(CONFIRMATION);
@@ -62,7 +66,8 @@ function holdConfirmation(fresh) {
   if (isSame) return {};
   const note = Object.assign(document.createElement('p'), { className: 'outdated-note danger', role: 'alert' });
   note.append(`${reason ?? ''} `, createRequestLink('Show the request'));
-  form.append(note);
+  // Below the buttons, it would be out of sight on a page that is scrolled to its end.
+  form.querySelector(':scope > .buttons').before(note);
   return {};
 }
 

@@ -166,3 +166,16 @@ ask:
     expect(readFields(html)).toMatchObject({ 'edit.amount': '150', 'edit.note': 'Regards' });
   });
 });
+
+describe('the confirmation of an edit', () => {
+  it('says whose approval it clears, and that the action then needs another', async () => {
+    const id = await ask(ORDER, { irreversible: true, rule: { quorum: 2 } });
+    await (await open(id, 'ben')).press({ confirmation: 'approve' });
+
+    const unedited = await (await open(id, 'ana')).press({}, '/confirm');
+    const edited = await (await open(id, 'ana')).press({ 'edit.note': 'Sorry' }, '/confirm');
+
+    expect(unedited.html).toContain('Once you approve');
+    expect(edited.html).toMatch(/clear the approval of ben.*needs more approvals besides yours/s);
+  });
+});

@@ -149,6 +149,22 @@ describe.skipIf(inject('chromium') === '')('an open page', () => {
       expect(await page.getByLabel(/^To approve, type/).inputValue()).toBe('hook');
     });
 
+    it("a confirmation, and locks it when a colleague's approval makes it the last one", async () => {
+      const { id, ask } = await addApprover();
+      const request = await ask('Final', { irreversible: true, rule: { quorum: 2 } });
+      const page = await site.signIn(id, PHONE, `/requests/${request}`);
+      await approveButton(page).click();
+      await page.getByLabel(/^To approve, type/).fill('approve');
+
+      await castVote(mandate, request, { by: 'ben', verdict: 'approve' });
+      await page.getByText('Someone else has voted meanwhile.').waitFor();
+
+      expect(await approveButton(page).isDisabled()).toBe(true);
+      await page.getByRole('link', { name: 'Show the request' }).click();
+      await approveButton(page).click();
+      await page.getByText('Once you approve').waitFor();
+    });
+
     it('the result of a verification, without starting another', async () => {
       const { id, ask } = await addApprover();
       const page = await site.signIn(id, DESK, '/ledger/verify');
