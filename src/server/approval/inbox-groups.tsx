@@ -78,6 +78,7 @@ export function InboxGroups({ rows, runs, items, jobs, mayDecide, viewer, isComp
                     job={jobs.get(row.requestId)}
                     first={item}
                     items={batch}
+                    heading={name}
                     viewer={viewer}
                   />
                 );

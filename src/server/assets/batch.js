@@ -8,7 +8,9 @@ function countBatches() {
     const boxes = [...form.querySelectorAll('[name=request]:checked')];
     form.classList.add('is-counted');
     for (const count of form.querySelectorAll('[data-chosen]')) count.textContent = String(boxes.length);
-    for (const button of form.querySelectorAll('.buttons .button')) button.disabled = boxes.length === 0;
+    // An update has turned off the buttons of a group that only stays for the text in it.
+    const buttons = form.querySelectorAll('.buttons .button:not(.is-gone *)');
+    for (const button of buttons) button.disabled = boxes.length === 0;
     const total = form.querySelector('[data-total]');
     if (!total) continue;
     const decimals = Number(total.dataset.total);

@@ -120,6 +120,26 @@ describe.skipIf(inject('chromium') === '')('an open page', () => {
       await page.getByRole('button', { name: 'Approve 2' }).waitFor();
     });
 
+    it('the reason for rejecting a group, which can be sent until the group is gone', async () => {
+      const { id, ask } = await addApprover();
+      const askSimilar = (to: string) => ask('Note', { action: { kind: 'note', target: { to }, payload: {} } });
+      const [first, second] = [await askSimilar('Alder'), await askSimilar('Birch'), await askSimilar('Cedar')];
+      const page = await site.signIn(id, PHONE);
+      await page.getByText('and 2 similar').click();
+      await page.getByRole('button', { name: /^Reject 3/ }).click();
+      const sheet = page.locator(':popover-open');
+      await sheet.getByRole('textbox').fill('Duplicates');
+
+      await castVote(mandate, first, { by: 'ben', verdict: 'approve' });
+      await sheet.getByRole('button', { name: 'Reject 2' }).waitFor();
+      expect(await page.getByText("This can't be sent any more").count()).toBe(0);
+
+      await castVote(mandate, second, { by: 'ben', verdict: 'approve' });
+      await page.getByText("This can't be sent any more").waitFor();
+      expect(await sheet.getByRole('textbox').inputValue()).toBe('Duplicates');
+      expect(await page.locator('.batch-form button:enabled:not([type=button])').count()).toBe(0);
+    });
+
     it("the version that the viewer has seen after a colleague's edit, and locks it", async () => {
       const { id, ask } = await addApprover();
       const request = await ask('Edited', { editable: ['text'], rule: { quorum: 2 } });
