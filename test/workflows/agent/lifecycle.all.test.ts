@@ -70,7 +70,7 @@ describe('an agent', () => {
     const [, script = ''] = agent.command ?? [];
     const report = await finish(aRunRequest([{ ...stage, agent: { ...agent, command: [script] } }]));
 
-    expect(report.stages[0]?.error).toContain(`program: "${script}" is not executable; run: chmod +x ${script}`);
+    expect(report.stages[0]?.error).toContain(`Program: "${script}" is not executable; run: chmod +x ${script}`);
   });
 
   it.each([

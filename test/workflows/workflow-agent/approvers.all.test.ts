@@ -111,7 +111,7 @@ describe.concurrent('a plan that is sent back', () => {
     await sendBack(run, 'No reboots either.');
 
     expect(last.turn.comments).toHaveLength(1);
-    expect(await run.result()).toMatchObject({ status: 'failed', error: expect.stringContaining('allows 10 plans') });
+    expect(await run.result()).toMatchObject({ status: 'failed', error: expect.stringContaining('may make 10 plans') });
   });
 
   it('is final if another approver rejects it outright', async () => {
