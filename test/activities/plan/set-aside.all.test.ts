@@ -23,7 +23,7 @@ describeOnEachDatabase('a step whose server has returned an error', (fresh) => {
     expect(await run.advance()).toBe('waits');
     await run.answer(1, 'did_not_happen');
 
-    expect(await run.readPrompt()).toMatch(/"N1".*\n +It failed: olga found that .* Mailbox full/);
+    expect(await run.readPrompt()).toMatch(/"N1".*\n +It failed: .*Mailbox full\. olga found that/);
     expect(await run.readStatuses()).toBe('failed not_started done done failed not_started');
     expect(await run.finish()).toMatch(/^1 of 3 items is done\. Not done: “Ash” and “Cedar”\./);
   });
