@@ -148,7 +148,7 @@ describeOnSqlite('the mail channel', (fresh) => {
     });
 
     const [first, reminder, ended] = inbox.messages.map(({ parsed }) => parsed);
-    expect(first?.subject).toBe(`[Mandate approval] ${'x'.repeat(80)}`);
+    expect(first?.subject).toBe(`[Mandate approval] ${'x'.repeat(79)}…`);
     expect(reminder).toMatchObject({ inReplyTo: first?.messageId, references: first?.messageId });
     expect(ended).toMatchObject({ inReplyTo: first?.messageId });
     expect(ended?.text).toMatch(/^Rejected: /);

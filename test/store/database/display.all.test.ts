@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { describeOnSqlite } from '../../support/databases.ts';
 import { showEntry, showRequest } from '../../support/shown-reasons.ts';
 
-// The snapshots are what 0.5.0 displayed.
+// The snapshots have everything that 0.5.0 displayed.
 describeOnSqlite('the errors and reasons of a released format', (fresh) => {
   it.each([1, 2, 3, 4, 5, 6, 7])('are displayed as before in format %d', async (format) => {
     const database = await fresh({ isEmpty: true });
