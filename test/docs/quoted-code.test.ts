@@ -5,7 +5,8 @@ const ROOT = new URL('../../', import.meta.url);
 
 /** On each page, or in one section of it, the code blocks in these languages are quoted from the examples. */
 const PAGES = [
-  { page: 'docs/start/governed-run.md', languages: ['ts'], examples: ['workflow/src', 'workflow/test'] },
+  { page: 'docs/start/governed-run.md', languages: ['yaml'], examples: ['mcp-run'] },
+  { page: 'docs/start/workflow.md', languages: ['ts'], examples: ['workflow/src', 'workflow/test'] },
   {
     page: 'docs/guides/workflow-agents.md',
     section: 'Write the workflow',

@@ -11,7 +11,7 @@ import { ONLINE } from '../support/registries.ts';
 import { Reader } from './tutorial.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-const TUTORIALS = ['tools', 'python', 'temporal', 'governed-run', 'coding-agent', 'task'];
+const TUTORIALS = ['tools', 'python', 'temporal', 'governed-run', 'workflow', 'coding-agent', 'task'];
 
 const read = (...parts: string[]): string => readFileSync(path.join(...parts), 'utf8');
 const readVersion = (folder: string): string =>
@@ -31,7 +31,7 @@ function runShell(script: string, cwd: string, variables: Record<string, string>
 
 beforeAll(async () => {
   await execa('git', ['clone', '--quiet', ROOT, clone]);
-  const [, command] = /^## Build your own\n\n```sh\n(.+)/m.exec(read(clone, 'README.md')) ?? [];
+  const [, command] = /^```sh\n(.*install:global.*)/m.exec(read(clone, 'README.md')) ?? [];
   if (command === undefined) throw new Error("The README's installation command wasn't found.");
   const { exitCode, all } = await runShell(command, clone);
   if (exitCode !== 0) throw new Error(`${command} failed: ${all}`);

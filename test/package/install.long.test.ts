@@ -40,12 +40,25 @@ it.runIf(RUNS_REPETITIONS)(
 );
 
 it.runIf(RUNS_REPETITIONS)(
-  'installs, starts, tests and type-checks the project of docs/start/governed-run.md',
+  'creates, plans and runs the job of docs/start/governed-run.md',
   async () => {
     const installed = path.join(getProject(), 'node_modules', 'mandate');
     const reader = await Reader.create(path.join(installed, 'bin', 'mandate.js'));
 
     await reader.follow(await readFile(path.join(installed, 'docs', 'start', 'governed-run.md'), 'utf8'));
+
+    expect(await reader.run('ls invoices/inbox')).toBe('');
+  },
+  TUTORIALS_MS,
+);
+
+it.runIf(RUNS_REPETITIONS)(
+  'installs, starts, tests and type-checks the project of docs/start/workflow.md',
+  async () => {
+    const installed = path.join(getProject(), 'node_modules', 'mandate');
+    const reader = await Reader.create(path.join(installed, 'bin', 'mandate.js'));
+
+    await reader.follow(await readFile(path.join(installed, 'docs', 'start', 'workflow.md'), 'utf8'));
 
     expect(await reader.run('npm run --silent typecheck')).toBe('');
   },
