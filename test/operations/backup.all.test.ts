@@ -251,7 +251,7 @@ it('holds a run that continues a restored one', async () => {
         time: new Date().toISOString(),
       });
     await new RunOnStore(store, 'waiting').end({ 'stages[0]': { status: 'completed' } });
-    await new RunOnStore(store, 'again').open({ from: 'ask', of: 'waiting', requester: 'gus' } as never);
+    await new RunOnStore(store, 'again').open({ from: 'ask', of: 'waiting', requester: 'gus' });
 
     expect(await store.runs.get('again')).toMatchObject({ restoredFrom: createdAt });
   });

@@ -150,6 +150,8 @@ describe.skipIf(inject('chromium') === '')('the pages of a job with one agent', 
     await ana.getByRole('button', { name: 'Reject…' }).click();
     await ana.getByRole('button', { name: 'Not needed' }).click();
     await run.result();
+    await sam.goto(`${site.url}/runs/${run.id}`);
+    expect(await sam.locator('main').innerText()).toContain('Not needed');
 
     const paths = [`/runs/${run.id}`, `/runs/${run.id}/report`, `/requests/${planId}`, '/runs', '/ledger'];
     await expectPlainPages([sam, gus], paths);

@@ -110,7 +110,7 @@ describe.concurrent('an activity that outlasts its timeout', () => {
 
     const objection = await ruleOutEffect(client, { id, digest, kind: 'pay', by: 'olga', workerDied: true });
 
-    expect(objection).toEqual({ message: expect.stringContaining('The action happened') });
+    expect(objection).toEqual({ message: expect.stringContaining('The action happened'), hasSucceeded: true });
   });
 
   it('is only ended by the command with --worker-died', async ({ onTestFinished }) => {

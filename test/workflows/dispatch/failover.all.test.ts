@@ -100,6 +100,7 @@ describe.each(['request', 'claim'])('an action without a key whose %s a failover
 it("doesn't repeat a lost action whose workflow a client starts again", async () => {
   const request = aWebhook('/ok');
   const { handle, backup } = await startWithBackup(request, 'request');
+  expect(await readEnding(handle)).toBe('completed');
   await handle.result();
 
   await failOver(backup);

@@ -23,7 +23,8 @@ async function awaitPlan(approval: typeof ANA): Promise<Run> {
 
 async function readRejectionNote(requestId: string): Promise<string | undefined> {
   const item = await world.client.request(requestId);
-  const sheet = RejectSheet({ item, viewer: {} } as Parameters<typeof RejectSheet>[0]);
+  const { state } = (await world.mandate.store.requests.get(requestId))!;
+  const sheet = RejectSheet({ item, state, viewer: {} } as Parameters<typeof RejectSheet>[0]);
   return /[^>]*(?:see|read) your reason[^<]*/.exec(String(await sheet))?.[0];
 }
 
