@@ -137,7 +137,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
 
     expect(await world.call(call)).toMatchObject({ status: 'rejected' });
     await page.goto(`${world.url}/ledger?q=A-9`);
-    expect(await read(page)).toMatch(/Cancel order A-9 was approved, but ana took the approval back later/);
+    expect(await read(page)).toMatch(/ana approved Cancel order A-9, but ana took the approval back later/);
     await page.goto(`${world.url}/rules/agent?id=support`);
     expect(await read(page)).toContain('Try a call');
   });
