@@ -134,8 +134,9 @@ function checkEnd(job: JobFacts): Found[] {
   return job.decisions.some(({ verdict }) => verdict === 'reject') ? [] : disagrees(`is rejected by no person`);
 }
 
-function checkRestore({ temporal, gap, backedUpAtMs, lostAtMs, isLedgerSound }: Restore): Found[] {
-  const faults: Found[] = isLedgerSound ? [] : [{ book: 'ledger', why: 'was broken before the restore' }];
+function checkRestore({ temporal, gap, backedUpAtMs, lostAtMs, ledgerFault }: Restore): Found[] {
+  const faults: Found[] =
+    ledgerFault === undefined ? [] : [{ book: 'ledger', why: `was broken before the restore: ${ledgerFault}` }];
   const named = gap === undefined ? 'no gap' : `the gap from ${gap.from} to ${gap.until}`;
   const isCovered = gap !== undefined && Date.parse(gap.from) <= backedUpAtMs && Date.parse(gap.until) >= lostAtMs;
   if (temporal === 'current' ? gap === undefined : isCovered) return faults;

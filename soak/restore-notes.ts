@@ -21,6 +21,6 @@ export interface Restore {
   readonly restricted: readonly RestrictedAgent[];
   /** From when restrictions may be missing, as Mandate has said before anything ran. */
   readonly unknownSince: string | undefined;
-  /** Of the database that was lost. */
-  readonly isLedgerSound: boolean;
+  /** Why the database that was lost didn't pass its verification. */
+  readonly ledgerFault: string | undefined;
 }

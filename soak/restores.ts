@@ -102,7 +102,8 @@ export async function loseAndRestore(
     await environment.run('restored', '--close-gap', '--reason', 'compared with the bank', '--as', 'olga');
   const restricted = await restrictions.tryPayments();
   const times = { backupAtMs, backedUpAtMs, lostAtMs, restoredAtMs, closedAtMs };
-  return { temporal: temporalData, ...times, gap, remembered, restricted, unknownSince, isLedgerSound: ledger.ok };
+  const ledgerFault = ledger.ok ? undefined : ledger.broken.reason;
+  return { temporal: temporalData, ...times, gap, remembered, restricted, unknownSince, ledgerFault };
 }
 
 /** Accepts the results that Temporal knows, and ends the global stop. Returns what Mandate says is lost. */

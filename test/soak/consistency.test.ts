@@ -109,7 +109,7 @@ function restored(temporal: Restore['temporal'], overrides: Partial<Restore> = {
         remembered: [],
         restricted: [],
         unknownSince: undefined,
-        isLedgerSound: true,
+        ledgerFault: undefined,
         ...overrides,
       },
     ],
@@ -211,7 +211,7 @@ describe('the books of governed calls', () => {
     ['gap', 'no gap with a lost Temporal', { ...PAID, ...restored('lost', { gap: undefined }) }],
     ['gap', 'a gap that begins too late', { ...PAID, ...restored('lost', { gap: gap(150, 295) }) }],
     ['gap', 'a gap that ends too early', { ...PAID, ...restored('lost', { gap: gap(105, 250) }) }],
-    ['ledger', 'a broken ledger before a restore', { ...PAID, ...restored('lost', { isLedgerSound: false }) }],
+    ['ledger', 'a broken ledger before a restore', { ...PAID, ...restored('lost', { ledgerFault: 'a hash differs' }) }],
   ])('find as %s %s', (book, _what, story) => {
     expect(check(story)).toEqual([book]);
   });

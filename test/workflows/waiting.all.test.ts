@@ -122,7 +122,7 @@ describe("Temporal's own interface", () => {
 /** Starts a run whose agent's request is followed by a gate, which keeps the run open. */
 async function startAskingRun(): Promise<{ run: WorkflowHandle; request: OpenRequest }> {
   const actions = [{ kind: 'ledger_done', approval: { approvers: [{ id: 'ana' }] } }];
-  const stages = [anAgentStage([aProposal(), DONE], { actions }), aGate()];
+  const stages = [anAgentStage([aProposal(), 'answer', 'wait'], { actions })];
   const { workflowId } = await client.start(aRunRequest(stages, { items: ['one'] }));
   const run = mandate.client.workflow.getHandle(workflowId);
   return { run, request: await until('a request', async () => (await run.query(openRequestsQuery))[0]) };
