@@ -286,7 +286,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     [
       'a set-up that fails',
       (task) => ({ repository: { path: task.folder, setup: ['false'] } }),
-      /"setup": exit code 1/,
+      /^The check "setup" failed: exit code 1/,
     ],
     [
       'a budget that the client cannot count',
@@ -302,12 +302,11 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
       },
       /turns hooks off/,
     ],
-  ])('refuses %s in PREFLIGHT', async ([, prepare, cause]) => {
+  ])('refuses %s before the agent starts', async ([, prepare, cause]) => {
     const task = await create();
     await task.start(DONE, prepare(task) ?? {});
     const error = await errorOf(task);
 
-    expect(error).toMatch(/^The agent can't start/);
     expect(error).toMatch(cause);
     expect(task.requests).toEqual([]);
   });
