@@ -19,6 +19,9 @@ import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
 import { until } from '../../support/until.ts';
 
+// An action that is approved while the worker's sweep looks into the failover is held before its claim.
+const NEEDS_OPERATOR = ['needs_reconciliation', 'held'];
+
 let mandate: Mandate;
 let receiver: Receiver;
 const getDeps = () => ({
@@ -62,7 +65,8 @@ async function readEnding(handle: DispatchHandle): Promise<string> {
   return until('an ending', async () => {
     // The worker's sweep may notice the failover at any time, and its stop would hide a second effect.
     await resumeEverything(mandate.store);
-    const status = (await mandate.store.requests.get(id))?.state.draft?.status ?? 'pending';
+    const { status = 'pending', restoredFrom } = (await mandate.store.requests.get(id))?.state.draft ?? {};
+    if (status === 'approved' && restoredFrom !== undefined) return 'held';
     return !['pending', 'approved', 'executing'].includes(status) && status;
   });
 }
@@ -91,7 +95,7 @@ describe.each(['request', 'claim'])('an action without a key whose %s a failover
       await failOver(backup);
       await resetToStart(handle, runId);
 
-      expect(await readEnding(handle)).toBe('needs_reconciliation');
+      expect(await readEnding(handle)).toBeOneOf(NEEDS_OPERATOR);
       expect(receiver.count(request.draftId)).toBe(1);
     }
   });
@@ -106,7 +110,7 @@ it("doesn't repeat a lost action whose workflow a client starts again", async ()
   await failOver(backup);
   const again = await dispatchApproved(mandate.client, request);
 
-  expect(await readEnding(again)).toBe('needs_reconciliation');
+  expect(await readEnding(again)).toBeOneOf(NEEDS_OPERATOR);
   expect(receiver.count(request.draftId)).toBe(1);
 });
 
