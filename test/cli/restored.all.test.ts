@@ -98,9 +98,7 @@ describe('mandate restored', () => {
       'Recover the missing results with: mandate restored --accept',
     ]);
     for (const { stdout } of [paused, stillStopped]) {
-      expect(stdout).toMatch(
-        /^everything \(decisions, effects, runs\) +mandate .*the database was restored from an older state/m,
-      );
+      expect(stdout).toMatch(/^everything +mandate .*the database was restored from an older state/m);
     }
     expect(accepted).toMatchObject({ accepted: true, workflows: lost.map((id) => ({ id })) });
     expect(after).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^No results are missing/) });

@@ -34,7 +34,7 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a question by mail', () => {
       ADDRESS,
       ({ parsed }) => parsed.headers.get('auto-submitted') === 'auto-replied',
     );
-    expect(refusal.parsed.text).toContain('the answer is missing');
+    expect(refusal.parsed.text).toContain('this question needs an answer');
     expect(await world.client.inbox({ run: run.id })).toMatchObject([{ status: 'pending' }]);
 
     await mail.answer(letter, { as: ADDRESS, text: 'APPROVE: Jonas Berg' });

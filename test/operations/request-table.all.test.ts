@@ -214,7 +214,7 @@ describe('mandate report --requests', () => {
     const { stdout } = await cli.run(args, { env: { MANDATE_DATA: folder } });
 
     expect(stdout).toContain('"summary","arguments","requestedArguments","runId"\r\n');
-    expect(stdout).toContain(',"{""cents"":9990,""currency"":""EUR""}","{""cents"":12990,""currency"":""EUR""}"\r\n');
+    expect(stdout).toContain(',"{""cents"":9990,""currency"":""EUR""}","{""cents"":12990,""currency"":""EUR""}",');
     expect(stdout).not.toContain(WEEK_FACTS.customer);
     expect((await cli.run(args, { env: remote })).stdout).toBe(stdout);
   });
@@ -277,7 +277,7 @@ describe('"Decided"', () => {
     await world.call({ session: 'secret', tool: 'look_up', input });
     const path = '/inbox/decided.csv?allowed=included';
 
-    const cell = /,"(\{""password.*)",""\r\n/.exec(await read(`${path}&arguments=included`))?.[1] ?? '';
+    const cell = /,"(\{""password.*\})","",/.exec(await read(`${path}&arguments=included`))?.[1] ?? '';
 
     expect(JSON.parse(cell.replaceAll('""', '"'))).toEqual({ ...input, password: '[removed]' });
     expect(cell).not.toContain(';');

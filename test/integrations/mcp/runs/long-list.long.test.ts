@@ -42,6 +42,8 @@ it(
     expect(Object.keys(unknown).sort()).toEqual(failing.toSorted());
     expect(job.billed).toHaveLength(requestsBefore);
     for (const id of Object.values(unknown)) await client.reconcile(id, { by: 'ana', outcome: 'did_not_happen' });
+    // The agent has continued as new, so it only looks for the outcomes once a minute.
+    await until('the last turn', () => job.steps.length === 0, PATIENCE_SECONDS);
     const { status, error } = await run.result();
 
     expect(calls).toEqual(expected);
