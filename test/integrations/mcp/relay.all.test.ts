@@ -476,7 +476,7 @@ describe('the lines of a client', () => {
   it('reach the server unchanged, and people see large integers exactly', async () => {
     const project = world.addProject(`wait: 1s\nask:\n  - { tool: bank/note, editable: [to] }\n${ALLOWED}`);
     const pipe = await project.startPipe();
-    const input = '{"id":1234567890123456789, "rate":2.50,"fault":"echo"}';
+    const input = '{"id":1234567890123456789, "rate":2.50,"fault":"echo","to":"ada"}';
 
     expect(await pipe.exchange(call(1, 'pay', input))).toBe(call(1, 'pay', input));
     const id = findRequestId({ text: await pipe.exchange(call(2, 'note', input)) });
