@@ -307,6 +307,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     await task.start(DONE, prepare(task) ?? {});
     const error = await errorOf(task);
 
+    expect(error).toMatch(/^The agent can't start|^The check "setup" failed/);
     expect(error).toMatch(cause);
     expect(task.requests).toEqual([]);
   });

@@ -119,7 +119,7 @@ describe("Temporal's own interface", () => {
   });
 });
 
-/** Starts a run whose agent's request is followed by a gate, which keeps the run open. */
+/** Starts a run whose agent keeps it open after its request is decided. */
 async function startAskingRun(): Promise<{ run: WorkflowHandle; request: OpenRequest }> {
   const actions = [{ kind: 'ledger_done', approval: { approvers: [{ id: 'ana' }] } }];
   const stages = [anAgentStage([aProposal(), 'answer', 'wait'], { actions })];

@@ -106,6 +106,9 @@ it('accepts a workflow agent, and leaves its turn for the worker', async () => {
   const { runId } = await as('ada').start({ pipeline, requester: 'ada' } as never);
 
   await until('the turn', async () => JSON.stringify(await as('ada').show(runId)).includes('task queue ops'));
+  // Otherwise later tests would find this run among the server's problems.
+  await as('ada').operate(runId, { order: 'cancel', reason: 'No worker' });
+  await as('ada').result(runId);
 });
 
 it.each([
@@ -144,21 +147,16 @@ it("keeps Temporal's log in its folder, and rotates it", async () => {
   expect(statSync(`${log}.1`).size).toBeGreaterThanOrEqual(6_000_000);
 });
 
-// An earlier test's run waits for a worker that never starts, which is reported after a moment.
-const isOtherCheck = ({ check }: { check: string }): boolean => check !== 'waiting agents';
-
 it('is found by health and status', async () => {
   expect(await cli.json(['health'])).toMatchObject({ ready: true });
-  const { outages, ...status } = await cli.json<{ outages: { check: string }[] }>(['status']);
-  expect(status).toMatchObject({ server: 'running', page: PUBLIC_URL });
-  expect(outages.filter(isOtherCheck)).toEqual([]);
+  expect(await cli.json(['status'])).toMatchObject({ server: 'running', page: PUBLIC_URL, outages: [] });
 });
 
 it('says in doctor which stages it refuses, and where a missing worker should connect', async () => {
   const findings = await cli.json<Diagnosis[]>(['doctor']);
 
   expect(findings.find(({ check }) => check === 'role agents')?.detail).toContain('are refused');
-  expect(findings.filter(isOtherCheck).filter(({ status }) => status !== 'ok')).toMatchObject([
+  expect(findings.filter(({ status }) => status !== 'ok')).toMatchObject([
     { check: 'workflow oncall', status: 'warn', todo: expect.stringContaining(`TEMPORAL_ADDRESS=${temporalAddress}`) },
     { check: 'kind book_leave', status: 'warn', detail: expect.stringContaining('task queue hr') },
   ]);

@@ -19,9 +19,6 @@ import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
 import { until } from '../../support/until.ts';
 
-// An action that is approved while the worker's sweep looks into the failover is held before its claim.
-const NEEDS_OPERATOR = ['needs_reconciliation', 'held'];
-
 let mandate: Mandate;
 let receiver: Receiver;
 const getDeps = () => ({
@@ -95,7 +92,7 @@ describe.each(['request', 'claim'])('an action without a key whose %s a failover
       await failOver(backup);
       await resetToStart(handle, runId);
 
-      expect(await readEnding(handle)).toBeOneOf(NEEDS_OPERATOR);
+      expect(await readEnding(handle)).toBe('needs_reconciliation');
       expect(receiver.count(request.draftId)).toBe(1);
     }
   });
@@ -110,7 +107,7 @@ it("doesn't repeat a lost action whose workflow a client starts again", async ()
   await failOver(backup);
   const again = await dispatchApproved(mandate.client, request);
 
-  expect(await readEnding(again)).toBeOneOf(NEEDS_OPERATOR);
+  expect(await readEnding(again)).toBe('needs_reconciliation');
   expect(receiver.count(request.draftId)).toBe(1);
 });
 
