@@ -5,7 +5,7 @@ import { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toSafeText } from '../../values/plain-text.ts';
 import { createCorrectiveResult, markAsBlocked } from './corrective-result.ts';
-import { findIntervention, OBSERVE, type Ladder } from './ladder.ts';
+import { findIntervention, OBSERVE, requireIntervention, type Ladder } from './ladder.ts';
 import type { Recommended } from './recommendation.ts';
 
 /** The return value of a handler, or a description of its failure. */
@@ -53,46 +53,48 @@ const Answered = z.object({
 
 const MAX_REASON = 1_000;
 
-/**
- * Applies the answer of a handler. An invalid answer results in OBSERVE with the handler's fault as the reason, so a
- * faulty handler never withholds an action.
- */
+/** Applies the answer of a handler. Without a valid answer the recommendation applies, and its reason names the fault. */
 export function applyHandlerAnswer(
   handler: string,
   answer: HandlerAnswer,
   recommendation: Recommendation,
   ladder: Ladder,
 ): Enforced {
-  const createObserveResult = (why: string): Enforced =>
-    deepFreeze({
-      handler,
-      intervention: OBSERVE,
-      dispatches: true,
-      approval: false,
-      reason: toSafeText(`${recommendation.reason} (only observed: ${why})`, MAX_REASON),
-    });
-  if ('fault' in answer) return createObserveResult(`handler ${handler} failed: ${answer.fault}`);
+  const ignoreHandler = (why: string): Enforced => {
+    const reason = `${recommendation.reason} (the policy applies: ${why})`;
+    return treatAction(handler, { intervention: recommendation.intervention, reason }, recommendation, ladder);
+  };
+  if ('fault' in answer) return ignoreHandler(`handler ${handler} failed: ${answer.fault}`);
   const read = Answered.safeParse(answer.given);
   if (!read.success) {
     const known = ladder.rungs.map(({ name }) => name).join(', ');
     const fault = summarizeIssues(read.error, answer.given);
-    return createObserveResult(
-      `handler ${handler} returned an invalid answer: ${fault}; allowed interventions: ${known}`,
-    );
+    return ignoreHandler(`handler ${handler} returned an invalid answer: ${fault}; allowed interventions: ${known}`);
   }
-  const { intervention, note, reason = recommendation.reason, substitute, approval = false } = read.data;
+  const { intervention, substitute, approval = false } = read.data;
   const rung = findIntervention(ladder, intervention);
   if (rung === undefined || rung.rank > (findIntervention(ladder, recommendation.intervention)?.rank ?? 0)) {
-    return createObserveResult(
+    return ignoreHandler(
       `handler ${handler} returned the intervention ${intervention}; allowed: ${recommendation.intervention} or a milder one`,
     );
   }
-  const { name, dispatches, substitutes } = rung;
+  const { name, dispatches } = rung;
   if (dispatches && (approval || substitute !== undefined)) {
-    return createObserveResult(
+    return ignoreHandler(
       `handler ${handler} returned ${approval ? 'an approval' : 'a substitute'} with the intervention ${name}, which executes the action; leave out the ${approval ? 'approval' : 'substitute'}`,
     );
   }
+  return treatAction(handler, read.data, recommendation, ladder);
+}
+
+function treatAction(
+  handler: string,
+  chosen: z.infer<typeof Answered>,
+  recommendation: Recommendation,
+  ladder: Ladder,
+): Enforced {
+  const { intervention, note, reason = recommendation.reason, substitute, approval = false } = chosen;
+  const { name, dispatches, substitutes } = requireIntervention(ladder, intervention);
   return deepFreeze({
     handler,
     intervention: name,
