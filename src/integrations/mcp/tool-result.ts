@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { sha256Hex } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { asText, isRecord } from '../../values/own-value.ts';
 import { isNestedTooDeeply, MAX_JSON_DEPTH } from '../../values/recordable-json.ts';
@@ -7,6 +8,7 @@ import type { Packet, Rpc } from './message.ts';
 
 const TOO_DEEP = `it's nested more than ${MAX_JSON_DEPTH} levels deep`;
 const MALFORMED = "it doesn't have the form of a tool's result";
+const CHECKSUM_DIGITS = 16;
 const RESULT_FIELDS = ['content', 'structuredContent', 'isError', 'resultType', '_meta'];
 
 /** Returns why a part of an answer can't be read. That part may have an error, or data that has changed. */
@@ -81,12 +83,15 @@ export function listPartTexts(content: unknown): string[] {
 }
 
 function describePart(part: Readonly<Record<string, unknown>>): string {
-  const { type, text, resource, uri } = part;
+  const { type, text, data, resource, uri } = part;
   const file = isRecord(resource) ? resource : {};
   const content = asText(text) ?? asText(file['text']);
   if (content !== undefined) return content;
   if (typeof uri === 'string') return describeLink(uri, part);
-  const details = listTexts(file['uri'], file['mimeType']).join(', ');
+  // With the checksum, a recheck notices a replaced invoice, although the model can't read it.
+  const bytes = asText(data) ?? asText(file['blob']);
+  const checksum = bytes && `checksum ${sha256Hex(bytes).slice(0, CHECKSUM_DIGITS)}`;
+  const details = listTexts(file['uri'], file['mimeType'], checksum).join(', ');
   return `[${asText(type) ?? 'content'} that isn't text${details && `: ${details}`}]`;
 }
 

@@ -48,7 +48,19 @@ describe('a model reads', () => {
     ['application/zip', 'PK\x03\x04'],
     ['image/png', 'PNG'],
   ])('only the address and type of a file of the type %s', (type, bytes) => {
-    expect(readText(answer([file(Buffer.from(bytes), type)]))).toBe(`[resource that isn't text: file:///a, ${type}]`);
+    const text = readText(answer([file(Buffer.from(bytes), type)]));
+
+    expect(text).toMatch(new RegExp(`^\\[resource that isn't text: file:///a, ${type}, checksum \\w{16}]$`));
+  });
+
+  it.each([
+    ['a PDF', (bytes: string) => file(Buffer.from(bytes), 'application/pdf')],
+    ['an image', (bytes: string) => ({ type: 'image', mimeType: 'image/png', data: btoa(bytes) })],
+  ])('another text for %s only if its bytes have changed', (_what, toPart) => {
+    const [first, again, replaced] = ['pay 10', 'pay 10', 'pay 90'].map((bytes) => readText(answer([toPart(bytes)])));
+
+    expect(again).toBe(first);
+    expect(replaced).not.toBe(first);
   });
 
   it.each([
