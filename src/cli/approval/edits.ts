@@ -8,8 +8,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { previewEditedAction } from '../../policy/approval/decide.ts';
 import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
-import { explainCents } from '../../values/typed-money.ts';
-import { normalizeTyped, parseTypedNumber, type Typed } from '../../values/typed-number.ts';
+import { parseTypedNumber, type Typed } from '../../values/typed-number.ts';
 import { findRecipientList, isSimpleList, parseTypedBoolean, parseTypedList } from '../../values/typed-value.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
@@ -54,19 +53,6 @@ export function splitEditOptions(editOptions: readonly string[] = []): [string, 
       given: twice,
     });
   return edits;
-}
-
-/** Refuses `amount=100.00` for a tool that counts cents. Mandate would get the number 100, and the tool would pay 1.00. */
-export function refuseDecimalCents(editOptions: readonly string[] = [], inCents: readonly string[] = []): void {
-  for (const text of editOptions) {
-    const [field, typed] = splitEditOption(text);
-    const value = typed.trim();
-    if (!inCents.includes(field) || !/\d[.,](?:0+|-+)$/.test(normalizeTyped(value))) continue;
-    throw usageError(`--edit ${escapeControls(field)}: ${value} has decimals. ${explainCents(undefined)}`, {
-      field: 'edit',
-      given: text,
-    });
-  }
 }
 
 /** An edited action and its changes. */

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { parseEditOptions, refuseDecimalCents } from '../../../src/cli/approval/edits.ts';
+import { parseCentsEdits } from '../../../src/cli/approval/cents.ts';
+import { parseEditOptions } from '../../../src/cli/approval/edits.ts';
 
 it('--edit refuses an integer beyond 2^53, and keeps one that is written as text', () => {
   expect(() => parseEditOptions(['id=9007199254740993'])).toThrow(
@@ -10,6 +11,10 @@ it('--edit refuses an integer beyond 2^53, and keeps one that is written as text
 });
 
 it('--edit refuses 100.00 for an amount in cents, because JSON would make 100 of it', () => {
-  expect(() => refuseDecimalCents(['amount=100.00'], ['amount'])).toThrow(/100.00 has decimals.*write 9990 for 99.90/);
-  expect(() => refuseDecimalCents(['amount=10000', 'rate=1.0'], ['amount'])).not.toThrow();
+  const refund = { action: { kind: 'refund', target: {}, payload: { amount: 24900, rate: 2 } }, inCents: ['amount'] };
+
+  expect(() => parseCentsEdits(['amount=100.00'], refund)).toThrow(/100.00 has decimals.*write 9990 for 99.90/);
+  expect(parseCentsEdits(['amount=10000', 'rate=1.0'], refund)).toEqual([
+    { field: 'amount', before: 24900, typed: '10000' },
+  ]);
 });

@@ -13,7 +13,8 @@ import { createCallsOn } from '../../support/call-deps.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { until } from '../../support/until.ts';
-import { openCli, type Cli } from '../support/mandate-cli.ts';
+import { bareEnvironment, openCli, type Cli } from '../support/mandate-cli.ts';
+import { answerInTerminal, HAS_TERMINAL } from '../support/narrow-terminal.ts';
 
 let mandate: Mandate;
 let cli: Cli;
@@ -227,6 +228,17 @@ describe('a refund in cents', () => {
     expect(await print('approve', id, '--as', 'ana', '--edit', 'amount=100', '--unseen')).toBe(
       'Approved by ana: Refund 1.00 EUR for order A-3 (edited). Changed Amount from 249.00 EUR to 1.00 EUR.',
     );
+  });
+
+  it.runIf(HAS_TERMINAL)('is only edited in a terminal once the approver has confirmed the unit', async () => {
+    const id = await refund('A-30', { amount: 24900 }, { context: {} });
+    const temporal = { TEMPORAL_ADDRESS: mandate.address, TEMPORAL_NAMESPACE: mandate.namespace };
+    const env = { ...bareEnvironment(cli.folder), ...temporal };
+    const edit = (amount: number, answer: string) =>
+      answerInTerminal(['approve', '--as', 'ana', '--edit', `amount=${amount}`, '--', id], answer, env);
+
+    expect(await edit(60, '')).toMatch(/Change amount from 24900 to 60\?[^]*Nothing was approved/);
+    expect(await edit(6000, 'y')).toContain('Refund 60.00 EUR');
   });
 
   it('needs no confirmation of unseen facts if its context is empty', async () => {

@@ -44,7 +44,7 @@ export async function openCli(common: Record<string, string> = {}): Promise<Cli>
 }
 
 /** Returns the environment of a user's shell, without settings of the tests. */
-function bareEnvironment(folder: string): Record<string, string> {
+export function bareEnvironment(folder: string): Record<string, string> {
   const kept = ['PATH', 'HOME', 'MANDATE_CACHE', 'XDG_CACHE_HOME', 'TEMPORAL_CLI_PATH'];
   const env = Object.fromEntries(
     kept.flatMap((name) => (process.env[name] === undefined ? [] : [[name, process.env[name]]])),

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { parseEditOptions, refuseDecimalCents } from '../../../src/cli/approval/edits.ts';
+import { parseCentsEdits } from '../../../src/cli/approval/cents.ts';
+import { parseEditOptions } from '../../../src/cli/approval/edits.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { listShownChanges } from '../../../src/server/approval/changes.tsx';
 import { listEditFields } from '../../../src/server/approval/edit-fields.ts';
@@ -99,6 +100,8 @@ describe('--edit', () => {
   });
 
   it.each(['100,00', '100,-', '1,200.00'])('refuses %s for an amount in cents', (text) => {
-    expect(() => refuseDecimalCents([`fields.value=${text}`], ['fields.value'])).toThrow('has decimals');
+    const request = { action: { kind: 'pay', target: {}, payload }, inCents: ['fields.value'] };
+
+    expect(() => parseCentsEdits([`fields.value=${text}`], request)).toThrow('has decimals');
   });
 });
