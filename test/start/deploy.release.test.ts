@@ -150,7 +150,7 @@ describe.skipIf(NGINX === undefined || inject('chromium') === '')('a team server
       });
     });
 
-    it("leaves a command agent's program to a separate agents worker", async () => {
+    it("leaves a command agent's program to a separate agents worker, which only runs it in isolation", async () => {
       const starts = inHome('starts.txt');
       const script = `echo started >> ${starts}; echo '{"type":"done"}'`;
       await startRun('by-command', { adapter: 'command', command: ['sh', '-c', script] });
@@ -172,8 +172,14 @@ describe.skipIf(NGINX === undefined || inject('chromium') === '')('a team server
 
       const worker = await account.start('mandate worker --roles agents', /Worker ready: running agents/);
       onTestFinished(() => worker.stop());
-      expect(await waitForReport('by-command')).toMatchObject({ status: 'completed' });
-      expect(await readFile(starts, 'utf8')).toBe('started\n');
+      expect(await waitForReport('by-command')).toMatchObject({
+        status: 'failed',
+        stages: [{ error: expect.stringContaining("could read the server's keys") }],
+      });
+      expect(existsSync(starts)).toBe(false);
+
+      await startRun('in-sandbox', { adapter: 'command', command: ['echo', '{"type":"done"}'], sandbox: true });
+      expect(await waitForReport('in-sandbox')).toMatchObject({ status: 'completed' });
     });
 
     it('lets an operator without a token recover their access', async () => {

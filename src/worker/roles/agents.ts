@@ -59,6 +59,7 @@ export function createAgentDeps(options: RoleOptions, shared: SharedDeps): Omit<
     workspaces: getWorkspacesFolder(config.dataFolder),
     enforcement: { ...config.enforcement, handlers },
     user: config.agentUser,
+    holdsServerKeys: !config.mode.hostsAgents,
     ownHosts: [options.address ?? '', ...listDatabaseHosts(config.databaseUrl, host.env)],
     privateFiles: host.privateFiles,
     startFolder: host.startFolder,
