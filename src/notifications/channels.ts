@@ -33,6 +33,8 @@ export interface ChannelSettings {
   readonly standIns?: readonly Channel[];
   /** Default channels for notifications to operators. */
   readonly defaults: readonly string[];
+  /** Channels that get an outline of the alerts that go to `defaults`. */
+  readonly outlinesTo?: readonly string[] | undefined;
   /** Routes of the configuration file, which override the defaults. */
   readonly routes?: ConfiguredRoutes | undefined;
   /** Channels for approvers. The list may be empty, because approvers also find requests in their inbox. */
@@ -54,7 +56,8 @@ export interface MessageSettings {
   readonly page?: string | undefined;
 }
 
-export interface Channels extends MessageSettings, Pick<ChannelSettings, 'defaults' | 'routes' | 'approvals'> {
+export interface Channels
+  extends MessageSettings, Pick<ChannelSettings, 'defaults' | 'outlinesTo' | 'routes' | 'approvals'> {
   readonly byName: ReadonlyMap<string, Channel>;
   /** The host of each channel by name, without the log. */
   readonly hostsByChannel: { readonly [channel: string]: string };
@@ -122,7 +125,7 @@ function requireDistinctNames({ slack, webhooks }: ChannelSettings): void {
 
 /** Creates the configured channels. Throws if the settings are invalid, so that a mistake is noticed at the start. */
 export function createChannels(settings: ChannelSettings, messages: MessageSettings = {}): Channels {
-  const { webhooks, secret, defaults, approvals, routes = {} } = settings;
+  const { webhooks, secret, defaults, outlinesTo, approvals, routes = {} } = settings;
   requireDistinctNames(settings);
   const hosts = mapChannelsToHosts(settings);
   const known = Object.keys(hosts);
@@ -143,6 +146,7 @@ export function createChannels(settings: ChannelSettings, messages: MessageSetti
     ...messages,
     byName: openChannels(settings),
     defaults,
+    outlinesTo,
     routes,
     approvals,
     hostsByChannel: knownHosts,

@@ -48,25 +48,37 @@ export async function planDeliveries(
   return { route, deliveries: [...whole, ...(await outlineDeliveries(sending, general, deps))] };
 }
 
-/** Tells the operators' shared channels, without any content, of a problem in a pipeline that has its own. */
+/** Reports a problem, without any content, in the shared channels that mustn't get the whole alert. */
 async function outlineDeliveries(sending: OutgoingNotice, general: NoticeRoute, deps: PlanDeps): Promise<Delivery[]> {
-  const { notification, pipeline, haveFailed, tried, isPassedOn, time } = sending;
-  if (pipeline?.notify === undefined || isForApprovers(notification.class)) return [];
-  const lacksOwner = concernsOwners(notification) && (await listActiveOwners(pipeline, deps)).length === 0;
-  const isWanted = needsOperator(notification) || lacksOwner || isPassedOn;
-  const wanted = isWanted ? general.channels : [];
-
-  // If nobody has been reached, the pipeline's channel is broken. A fallback that has been tried must stay due.
-  const alerts = hasOwnAudience(notification.class) ? await findRoute({ class: 'run_failed' }, deps) : general;
-  const fallback = alerts.channels.filter((name) => haveFailed || tried.some(({ channel }) => channel === name));
+  const { notification, pipeline, haveFailed, time } = sending;
+  if (isForApprovers(notification.class)) return [];
+  const listed = await listOutlineChannels(sending, general, deps);
+  const channels = listed.filter((channel) => isSharedPlace(channel, deps) && !isReserved(channel, deps));
+  if (channels.length === 0) return [];
 
   const { id, class: its, severity, run, agent, subject } = notification;
   const to = await listOperators(deps);
-  const outlined = { id, class: its, severity, run, agent, subject, to, ...outlineAlert(notification, pipeline.name) };
+  const outlined = { id, class: its, severity, run, agent, subject, to, ...outlineAlert(notification, pipeline?.name) };
   const reported = concernsPipeline(notification) && haveFailed ? addFailure(outlined, sending) : outlined;
-  return [...wanted, ...fallback]
-    .filter((channel) => isSharedPlace(channel, deps) && !isReserved(channel, deps))
-    .map((channel) => ({ notification: reported, channel, time, isOutline: true }));
+  return channels.map((channel) => ({ notification: reported, channel, time, isOutline: true }));
+}
+
+async function listOutlineChannels(sending: OutgoingNotice, general: NoticeRoute, deps: PlanDeps): Promise<string[]> {
+  const { notification, pipeline, haveFailed, tried, isPassedOn } = sending;
+  const isOwn = hasOwnAudience(notification.class);
+  const alerts = isOwn ? await findRoute({ class: 'run_failed' }, deps) : general;
+  // Few people read the log, so the approvers' channels stand in until someone chooses where alerts go.
+  const standIns = alerts.isDefault ? (deps.channels.outlinesTo ?? []) : [];
+  const announced = isOwn && !isPassedOn ? [] : standIns;
+  if (pipeline?.notify === undefined) return [...announced];
+
+  const lacksOwner = concernsOwners(notification) && (await listActiveOwners(pipeline, deps)).length === 0;
+  const isWanted = needsOperator(notification) || lacksOwner || isPassedOn;
+  const wanted = isWanted ? [...general.channels, ...announced] : [];
+
+  // If nobody has been reached, the pipeline's channel is broken. A fallback that has been tried must stay due.
+  const isDue = (name: string): boolean => haveFailed || tried.some(({ channel }) => channel === name);
+  return [...wanted, ...[...alerts.channels, ...standIns].filter(isDue)];
 }
 
 function addFailure(outlined: Notification, { tried }: DeliveryAttempts): Notification {

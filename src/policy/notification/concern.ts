@@ -79,14 +79,17 @@ export function findRefusedPipeline({ class: its, details }: Alert): string | un
   return its === 'run_failed' ? asText(details['refusedPipeline']) : undefined;
 }
 
-/** Returns what an alert may say outside its pipeline's own channels: the kind of problem, and where to look. */
-export function outlineAlert(alert: NewNotification, pipeline: string): Pick<NewNotification, 'message' | 'details'> {
+/** Returns what an alert may say outside its job's own channels: the kind of problem, and where to look. */
+export function outlineAlert(alert: NewNotification, pipeline?: string): Pick<NewNotification, 'message' | 'details'> {
   const { run, message, details } = alert;
   const concern = findConcern(alert);
   if (concern === undefined) return { message, details };
   const count = typeof details['count'] === 'number' ? { count: details['count'] } : {};
-  const reader = findRefusedPipeline(alert) === undefined ? 'show' : 'ledger export --run';
+  // Without a pipeline, `run` can also be a session of tool calls or a single action.
+  const reader = pipeline !== undefined && findRefusedPipeline(alert) === undefined ? 'show' : 'ledger export --run';
   const command = `mandate ${reader} ${quoteIdForShell(run)}`;
+  if (pipeline === undefined)
+    return { message: `${concern.outline}. See the details with: ${command}`, details: count };
   return {
     message: `Pipeline ${pipeline}, run ${run}: ${concern.outline}. See the details with: ${command}`,
     details: { pipeline, ...count },

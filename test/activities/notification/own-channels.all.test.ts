@@ -19,9 +19,15 @@ const ENTRY = { name: 'dunning', notify: ['finance'], owners: [{ id: 'flo' }] };
 const CHANGER = { by: 'root', time: '2026-01-01T00:00:00.000Z' };
 const SECRET = 'Okafor';
 
+interface Setup {
+  alerts?: string[];
+  outlinesTo?: string[];
+  failure?: Error;
+}
+
 describeOnSqlite("a pipeline's own channels", (fresh) => {
   /** Sets up a server without any channel for requests, whose operator reads `ops`. */
-  async function open({ alerts = ['ops'], failure }: { alerts?: string[]; failure?: Error } = {}) {
+  async function open({ alerts = ['ops'], outlinesTo, failure }: Setup = {}) {
     const store = await (await fresh()).open([]);
     await store.migrate();
     for (const id of ['gus', 'fay', 'flo'])
@@ -48,6 +54,7 @@ describeOnSqlite("a pipeline's own channels", (fresh) => {
         createChannel('mail', { findAddress: async (_person, email) => email }),
       ]),
       defaults: alerts,
+      outlinesTo,
       approvals: { notify: [], requireChannels: { P0: 2 } },
       hostsByChannel: { ops: 'a.example', finance: 'b.example', treasury: 'c.example' },
     };
@@ -125,6 +132,32 @@ describeOnSqlite("a pipeline's own channels", (fresh) => {
 
     expect(received['ops']).toHaveLength(1);
     expect(listReaders()).toEqual(readers);
+  });
+
+  it.each([
+    ['a file', {}, 'effect_unknown', ['log']],
+    ['a pipeline with its own channel', { isNamed: true }, 'worker_missing', ['finance', 'log']],
+  ] as const)(
+    "leave the approvers' channel an outline for %s, without `alerts`",
+    async (_case, origin, its, readers) => {
+      const { store, startRun, send, listReaders, received } = await open({ alerts: ['log'], outlinesTo: ['ops'] });
+      await startRun('r1', origin);
+      await note(store, aNotice({ class: its, run: 'r1', message: SECRET, details: { error: SECRET } }));
+
+      await send();
+
+      expect(received['ops']).toEqual([expect.stringContaining('See the details with')]);
+      expect(listReaders()).toEqual(readers);
+    },
+  );
+
+  it("don't tell the approvers' channel of a run that has simply completed", async () => {
+    const { startRun, send, received } = await open({ alerts: ['log'], outlinesTo: ['ops'] });
+    await (await startRun('r1')).end({ 'stages[0]': { status: 'completed' } });
+
+    await send();
+
+    expect(Object.keys(received)).toEqual(['finance']);
   });
 
   it("leave operators an outline of a schedule's refused start", async () => {
