@@ -124,7 +124,7 @@ const Test = z.strictObject({
 
 const RulesFile = z.strictObject({
   version: z.literal(2).describe('The format of the file.'),
-  extends: z.literal('built-in').optional().describe('Turns on all built-in rules.'),
+  extends: z.enum(['built-in', 'none']).optional().describe('none turns off the built-in rules. Default: built-in.'),
   mode: z
     .enum(['enforce', 'shadow'])
     .optional()

@@ -40,8 +40,7 @@ function readEmptyFile(source: SourceChange, file: string, ownVersion: string | 
   const { version = null, text } = loadRulesText(file, '');
   const hadRules = source.file === file && ![null, version, ownVersion].includes(source.version);
   if (!hadRules) return { ...source, file, version, text, faults: null };
-  const remedy =
-    'restore its rules, or remove them on purpose by writing the lines "version: 2" and "extends: built-in"';
+  const remedy = 'restore its rules, or remove them on purpose by writing the line "version: 2"';
   return { ...source, faults: `${file} is now empty; ${remedy}` };
 }
 

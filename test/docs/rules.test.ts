@@ -33,7 +33,7 @@ describe('a rules file in the manual', () => {
 
   it.each(files)('has no mistake and gets no warning: $page, $number', ({ yaml }) => {
     const part = yaml.startsWith('- ') ? `deny:\n${yaml}` : yaml;
-    const file = /^version:/m.test(part) ? part : `version: 2\nextends: built-in\n${part}`;
+    const file = /^version:/m.test(part) ? part : `version: 2\n${part}`;
     const { rules, faults } = loadRulesText('manual', file);
 
     expect(faults).toBeUndefined();

@@ -8,7 +8,6 @@ import { CHECK_ANSWER, CHECK_COMMAND } from '../../integrations/coding-judge/hoo
 import { nameFallback, type HookRules } from '../../integrations/coding-judge/hook/faults.ts';
 import type { AgentClient } from '../../integrations/coding-judge/hook/message.ts';
 import { findProjectFolder } from '../../integrations/coding-judge/local-context.ts';
-import { describeRulesOff } from '../../integrations/coding-judge/rule-set.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import {
   failureWithFix,
@@ -74,14 +73,13 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
   ];
 }
 
-function checkRulesFile(file: string, { rules, faults, isKept, isUnversioned }: HookRules): CheckOutcome {
+function checkRulesFile(file: string, { faults, isKept, isUnversioned }: HookRules): CheckOutcome {
   if (faults !== undefined)
     return failureWithFix(
       `invalid, so ${nameFallback({ isKept, isUnversioned })} in hooks: ${faults.replaceAll('\n', '; ')}`,
       `edit ${file}`,
     );
-  const off = describeRulesOff(rules);
-  return off === undefined ? passedCheck(file) : { status: 'warn', detail: `${file}: ${off}` };
+  return passedCheck(file);
 }
 
 function checkTools(client: AgentClient, dataFolder: string): readonly Diagnosis[] {

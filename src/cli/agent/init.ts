@@ -71,7 +71,7 @@ export function addInitCommand(program: Command): void {
   program
     .command('init')
     .description('apply rules to the coding agents in this repository')
-    .option('--yes', 'write the hooks and the rules, and add a missing "extends: built-in", without asking')
+    .option('--yes', 'write the hooks and the rules without asking')
     .addOption(
       new Option('--agent <client>', 'set up only this client, even if it is not installed (default: all installed)')
         .choices(CLIENT_IDS)
@@ -180,7 +180,7 @@ async function install({ folders, plans, gaps, errors }: Setup, options: InitOpt
   else if (earlierTeam !== undefined) print(`Your hooks are no longer connected to ${earlierTeam.url}.`);
   if (hooksClaude || options.askIn !== undefined) saveQuestionPlace(hookFolder, options.askIn);
   await informHooks(config);
-  const { rules, warnings } = await reviewRules(project, config, options.yes === true);
+  const { rules, warnings } = await reviewRules(project, config);
   const changed = [...plans].filter(([, plan]) => plan.changes.length > 0).map(([client]) => client);
   if (hasChanges) printPastCalls(folders, rules);
   else if (errors.length === 0) print('The hooks are already up to date.');

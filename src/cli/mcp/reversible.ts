@@ -62,8 +62,7 @@ function allowTools(server: string, tools: readonly string[], project: string): 
   const file = findRulesFile(project) ?? join(project, RULES_FILE);
   attempt(`${relative(project, file)} was not changed`, () => {
     if (!existsSync(file)) for (const each of planDefaultRules(project, false)) writeFileSync(each.file, each.after);
-    // Without this, the first rule in an empty file would turn the built-in rules off.
-    const settings = isEmptyRulesFile(loadRulesFile(file)) ? '\nversion: 2\nextends: built-in\n' : '';
+    const settings = isEmptyRulesFile(loadRulesFile(file)) ? '\nversion: 2\n' : '';
     const written = readRegularFile(file).toString();
     const text = settings === '' ? written : `${written.trimEnd()}${settings}`.trimStart();
     writeFileSync(file, addAllowLine(text, toLine(server, tools)));

@@ -31,7 +31,7 @@ export function createAllowLineForCommand(call: RepeatedCall): string | undefine
 
 /** Returns a whole rules file around a line. Its test fails if the built-in rules are turned off. */
 export function createFirstFile(line: string): string {
-  return `version: 2\nextends: built-in\nallow:\n  ${line}\ntests:\n  - { write: ${RULES_FILE}, expect: deny }`;
+  return `version: 2\nallow:\n  ${line}\ntests:\n  - { write: ${RULES_FILE}, expect: deny }`;
 }
 
 /** Other arguments, such as `workdir`, would change what the command does. */

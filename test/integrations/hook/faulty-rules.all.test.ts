@@ -99,28 +99,13 @@ it('reports a dead line with its file and number in mandate init', async () => {
   expect(await home.init()).toMatch(/^mandate\.rules\.yaml:3: /m);
 });
 
-describe('mandate init with a rules file that lacks the built-in rules', () => {
-  const OWN = '# Ours\r\nversion: 2\r\ndeny:\r\n  - make deploy # never';
+it("keeps the built-in rules for a file that doesn't mention them", async () => {
+  const own = '# Ours\r\nversion: 2\r\ndeny:\r\n  - make deploy # never';
+  const home = new HookHome('.claude');
+  home.write(RULES, own);
 
-  it('names them, and adds the line with --yes', async () => {
-    const home = new HookHome('.claude');
-    home.write(RULES, OWN);
+  await home.init();
 
-    expect(await home.init()).toMatch(/built-in rules are off.*rewrite-shared-branch/);
-    expect(home.read(RULES)).toBe(`${OWN}\r\nextends: built-in\r\n`);
-    expect(await home.call('git push --force origin main')).toContain('rewrite-shared-branch');
-    expect(await home.init()).not.toContain('are off');
-  });
-
-  it('only names them if nobody can be asked, or if the line would break the file', async () => {
-    const home = new HookHome('.claude');
-    await home.init();
-    home.write(RULES, OWN);
-    expect(await home.mandate(['init', '--no-start'])).toContain('built-in rules are off');
-    expect(home.read(RULES)).toBe(OWN);
-
-    home.write(RULES, '{ "version": 2, "deny": ["make deploy"] }');
-    expect(await home.init()).toContain('built-in rules are off');
-    expect(home.read(RULES)).toBe('{ "version": 2, "deny": ["make deploy"] }');
-  });
+  expect(home.read(RULES)).toBe(own);
+  expect(await home.call('git push --force origin main')).toContain('rewrite-shared-branch');
 });
