@@ -1,5 +1,5 @@
+import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { sha256Hex } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { asText, isRecord } from '../../values/own-value.ts';
 import { isNestedTooDeeply, MAX_JSON_DEPTH } from '../../values/recordable-json.ts';
@@ -90,7 +90,7 @@ function describePart(part: Readonly<Record<string, unknown>>): string {
   if (typeof uri === 'string') return describeLink(uri, part);
   // With the checksum, a recheck notices a replaced invoice, although the model can't read it.
   const bytes = asText(data) ?? asText(file['blob']);
-  const checksum = bytes && `checksum ${sha256Hex(bytes).slice(0, CHECKSUM_DIGITS)}`;
+  const checksum = bytes && `checksum ${createHash('sha256').update(bytes).digest('hex').slice(0, CHECKSUM_DIGITS)}`;
   const details = listTexts(file['uri'], file['mimeType'], checksum).join(', ');
   return `[${asText(type) ?? 'content'} that isn't text${details && `: ${details}`}]`;
 }
