@@ -9,7 +9,7 @@ import { withVersion } from '../support/with-version.ts';
 const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
 
 function judge(rules: object, command: string): string {
-  const parsed = parseCodingAgentRules('rules.yaml', withVersion(JSON.stringify(rules)));
+  const parsed = parseCodingAgentRules('rules.yaml', withVersion(JSON.stringify({ extends: 'none', ...rules })));
   return judgeCall({ tool: 'Bash', input: { command } }, context, parsed).verdict;
 }
 

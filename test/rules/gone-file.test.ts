@@ -34,7 +34,10 @@ async function judge(folder: string, data: string, ...commands: readonly string[
 }
 
 it('keeps the restrictions of a stashed file, and ends its permissions', async () => {
-  const [project, data] = [writeFiles(createRepository(), { [FILE]: withVersion(LINES) }), createFolder()];
+  const [project, data] = [
+    writeFiles(createRepository(), { [FILE]: withVersion(`${LINES}extends: none\n`) }),
+    createFolder(),
+  ];
   expect(await judge(project, data, 'npm publish', 'git commit -n')).toEqual(['allow', 'allow']);
 
   git(project, 'stash', '-u');

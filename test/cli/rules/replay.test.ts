@@ -152,7 +152,7 @@ it('judges the call of an MCP server by its project and by applied rules', async
   });
 
   expect((await replay(limit(100), limit(100), [call])).changes).toEqual([]);
-  expect((await replay(limit(100), 'mode: enforce', [call])).changes).toMatchObject([
+  expect((await replay(limit(100), 'extends: none', [call])).changes).toMatchObject([
     { verdict: 'ask', rule: 'changing-tool' },
   ]);
   expect((await replay(limit(100), limit(100), [call], limit(50))).changes).toMatchObject([{ verdict: 'deny' }]);

@@ -11,7 +11,7 @@ import { loadRulesText } from '../../../src/rules/file.ts';
 const PLACE = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: true };
 
 function load(rules: object): LoadedRules {
-  const loaded = loadRulesText('rules.yaml', JSON.stringify({ version: 2, ...rules }));
+  const loaded = loadRulesText('rules.yaml', JSON.stringify({ version: 2, extends: 'none', ...rules }));
   if (loaded.faults !== undefined) throw new Error(loaded.faults);
   return loaded;
 }
