@@ -12,7 +12,7 @@ const ON_MAIN = "branch == 'main'";
 const NO_COMMITS = { deny: [{ run: 'git commit', when: ON_MAIN, because: 'main is protected' }] };
 
 function parse(rules: object) {
-  return parseRulesFile('rules', JSON.stringify({ version: 2, ...rules })).rules;
+  return parseRulesFile('rules', JSON.stringify({ version: 2, extends: 'none', ...rules })).rules;
 }
 
 function judgeOn(branch: string, command: string, rules: object = NO_COMMITS, tool = 'Bash') {
