@@ -5,8 +5,8 @@ import { HELP_WITH_HOOKS } from './stored-key.ts';
 const WIDTH = 80;
 
 const WAYS_IN = [
-  ['create a project for governed runs', 'mandate new NAME --template workflow'],
-  ['start a governed run', 'mandate run PIPELINE'],
+  ['create a job', 'mandate new NAME --template mcp'],
+  ['see its plan, or run it', 'mandate plan FILE, mandate run FILE'],
   ['govern your tools or MCP servers', 'govern(tool) in code, mandate mcp wrap'],
 ] as const;
 
