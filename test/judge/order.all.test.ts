@@ -33,7 +33,7 @@ it.each([
   ],
 ])('applies a restriction below "allow: %s" that covers it: %s', (wide, narrow, restricted, other) => {
   for (const verdict of ['deny', 'ask']) {
-    const rules = load(`allow:\n  - ${wide}\n${verdict}:\n  - ${narrow}\n`);
+    const rules = load(`allow:\n  - ${wide}\n${verdict}:\n  - ${narrow}\nextends: none\n`);
     expect(judgeCall(restricted, context, rules)).toMatchObject({ verdict, line: 4 });
     expect(judgeCall(other, context, rules).verdict).toBe('allow');
   }
@@ -66,7 +66,7 @@ const lines = fc
 const files = fc.record({
   order: fc.shuffledSubarray(['allow', 'ask', 'deny'], { minLength: 2 }),
   lists: fc.array(fc.array(lines, { maxLength: 3 }), { minLength: 3, maxLength: 3 }),
-  base: fc.constantFrom({}, { extends: 'built-in' }),
+  base: fc.constantFrom({ extends: 'none' }, {}),
 });
 const calls: readonly ClientToolCall[] = [
   ...['git push', 'npm publish && git status', 'echo > mandate.rules.yaml'].map(bash),

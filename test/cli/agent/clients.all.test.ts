@@ -262,12 +262,11 @@ it('tells the user of Claude Code where to see a call that waits', async () => {
   });
 });
 
-it('names the built-in rules that a short rules file turns off, in doctor and in judge', async () => {
+it('names the built-in rules that a rules file turns off', async () => {
   const home = new HookHome('.claude');
   await home.init();
-  home.write('shop/mandate.rules.yaml', withVersion('ask: [publish]\n'));
+  home.write('shop/mandate.rules.yaml', withVersion('extends: none\nask: [publish]\n'));
 
-  expect(Object.values(await home.doctor()).join('\n')).toContain(RULE);
   expect(await home.mandate(['judge', 'ls'], { all: true })).toContain(RULE);
 });
 

@@ -55,7 +55,7 @@ it('announces a waiting call on the desktop, in the terminal and in the status, 
   const { requestId } = await until('a request', async () => (await readStatus(home)).requests[0]);
   await home.mandate(['reject', requestId, '--reason', 'not released yet']);
   await third;
-  home.write('shop/new.yaml', withVersion('deny: [npm publish]'));
+  home.write('shop/new.yaml', withVersion('deny: [npm publish]\nextends: none'));
   expect(await home.mandate(['judge', '--past', '1d'])).not.toContain('These rules would');
   expect(await home.mandate(['judge', '--past', '1d', '--rules', 'new.yaml'])).toMatch(
     /^These rules would allow 1 call that approvers rejected.*gem push.*not released yet.*would deny 1 call.*npm publish/s,

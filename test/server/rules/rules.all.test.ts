@@ -19,7 +19,7 @@ const LINES = `deny:
 allow:
   - { tool: refund, when: input.amount <= 100, budget: { sum: input.amount, max: 500, per: 24h } }
 `;
-const RULES = `approvers: [ana]\n${LINES}`;
+const RULES = `approvers: [ana]\n${LINES}extends: none\n`;
 const ZOE = { order: { user: 'zoe' } };
 
 const textOf = (html: string): string =>
