@@ -172,8 +172,32 @@ describe('the rows of an order', () => {
     expect(fields.filter(({ isPart }) => isPart)).toHaveLength(count * 4);
   });
 
-  it("say that a price is in cents if the first row's is", () => {
-    expect(listEditFields(toSetting()).find(({ name }) => name === 'lines.1.price')?.hint).toContain('smallest unit');
+  it('read an amount in the unit that `show` gives to the same field of another row', () => {
+    expect(send({ 'lines.0.price': '25', 'lines.1.price': '25' }).edits).toEqual({
+      lines: [{ ...DOCK, price: 2500 }, { ...CABLE, price: 2500 }, MOUSE],
+    });
+  });
+
+  it('read an amount in the currency of its own row', () => {
+    const lines = ['EUR', 'JPY'].map((currency) => ({ price: 990, currency }));
+    const price = { money: 'input.lines.0.price', currency: 'input.lines.0.currency', cents: true };
+    const setting = { ...toSetting(lines), show: parseShow({ Price: price }, 'tool') };
+
+    expect(send({ 'lines.1.price': '25' }, setting).edits).toEqual({
+      lines: [lines[0], { price: 25, currency: 'JPY' }],
+    });
+  });
+
+  it('keep the format that `show` gives to their own field', () => {
+    const setting = { ...toSetting(), show: [...show, ...parseShow({ Points: 'input.lines.1.price' }, 'tool')] };
+
+    expect(send({ 'lines.1.price': '25' }, setting).edits).toEqual({ lines: [DOCK, { ...CABLE, price: 25 }, MOUSE] });
+  });
+
+  it("refuse a form that showed a row's amount in the tool's units", () => {
+    const setting = toSetting(LINES, { editable: ['lines.1.price'] });
+
+    expect(readFormEdits({ 'edit.lines.1.price': '990', units: '' }, setting).problem).toMatch(/unit or currency/);
   });
 
   it.each<[string, Json, object[]]>([
