@@ -1,7 +1,8 @@
 // Models copy values between steps, as when an email quotes a fee. A correction only changes one of the copies.
 import type { PlanStep, StepWarning } from '../../contract/agent/exact-plan.ts';
-import type { Json } from '../../contract/json.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
 import { toItemKey } from '../../policy/plan/items.ts';
+import { cacheByText } from '../../values/cache-by-text.ts';
 import { shortenValue } from '../call/shown-values.ts';
 
 type Step = Pick<PlanStep, 'action' | 'item' | 'proposed' | 'inCents'>;
@@ -25,6 +26,9 @@ interface Leaf {
 const NUMBER = /(?<![\w.,:/-])\d+(?:[.,]\d+)*(?![\d:/]|[.,-]\d)/g;
 // Shorter texts occur by chance.
 const MIN_TEXT = 3;
+const HTML_END = /<\/[a-z]\w*>|<br\b/i;
+// A shorter text that occurs in an HTML body may be its subject.
+const MIN_BODY_WORDS = 10;
 
 export function findOldValues(steps: readonly Step[], skip: readonly number[]): QuotedValue[] {
   if (steps.every(({ proposed }) => proposed === undefined)) return [];
@@ -38,15 +42,39 @@ export function findOldValues(steps: readonly Step[], skip: readonly number[]): 
   return ticked.flatMap((corrected) => {
     const gone = listRemovedValues(corrected);
     if (gone.length === 0) return [];
+    const twins = listOldTwins(gone, corrected.leaves).map(({ text }) => text);
     return listRelated(corrected, ticked).flatMap(({ step, number, leaves }): QuotedValue[] => {
       // The same field of a similar step is a value of its own, such as the next customer's fee.
       const isSibling = step.action.kind === corrected.step.action.kind;
       const texts = gone.flatMap((old) =>
         leaves.flatMap((leaf) => (isSibling && leaf.path === old.path ? [] : (findQuote(old, leaf) ?? []))),
       );
+      if (number === corrected.number) texts.push(...twins);
       return texts.slice(0, 1).map((text) => ({ number, correctedIn: corrected.number, text }));
     });
   });
+}
+
+/** A field of a single action that still has what an edit has changed in another. */
+export interface OutdatedField {
+  readonly path: string;
+  readonly editedPath: string;
+  readonly text: string;
+}
+
+/** Does for one action what {@link findOldValues} does for a plan. */
+export function findOutdatedFields(action: Step['action'], proposed: JsonObject, inCents: string[]): OutdatedField[] {
+  const step = { action, proposed, inCents };
+  const leaves = listLeaves({ ...action.target, ...action.payload }, step);
+  const gone = listRemovedValues({ step, number: 1, leaves });
+  const quotes = gone.flatMap((old) =>
+    leaves.flatMap((leaf): OutdatedField[] => {
+      const text = toColumn(leaf.path) === toColumn(old.path) ? undefined : findQuote(old, leaf);
+      // A quantity of 1 and a priority of 1 have nothing to do with each other.
+      return text === undefined || text.length === 1 ? [] : [{ path: leaf.path, editedPath: old.path, text }];
+    }),
+  );
+  return [...new Map([...quotes, ...listOldTwins(gone, leaves)].map((each) => [each.path, each])).values()];
 }
 
 export function describeOldValue({ number, correctedIn, text }: QuotedValue): string {
@@ -72,10 +100,10 @@ interface ReadStep {
 
 /** Returns the old values of the corrected fields, each with the numbers that its new value lacks. */
 function listRemovedValues({ step, leaves }: ReadStep): Leaf[] {
+  // A list's items move up when one is removed.
+  const listColumn = cacheByText((column) => leaves.filter(({ path }) => toColumn(path) === column));
   return listLeaves(step.proposed ?? {}, step).flatMap((old) => {
-    // A list's items move up when one is removed.
-    const column = toColumn(old.path);
-    const current = leaves.filter(({ path }) => toColumn(path) === column);
+    const current = listColumn(toColumn(old.path));
     if (current.some(({ text }) => text === old.text)) return [];
     const numbers = [...old.numbers].filter(([number]) => !current.some((leaf) => leaf.numbers.has(number)));
     return { ...old, numbers: new Map(numbers) };
@@ -98,6 +126,28 @@ function findQuote(old: Leaf, leaf: Leaf): string | undefined {
   const number = [...old.numbers.keys()].find((each) => leaf.numbers.has(each));
   if (number !== undefined) return leaf.numbers.get(number);
   return Number.isNaN(Number(old.text)) && hasWord(leaf.text, old.text) ? old.text : undefined;
+}
+
+/** Finds the HTML body of an email whose plain text was edited, and the reverse. */
+function listOldTwins(gone: readonly Leaf[], leaves: readonly Leaf[]): OutdatedField[] {
+  const unchanged = leaves.filter((leaf) => !gone.some((old) => old.path === leaf.path));
+  const isHtml = ({ text }: Leaf): boolean => HTML_END.test(text);
+  const unchangedHtml = unchanged.filter(isHtml);
+  return gone.flatMap((old) => {
+    const twins = isHtml(old)
+      ? unchanged.filter((leaf) => !isHtml(leaf) && isSameMessage(leaf.text, old.text))
+      : unchangedHtml.filter((leaf) => isSameMessage(old.text, leaf.text));
+    return twins.map((leaf) => ({ path: leaf.path, editedPath: old.path, text: isHtml(old) ? leaf.text : old.text }));
+  });
+}
+
+/** The two seldom have exactly the same words, because of links, entities and footers. */
+function isSameMessage(plain: string, html: string): boolean {
+  const listWords = (text: string): Set<string> => new Set(text.toLowerCase().match(/[\p{L}\d]+/gu));
+  const inPlain = listWords(plain.replaceAll(/https?:\/\/\S+/g, ' '));
+  const inHtml = listWords(html.replaceAll(/<[^<>]*>|&#?\w+;/g, ' '));
+  const shared = [...inPlain].filter((word) => inHtml.has(word)).length;
+  return shared > 0.7 * inPlain.size && (shared > 0.7 * inHtml.size || shared >= MIN_BODY_WORDS);
 }
 
 function hasWord(text: string, word: string): boolean {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { JsonObject } from '../../../src/contract/json.ts';
-import { findOldValues } from '../../../src/display/plan/old-values.ts';
+import { findOldValues, findOutdatedFields } from '../../../src/display/plan/old-values.ts';
 
 const step = (kind: string, customer: string, payload: JsonObject, more: object = {}) => ({
   action: { kind, target: { customer }, payload },
@@ -50,4 +50,29 @@ it('leaves out other customers, with and without items', () => {
 it('leaves out unticked steps', () => {
   expect(findOldValues([lowered('Birch'), email('Birch')], [2])).toEqual([]);
   expect(findOldValues([lowered('Birch'), email('Birch')], [1])).toEqual([]);
+});
+
+const MAIL = {
+  subject: 'Your visit',
+  text: "Hi Ana,\n\nWe'll see you for your visit on Tuesday: https://shop.example/visits",
+  html: '<p>Hi Ana,</p><p>We&#39;ll see you for <a href="https://shop.example/visits">your visit</a> on Tuesday</p>',
+};
+
+it("finds the old HTML body of a step's corrected text", () => {
+  const corrected = step('email', 'Birch', { ...MAIL, text: 'See you on Friday.' }, { proposed: { text: MAIL.text } });
+
+  expect(findOldValues([corrected], [])).toMatchObject([{ number: 1, correctedIn: 1 }]);
+});
+
+it.each<[string, JsonObject, JsonObject, string[]]>([
+  ['the plain text', MAIL, { text: `${MAIL.text} Bring your card.` }, ['html']],
+  ['the HTML body', MAIL, { html: '<p>See you on Friday.</p>' }, ['text']],
+  ['both bodies', MAIL, { text: 'Friday', html: '<p>Friday</p>' }, []],
+  ['the subject', MAIL, { subject: 'Tuesday' }, []],
+  ['an amount that a text quotes', { amount: 3000, note: 'We refund 30.00 EUR.' }, { amount: 2500 }, ['note']],
+  ['a digit that occurs by chance', { quantity: 1, priority: 1 }, { quantity: 2 }, []],
+])('finds what is outdated in a single action after an edit of %s', (_, payload, edits, paths) => {
+  const { action } = step('send', 'Birch', { ...payload, ...edits });
+
+  expect(findOutdatedFields(action, payload, ['amount']).map(({ path }) => path)).toEqual(paths);
 });

@@ -33,7 +33,12 @@ function readFields(html: string): Fields {
   const texts = page.matchAll(/<textarea[^>]* name="(edit\.[^"]+)"[^>]*>\n([^<]*)</g);
   const removers = page.matchAll(/<input type="checkbox"[^>]* name="(edit\.[^"]+)"[^>]* value="([^"]*)" checked/g);
   const all = [...hidden, ...texts, ...removers];
-  return Object.fromEntries(all.map(([, name, value = '']) => [name, value.replaceAll('&quot;', '"')]));
+  return Object.fromEntries(
+    all.map(([, name, value = '']) => [
+      name,
+      value.replaceAll('&quot;', '"').replaceAll('&lt;', '<').replaceAll('&gt;', '>'),
+    ]),
+  );
 }
 
 async function open(id: string, person: string, site = world) {
@@ -64,6 +69,34 @@ async function overtake(id: string, ofBen: Fields, ofAna: Fields) {
   expect((await ana.press()).status).toBe(303);
   return { overtaken, payload: await readPayload(id) };
 }
+
+describe('an edit that leaves its old value in another field', () => {
+  const EMAIL = { subject: 'Your visit', text: 'See you on Tuesday.', html: '<p>See you on <b>Tuesday</b>.</p>' };
+  const CORRECTED = { 'edit.text': 'See you on Friday.' };
+
+  it('is only approved after a warning', async () => {
+    const id = await ask(EMAIL);
+    const ana = await open(id, 'ana');
+
+    const { html } = await ana.press(CORRECTED);
+
+    expect(await readPayload(id)).toEqual(EMAIL);
+    expect(html).toContain('Html still has “See you on Tuesday.”, which you changed in Text.');
+    expect(html).not.toMatch(/cannot be undone|name="confirmation"/);
+    expect((await ana.press()).status).toBe(303);
+    expect(await readPayload(id)).toEqual({ ...EMAIL, text: 'See you on Friday.' });
+  });
+
+  it('can be completed after the warning', async () => {
+    const id = await ask(EMAIL);
+    const ana = await open(id, 'ana');
+    await ana.press(CORRECTED);
+    await ana.press({}, '/preview');
+
+    expect((await ana.press({ 'edit.html': '<p>See you on Friday.</p>' })).status).toBe(303);
+    expect(await readPayload(id)).toMatchObject({ text: 'See you on Friday.', html: '<p>See you on Friday.</p>' });
+  });
+});
 
 describe("a form from before a colleague's edit", () => {
   it.each<[Fields, JsonObject]>([
