@@ -6,6 +6,7 @@ import { onTestFinished } from 'vitest';
 import { findBase } from '../../src/integrations/tasks/git/base.ts';
 import { createClone } from '../../src/integrations/tasks/git/clone.ts';
 import { commitTree } from '../../src/integrations/tasks/git/commit.ts';
+import { recordSubmodules } from '../../src/integrations/tasks/git/submodules.ts';
 import { createOnce } from './folder-template.ts';
 
 export type Files = Readonly<Record<string, string | Uint8Array>>;
@@ -98,6 +99,7 @@ export function createGitWorld(
     clone: async (wanted) => {
       const base = await findBase({ folder, ...wanted }, options);
       await createClone({ ...places, base }, options);
+      await recordSubmodules(places, options);
       const work = { ...places, base, message: 'Round to cents', into: path.join(root, 'work', 'out') };
       return {
         base,

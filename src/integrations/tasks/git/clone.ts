@@ -4,10 +4,10 @@ import path from 'node:path';
 import { readOptionalText } from '../../../files/read-file.ts';
 import type { Base } from '../../../contract/agent/change.ts';
 import { getHomeFolder } from '../../../files/home.ts';
-import { listTree, SUBMODULE, type TreeEntry } from '../../../git/diff.ts';
 import { askGit, git, GitError, type GitCall, type GitOptions } from '../../../git/git.ts';
 import { removeCredentials } from '../../../git/address.ts';
 import { borrowLfs, fillLfs } from './lfs.ts';
+import { listSubmodules } from './submodules.ts';
 import { addAccess, fetchCommit, readRemoteUrl } from '../../../git/remote.ts';
 import {
   BUNDLE_BRANCH,
@@ -173,10 +173,6 @@ async function copySubmodules(
     const remote = first === undefined ? folder : removeCredentials(await readRemoteUrl(first, inside));
     await copyBase(folder, { remote, branch: '', commit: id }, stored, options);
   }
-}
-
-async function listSubmodules(commit: string, call: GitCall): Promise<TreeEntry[]> {
-  return (await listTree(commit, call)).filter(({ mode }) => mode === SUBMODULE);
 }
 
 async function listTags(filters: readonly string[], call: GitCall): Promise<Ref[]> {

@@ -11,6 +11,7 @@ import { findPlainLfsFile } from './lfs.ts';
 import { findMerge, listUnresolved } from '../../../git/merge.ts';
 import { BUNDLE_BRANCH, inGitFolder, objectFormatOf } from '../../../git/repository.ts';
 import type { Staged } from './staged.ts';
+import { listSubmoduleEdits } from './submodules.ts';
 import { treeDigest, type Workspace } from './tree.ts';
 
 interface Work extends Workspace {
@@ -59,6 +60,13 @@ export async function commitTree(work: Work, options: GitOptions): Promise<Commi
   const own = inGitFolder(work.gitFolder, options);
   const merged = await findMerge(base, work.tree, own);
   const parents = merged === undefined ? ([base.commit] as const) : ([base.commit, merged.commit] as const);
+  const lost = await listSubmoduleEdits({ ...work, checkedOut: merged?.tree }, options);
+  if (lost.length > 0) {
+    throw refuse(
+      `Changes inside a submodule can't be committed: ${nameSome(lost)}. Undo them, and say in your last message what the submodule needs.`,
+      work,
+    );
+  }
   const storeFiles = (): Promise<string> => treeDigest({ ...work, checkedOut: merged?.tree }, options);
   let tree = await storeFiles();
   const before = merged?.tree ?? (await git(['rev-parse', `${base.commit}^{tree}`], own));

@@ -27,7 +27,7 @@ export async function treeDigest(workspace: Workspace, options: GitOptions): Pro
 }
 
 /** Returns a call that works on the files of a clone, with Mandate's git folder in place of the clone's own. */
-function inWorkTree({ tree, gitFolder }: Workspace, options: GitOptions): GitCall {
+export function inWorkTree({ tree, gitFolder }: Workspace, options: GitOptions): GitCall {
   const own = inGitFolder(gitFolder, options);
   return { ...own, cwd: tree, variables: { ...own.variables, GIT_WORK_TREE: path.resolve(tree) } };
 }

@@ -6,6 +6,7 @@ import type { CodingState } from '../../../policy/agent/record.ts';
 import { storeProjectRules } from '../../project-rules/project.ts';
 import { GitError, rememberAnswers } from '../../../git/git.ts';
 import { findHooks } from '../git/hooks.ts';
+import { recordSubmodules } from '../git/submodules.ts';
 import { restoreFiles, treeDigest } from '../git/tree.ts';
 import type { CodingDeps } from './task-deps.ts';
 import { ensureWorkspace } from '../../../agent-runtime/agent-user.ts';
@@ -79,6 +80,7 @@ export async function prepareClone(
     const { startDigest, ofMessageHook, ofPreCommit, ...checked } = await withProgress(id, deps, (onStarted) =>
       checkClone({ ...place, onStarted }, source.base.commit, spec, deps, signal),
     );
+    await recordSubmodules(folders, options);
     const mistakes = faults && `The rules file is invalid, so ${nameFallback(loaded)} to this task: ${faults}`;
     const warning =
       [mistakes, lacking, ...links, ofClient, ofPreCommit.warning, ofMessageHook].filter(Boolean).join('\n') ||

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { findBase, listWarnings } from '../../../../src/integrations/tasks/git/base.ts';
 import { checkOut, createClone } from '../../../../src/integrations/tasks/git/clone.ts';
 import { readConventions, readTemplate } from '../../../../src/integrations/tasks/git/conventions.ts';
+import { listSubmoduleEdits, recordSubmodules } from '../../../../src/integrations/tasks/git/submodules.ts';
 import { inGitFolder } from '../../../../src/git/repository.ts';
 import { listRewritten, treeDigest } from '../../../../src/integrations/tasks/git/tree.ts';
 import { createGitWorld, hasProgram, writeFiles } from '../../../support/git-world.ts';
@@ -69,7 +70,70 @@ describe('both clones', () => {
       expect(readdirSync(path.join(each, 'unused'))).toEqual([]);
     }
     expect(await listWarnings(folder, base, options)).toContainEqual(expect.stringMatching(/submodules.*\(unused\)/));
-    await expect(change({ 'vendor/lib/lib.js': '3\n' })).resolves.toEqual(made);
+    await expect(change({ 'vendor/lib/inner/inner.js': '3\n' })).rejects.toThrow('vendor/lib/inner/inner.js');
+  });
+});
+
+describe('a submodule', () => {
+  async function cloneWithLibrary({ isFilled = true } = {}) {
+    const library = createGitWorld({ 'lib.js': '1\n', 'old.js': '1\n', '.gitignore': 'build\n' });
+    const world = createGitWorld({ 'cart.js': '1\n', '.gitignore': '*.pyc\n' });
+    const { folder, git } = world;
+    git(folder, '-c', 'protocol.file.allow=always', 'submodule', 'add', library.remote, 'lib');
+    git(folder, 'commit', '--message', 'Add the library');
+    git(folder, 'push');
+    if (!isFilled) git(folder, 'submodule', 'deinit', 'lib');
+    const { change, work } = await world.clone();
+    const listEdits = async () => (await listSubmoduleEdits(work, world.options)).toSorted();
+    return { ...world, library, lib: path.join(world.tree, 'lib'), change, work, listEdits };
+  }
+
+  it('stops the commit until the edits in it are undone, even if the agent has committed them', async () => {
+    const { lib, git, change, listEdits } = await cloneWithLibrary();
+    rmSync(path.join(lib, 'old.js'));
+    writeFiles(lib, { 'lib.js': '2\n', 'src/new.js': '1\n' });
+    git(lib, 'add', '--all');
+    git(lib, 'commit', '--message', 'Fix');
+
+    expect(await listEdits()).toEqual(['lib/lib.js', 'lib/old.js', 'lib/src/new.js']);
+    await expect(change()).rejects.toThrow(/inside a submodule.*lib\/lib\.js/);
+    git(lib, 'reset', '--hard', 'HEAD~');
+    expect(await change({ 'cart.js': '2\n' })).toMatchObject({ files: 1 });
+  });
+
+  it('may have ignored files, and what the set-up has written', async () => {
+    const { lib, work, options, listEdits } = await cloneWithLibrary();
+    writeFiles(lib, { 'lib.js': 'patched\n', 'made.js': '1\n' });
+    await recordSubmodules(work, options);
+    writeFiles(lib, { 'made.js': '2\n', 'build/lib.js': '1\n', 'lib.pyc': '1\n' });
+
+    expect(await listEdits()).toEqual([]);
+  });
+
+  it("is checked if it's empty, and if the set-up has fetched it", async () => {
+    const { tree, lib, library, work, options, git, listEdits } = await cloneWithLibrary({ isFilled: false });
+    writeFiles(lib, { 'new.js': '1\n' });
+    expect(await listEdits()).toEqual(['lib/new.js']);
+
+    rmSync(path.join(lib, 'new.js'));
+    git(tree, 'clone', library.remote, 'lib');
+    await recordSubmodules(work, options);
+    writeFiles(lib, { 'lib.js': '2\n' });
+    expect(await listEdits()).toEqual(['lib/lib.js']);
+  });
+
+  it('is checked without its own git configuration, and without listing the folder behind a link', async () => {
+    const { root, lib, git, listEdits } = await cloneWithLibrary();
+    const mark = path.join(root, 'ran');
+    for (const name of ['core.fsmonitor', 'filter.mark.clean']) git(lib, 'config', name, `touch '${mark}'`);
+    writeFiles(lib, { '.gitattributes': '* filter=mark\n', 'lib.js': '2\n' });
+    expect(await listEdits()).toEqual(['lib/.gitattributes', 'lib/lib.js']);
+    expect(existsSync(mark)).toBe(false);
+
+    writeFiles(root, { 'outside/private.txt': '1\n' });
+    rmSync(lib, { recursive: true });
+    symlinkSync(path.join(root, 'outside'), lib);
+    expect(await listEdits()).toEqual(['lib', 'lib/.gitignore', 'lib/lib.js', 'lib/old.js']);
   });
 });
 
