@@ -1,6 +1,48 @@
 import path from 'node:path';
 import { listLoginFiles } from '../files/client-places.ts';
 
+// Profiles have cookies, saved passwords and mail.
+const PROFILES = [
+  '.mozilla',
+  '.librewolf',
+  '.thunderbird',
+  '.local/share/evolution',
+  ...['mozilla', 'chromium', 'BraveSoftware', 'vivaldi', 'opera', 'evolution'].map((name) => `.config/${name}`),
+  ...['google-chrome', 'google-chrome-beta', 'google-chrome-unstable'].map((name) => `.config/${name}`),
+  ...['microsoft-edge', 'microsoft-edge-beta', 'microsoft-edge-dev'].map((name) => `.config/${name}`),
+  ...['firefox', 'chromium', 'brave', 'opera', 'vivaldi', 'thunderbird', '1password'].map((name) => `snap/${name}`),
+  // An editor from Flatpak keeps its toolchains beside these.
+  ...[
+    'org.mozilla.firefox',
+    'org.mozilla.Thunderbird',
+    'com.google.Chrome',
+    'org.chromium.Chromium',
+    'com.brave.Browser',
+    'com.microsoft.Edge',
+    'org.gnome.Evolution',
+    'com.onepassword.OnePassword',
+  ].map((name) => `.var/app/${name}`),
+  ...[
+    'Firefox',
+    'Google/Chrome',
+    'Google/Chrome Beta',
+    'Google/Chrome Canary',
+    'Chromium',
+    'BraveSoftware',
+    'Microsoft Edge',
+    'Vivaldi',
+    'com.operasoftware.Opera',
+    'Arc',
+  ].map((name) => `Library/Application Support/${name}`),
+  'Library/Safari',
+  'Library/Cookies',
+  'Library/Containers/com.apple.Safari',
+  'Library/Mail',
+  'Library/Containers/com.apple.mail',
+  'Library/Thunderbird',
+  'Library/Group Containers/UBF8T346G9.Office',
+];
+
 /** Files and folders in the home folder that the sandbox hides, besides the tokens of package managers. A client can read its own login. */
 export const CREDENTIALS = [
   '.ssh',
@@ -24,8 +66,25 @@ export const CREDENTIALS = [
   '.local/share/keyrings',
   'Library/Keychains',
   '.password-store',
+  '.op',
+  '.1password',
+  '.config/op',
+  '.config/1Password',
+  'Library/Application Support/1Password',
+  'Library/Group Containers/2BUA8C4S2C.com.1password',
+  '.config/sops',
+  '.config/age',
+  'Library/Application Support/sops',
+  '.config/rclone',
+  '.rclone.conf',
+  '.oci',
+  // Fly installs its program in the same folder.
+  '.fly/config.yml',
   '.bash_history',
   '.zsh_history',
+  '.local/share/fish/fish_history',
+  '.psql_history',
+  ...PROFILES,
   ...listLoginFiles((folder) => [folder.path]),
   // Another installation of Mandate than the one that runs the agent.
   '.local/share/mandate',

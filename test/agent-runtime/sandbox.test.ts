@@ -138,6 +138,32 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
     expect(existsSync(path.join(home, 'new'))).toBe(false);
   });
 
+  it("sees no browser or mail profile, no other tool's keys, and no history", async () => {
+    const home = createFolder();
+    const secrets = [
+      '.mozilla/firefox/a.default/logins.json',
+      '.config/google-chrome/Default/Cookies',
+      'snap/firefox/common/.mozilla/firefox/a.default/key4.db',
+      'Library/Application Support/Google/Chrome/Default/Cookies',
+      '.thunderbird/a.default/logins.json',
+      'Library/Mail/V10/a.emlx',
+      '.config/op/config',
+      '.config/sops/age/keys.txt',
+      '.config/rclone/rclone.conf',
+      '.oci/config',
+      '.fly/config.yml',
+      '.local/share/fish/fish_history',
+      '.psql_history',
+    ];
+    const tools = ['.fly/bin/flyctl', '.config/fish/config.fish'];
+    writeFiles(home, Object.fromEntries([...secrets, ...tools].map((name) => [name, `${name}\n`])));
+    const files = [...secrets, ...tools].flatMap((name) => [`~/'${name}'`, `'${home}/${name}'`]);
+
+    const { lines } = await run(`cat ${files.join(' ')} 2>/dev/null`, { home });
+
+    expect([...new Set(lines)]).toEqual(tools);
+  });
+
   it("sees no package manager's token unless it is copied, but their settings", async () => {
     const home = createFolder();
     const tokens = {
