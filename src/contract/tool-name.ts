@@ -52,6 +52,18 @@ export function matchesToolAsWritten(pattern: string, tool: string, allows: bool
   return readings.some((name) => matchesName(widened, name, false));
 }
 
+/** Returns whether a tool belongs to one of these MCP servers, whatever their case. */
+export function isOnServer(servers: readonly string[], tool: string): boolean {
+  return parseTool(tool).readings.some((name) =>
+    servers.some((server) => name.toLowerCase().startsWith(`${server.toLowerCase()}/`)),
+  );
+}
+
+/** Returns the names in `pay refund`. A wildcard alone is left out, because `delete *` doesn't mean every tool. */
+export function splitAtSpaces(glob: string): string[] {
+  return glob.split(/\s+/).filter((word) => /[^*?]/.test(word));
+}
+
 const parsePattern = cacheByText((pattern) => {
   // The name of a tool may itself contain a comma.
   const globs = [...new Set([...listToolGlobs(pattern), ...pattern.split('|')])];

@@ -2,7 +2,7 @@ import { listToolGlobs } from '../contract/tool-name.ts';
 import { matchesCommand } from './pattern.ts';
 import { toPlainPattern } from './permission.ts';
 import { restrictsCommand } from './restriction.ts';
-import { listFileGlobs, namesFileOrFolder, namesTool, type RuleLine } from './rule-line.ts';
+import { listFileGlobs, namesFileOrFolder, namesTool, namesToolStrictly, type RuleLine } from './rule-line.ts';
 import type { Permission, RuleName } from './rules.ts';
 import { isShellTool } from './tool-names.ts';
 import { cacheByObject } from './cache-by-object.ts';
@@ -105,7 +105,8 @@ function listExamples(line: RuleLine): string[] {
 
 /** Returns whether a line matches a command, a tool or a path, according to its kind. */
 export function matchesExample(line: RuleLine, example: string): boolean {
-  if (line.kind === 'tool') return namesTool(line, example);
+  // An `allow` rule for `fetch/*` is no special case of an `ask` rule for `fetch`, which may mean that server's main tool.
+  if (line.kind === 'tool') return (example.includes(ANY_CHARACTER) ? namesToolStrictly : namesTool)(line, example);
   if (line.kind === 'write' || line.kind === 'read') {
     return listReadings(line).some((text) => namesFileOrFolder({ ...line, kind: 'write', text }, example));
   }

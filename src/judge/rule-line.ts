@@ -1,9 +1,18 @@
 import type { CodedReason, Grounds } from '../contract/call/grounds.ts';
 import { exceedsGlobLimits } from '../values/glob.ts';
-import { matchesName, matchesTool, matchesToolAsWritten, splitNames } from '../contract/tool-name.ts';
+import {
+  isOnServer,
+  listToolGlobs,
+  matchesName,
+  matchesTool,
+  matchesToolAsWritten,
+  splitAtSpaces,
+  splitNames,
+} from '../contract/tool-name.ts';
+import { cacheByText } from '../values/cache-by-text.ts';
 import type { Permission } from './rules.ts';
 import type { LineTerms } from './terms.ts';
-import type { ClientToolCall } from './tool-names.ts';
+import { isClientTool, type ClientToolCall } from './tool-names.ts';
 
 /** How much a line allows within a sliding window. */
 export interface Budget {
@@ -111,12 +120,30 @@ export function citeWithNumber({ rule, line }: { readonly rule: string; readonly
 }
 
 /** Returns whether a line names a tool. */
-export function namesTool({ kind, text, verdict, isBare, kinds }: RuleLine, tool: string): boolean {
+export function namesTool(line: RuleLine, tool: string): boolean {
+  return namesToolStrictly(line, tool) || namesToolLoosely(line, tool);
+}
+
+/** A `deny` or `ask` rule for `stripe` also means that server's tools, and one for `pay refund` means both tools. */
+export function namesToolLoosely({ kind, text, verdict }: RuleLine, tool: string): boolean {
+  if (kind !== 'tool' || verdict === 'allow') return false;
+  const { servers, words } = readLoosely(text);
+  return isOnServer(servers, tool) || words.some((word) => matchesTool(word, tool));
+}
+
+const readLoosely = cacheByText((text) => {
+  const globs = listToolGlobs(text);
+  const words = globs.filter((glob) => /\s/.test(glob)).flatMap(splitAtSpaces);
+  return { words, servers: [...globs, ...words].filter((name) => !isClientTool(name)) };
+});
+
+/** Like {@link namesTool}, but without {@link namesToolLoosely}. */
+export function namesToolStrictly({ kind, text, verdict, isBare, kinds }: RuleLine, tool: string): boolean {
   if (kinds?.includes(tool)) return true;
   return (kind === 'tool' || isBare === true) && matchesTool(text, tool, { allows: verdict === 'allow' });
 }
 
-/** Like {@link namesTool}, but each letter must have the same Unicode form in both. */
+/** Like {@link namesToolStrictly}, but each letter must have the same Unicode form in both. */
 export function namesToolAsWritten({ kind, text, verdict, isBare, kinds }: RuleLine, tool: string): boolean {
   if (kinds?.includes(tool)) return true;
   return (kind === 'tool' || isBare === true) && matchesToolAsWritten(text, tool, verdict === 'allow');
