@@ -7,6 +7,9 @@ import type { Repository } from './context.ts';
 /** Name of the file with a project's rules for coding agents. */
 export const RULES_FILE = 'mandate.rules.yaml';
 
+/** The names that a rules file can have. If a folder has both, the first applies. */
+export const RULES_FILES = [RULES_FILE, 'mandate.rules.yml'];
+
 const MAX_FILE_BYTES = 200_000;
 
 /** Returns the nearest folder that is a repository or has a rules file, or else the folder itself. */
@@ -23,19 +26,26 @@ export function findProjectFolder(folder: string): string {
  */
 export function findRulesFile(folder: string): string | undefined {
   for (const each of listParents(folder)) {
-    if (hasRulesFile(each)) return join(each, RULES_FILE);
+    const own = findOwnRulesFile(each);
+    if (own !== undefined) return own;
     const main = readRepository(each)?.main;
-    if (main !== undefined && hasRulesFile(main)) return join(main, RULES_FILE);
+    const ofMain = main === undefined ? undefined : findOwnRulesFile(main);
+    if (ofMain !== undefined) return ofMain;
   }
   return undefined;
 }
 
-/** A link whose target is gone counts, so that it is reported as unreadable and not taken for no rules. */
 export function hasRulesFile(folder: string): boolean {
+  return findOwnRulesFile(folder) !== undefined;
+}
+
+/** A link whose target is gone counts, so that it is reported as unreadable and not taken for no rules. */
+export function findOwnRulesFile(folder: string): string | undefined {
   try {
-    return lstatSync(join(folder, RULES_FILE), { throwIfNoEntry: false }) !== undefined;
+    const files = RULES_FILES.map((name) => join(folder, name));
+    return files.find((file) => lstatSync(file, { throwIfNoEntry: false }) !== undefined);
   } catch {
-    return false;
+    return undefined;
   }
 }
 

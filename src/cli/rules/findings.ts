@@ -5,7 +5,7 @@ import type { SeenNames } from '../../contract/rules.ts';
 import { HOOK_FOLDER } from '../../files/hook/folder.ts';
 import { isEmptyRulesFile } from '../../rules/file.ts';
 import { formatRuleFinding, lintRulesFile } from '../../rules/lint/lint-file.ts';
-import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
+import { findProjectFolder, RULES_FILE, RULES_FILES } from '../../judge/project.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { readSeenNames } from '../../rules/view.ts';
 import { findApiCaller } from '../access/api.ts';
@@ -64,13 +64,11 @@ function areSameRules(one: LoadedRules, other: LoadedRules): boolean {
   return one.version === other.version || (isEmptyRulesFile(one) && isEmptyRulesFile(other));
 }
 
-/** Returns a warning if this project has a file that was meant as its rules file, but has another name. */
+/** Returns a warning if this project has a rules file under each name. */
 export function findMisnamedFile(): string | undefined {
-  const file = join(findProjectFolder(process.cwd()), RULES_FILE);
-  const misnamed = file.replace(/yaml$/, 'yml');
-  return existsSync(misnamed) && !existsSync(file)
-    ? `${misnamed} does not apply; rename it to ${RULES_FILE}`
-    : undefined;
+  const project = findProjectFolder(process.cwd());
+  const [, unused] = RULES_FILES.map((name) => join(project, name)).filter((file) => existsSync(file));
+  return unused && `${unused} does not apply; move its rules to ${RULES_FILE}, and delete it`;
 }
 
 export async function readNames(config: Config): Promise<SeenNames | undefined> {

@@ -3,7 +3,7 @@ import { matchesName } from '../../contract/tool-name.ts';
 import type { Context } from '../../judge/context.ts';
 import type { FileChange } from './detect/changes.ts';
 import { isBelow } from './detect/place.ts';
-import { RULES_FILE } from '../../judge/project.ts';
+import { RULES_FILES } from '../../judge/project.ts';
 import { listFileGlobs, namesFile, namesFileOrFolder, type RuleLine } from '../../judge/rule-line.ts';
 import { resolvePath } from './shell/scope.ts';
 
@@ -35,7 +35,7 @@ export function locateChange({ path, how }: FileChange, isByProgram: boolean, co
 }
 
 function findRulesFolder(folder: string, context: Context): string | undefined {
-  if (context.exists?.(`${folder}/${RULES_FILE}`) ?? true) return folder;
+  if (RULES_FILES.some((name) => context.exists?.(`${folder}/${name}`) ?? true)) return folder;
   const parent = posix.dirname(folder);
   return parent.length > 1 ? findRulesFolder(parent, context) : undefined;
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ALL_AGENTS } from '../../contract/rules.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { HOOK_FOLDER } from '../../files/hook/folder.ts';
-import { findRulesFile, RULES_FILE } from '../../judge/project.ts';
+import { findOwnRulesFile, findRulesFile } from '../../judge/project.ts';
 import { findSource, FALLBACK_SOURCE } from '../../policy/rule-source.ts';
 import type { Store } from '../../store/open.ts';
 import { createSource, readInto } from '../../rules/source-file.ts';
@@ -30,7 +30,7 @@ export async function prepareFallback(
   return () => {
     const files = [
       startedIn === undefined ? (announced?.file ?? undefined) : findRulesFile(startedIn),
-      join(dataFolder, RULES_FILE),
+      findOwnRulesFile(dataFolder),
     ];
     return rulesFile ?? files.find((each) => each !== undefined && existsSync(each));
   };

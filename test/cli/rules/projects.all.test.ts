@@ -176,13 +176,13 @@ it('warns of a mistyped revocation', async () => {
   await json('home', 'agents', 'reinstate', 'generous', '--reason', 'repaired');
 });
 
-it('warns of a mistyped pause, and of a rules file under another name', async () => {
+it('warns of a mistyped pause, and of a second rules file in a folder', async () => {
   expect((await mandate('home', ['pause', '--tool', 'refnd'])).stderr).toContain('mandate pause --tool refund');
   expect((await mandate('home', ['pause', '--agent', 'strikt'])).stderr).toContain('mandate pause --agent strict');
   expect((await mandate('home', ['pause', '--tool', 'refund', '--agent', 'strict'])).stderr).not.toContain('Warning');
 
   mkdirSync(join(root, 'other'));
-  writeFileSync(join(root, 'other', 'mandate.rules.yml'), STRICT);
+  for (const name of ['mandate.rules.yaml', 'mandate.rules.yml']) writeFileSync(join(root, 'other', name), STRICT);
   for (const args of [['rules'], ['doctor'], ['keys', 'create', 'other']]) {
     const { stdout, stderr } = await mandate('other', args);
     expect(stdout + stderr).toContain('mandate.rules.yml does not apply');

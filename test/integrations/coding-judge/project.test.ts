@@ -36,6 +36,27 @@ it('applies the nearest rules file', () => {
   expect(judgeIn(join(project, 'api'), 'git push').verdict).toBe('deny');
 });
 
+it('applies a rules file that ends in .yml, unless the folder also has the usual one', () => {
+  const short = withVersion('ask: [git push]\n');
+  const project = createRepository({ ...NO_PUSH, 'mandate.rules.yml': short, 'web/mandate.rules.yml': short });
+
+  expect(judgeIn(join(project, 'web'), 'git push').verdict).toBe('ask');
+  expect(judgeIn(project, 'git push').verdict).toBe('deny');
+});
+
+it.each(['rm *.y*ml', 'rm -r web', 'touch web/mandate.rules.yaml', 'echo > docs/a.md'])(
+  'judges %s the same under both names of the rules file',
+  (command) => {
+    const [usual, short] = ['yaml', 'yml'].map((end) => {
+      const rules = withVersion('extends: built-in\ndeny: [{ write: docs/* }]\n');
+      const project = createRepository({ [`mandate.rules.${end}`]: rules, [`web/mandate.rules.${end}`]: rules });
+      return judgeIn(project, command).verdict;
+    });
+
+    expect(short).toBe(usual);
+  },
+);
+
 it('applies the rules of a repository in its submodules and worktrees', () => {
   const project = writeFiles(createRepository(), NO_PUSH);
   git(project, 'submodule', 'add', createRepository(), 'lib');

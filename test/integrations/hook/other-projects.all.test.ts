@@ -67,3 +67,14 @@ it('lets "mandate judge" name the project and the line that decide', async () =>
     matching: [{ line: 3, counts: true }],
   });
 });
+
+it('sends reading tools to the judge if a rules file that ends in .yml restricts them', async () => {
+  const home = await createHome();
+  await home.init();
+  home.write('home/code/blog/mandate.rules.yml', STRICT);
+  home.write('home/code/blog/.env', 'KEY=1');
+  const grep = { pattern: 'KEY', output_mode: 'content', path: home.path('home/code') };
+
+  expect(await send(home, 'shop', 'Grep', grep)).toContain('Denied by rule .env');
+  expect(await send(home, 'shop', 'Read', { file_path: home.path('home/code/blog/.env') })).toContain('Denied by');
+});

@@ -2,7 +2,7 @@ import { MCP_SETTINGS } from '../../../contract/mcp-settings.ts';
 import type { Context } from '../../../judge/context.ts';
 import { PROJECT_CONFIG } from '../../../files/configuration.ts';
 import { containsMandateHook, PERSONAL_HOOK } from '../../../files/hook/folder.ts';
-import { RULES_FILE } from '../../../judge/project.ts';
+import { RULES_FILES } from '../../../judge/project.ts';
 import { ruleMatch, type RuleMatch } from '../../../judge/rules.ts';
 import { hasPlaceholder } from '../../../judge/shell/marks.ts';
 import type { Scope } from '../shell/scope.ts';
@@ -54,7 +54,9 @@ export function listInstalledFiles(
         .filter(({ path }) => exists?.(path) === true && kind.isInstalledIn(readFile?.(path) ?? '')),
     ),
   );
-  const rules = folders.map((folder) => ({ path: `${folder}/${RULES_FILE}`, what: 'the rules for agents' }));
+  const rules = folders.flatMap((folder) =>
+    RULES_FILES.map((name) => ({ path: `${folder}/${name}`, what: 'the rules for agents' })),
+  );
   const configured = listConfiguredFiles(near, context);
   const shared = new Map([...rules, ...configured].map(({ path, what }) => [path, { path, what, isPersonal: false }]));
   return [...hooks, ...[...shared.values()].filter(({ path }) => exists?.(path) === true)];

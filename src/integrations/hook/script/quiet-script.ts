@@ -1,6 +1,6 @@
 import { HOOKED_PROJECTS_FILE, PROJECTS_FILE } from '../../coding-judge/hook/initialized.ts';
 import { QUIET_RULES_FOLDER, READ_MARKS_FOLDER } from '../../coding-judge/hook/quiet-tools.ts';
-import { RULES_FILE } from '../../../judge/project.ts';
+import { RULES_FILES } from '../../../judge/project.ts';
 
 /** The functions with which the hook's script finds the files that a tool names. */
 export const TARGET_FUNCTIONS = `# Runs the function $1 with each path in the arguments of a tool, or else with its folder. Fails if one of these runs does.
@@ -35,10 +35,11 @@ is_quiet() {
   while :; do
     # Most tools read in the project of their session, whose file needs only one comparison.
     [ ! "$at" -ef "$quiet" ] || return 0
-    if [ -e "$at/${RULES_FILE}" ] || [ -L "$at/${RULES_FILE}" ]; then
-      [ -f "$at/${RULES_FILE}" ] && cmp -s "$at/${RULES_FILE}" "$folder/${QUIET_RULES_FOLDER}$at.yaml" && quiet=$at
+    for own in ${RULES_FILES.join(' ')}; do
+      [ -e "$at/$own" ] || [ -L "$at/$own" ] || continue
+      [ -f "$at/$own" ] && cmp -s "$at/$own" "$folder/${QUIET_RULES_FOLDER}$at.yaml" && quiet=$at
       return
-    fi
+    done
     # The restrictions of a file that has vanished stay.
     [ ! -e "$folder/${READ_MARKS_FOLDER}$at.mark" ] || return 1
     # A worktree has the rules of its main checkout.
@@ -56,7 +57,7 @@ is_target_quiet() {
     *'"tool_name":"Grep"'* | *'"tool_name":"grep_search"'*) [ -d "$target" ] || return 0 ;;
     *) return 0 ;;
   esac
-  [ -e "$real/.git" ] || for file in "$real"/*/${RULES_FILE} "$real"/.[!.]*/${RULES_FILE}; do
+  [ -e "$real/.git" ] || for file in ${RULES_FILES.map((name) => `"$real"/*/${name} "$real"/.[!.]*/${name}`).join(' ')}; do
     [ ! -e "$file" ] || is_quiet "\${file%/*}" || return 1
   done
   { read -r listed <"$folder/${PROJECTS_FILE}"; } 2>/dev/null
