@@ -47,6 +47,25 @@ it('asks about checks that fail on the base, tells the agent, and keeps what the
   expect(task.git(task.remote, 'show', `${commit}:prompt.txt`)).toMatch(/already fail.*failing/s);
 });
 
+it('sends back what the agent has edited in a submodule, but not what a check on the base wrote there', async () => {
+  const task = await createTask(mandate, 'claude', 'claude');
+  const library = createGitWorld({ 'lib.js': '1\n' });
+  task.git(task.folder, '-c', 'protocol.file.allow=always', 'submodule', 'add', library.remote, 'lib');
+  task.git(task.folder, 'commit', '--message', 'Add the library');
+  task.git(task.folder, 'push');
+  const edit = 'if [ -e prompt.txt ]; then echo 1; else echo 2; fi > lib/lib.js; cat > prompt.txt';
+  const command = CLIENT.map((word) => word.replace('cat > prompt.txt', edit));
+  const verify = [{ name: 'build', command: shell('touch lib/built.txt') }];
+  await task.start([], { agent: { command }, repository: { path: task.folder, onBaseFailure: 'ask' }, verify });
+
+  const review = await task.request('git_push');
+  await review.approve();
+  await task.result();
+
+  const prompt = task.git(task.remote, 'show', `${review.action.payload['commit'] as string}:prompt.txt`);
+  expect(prompt).toMatch(/submodule.*: lib\/lib\.js\./);
+});
+
 it('shows a failed set-up with its last lines and its log, and deletes the copies after a rejection', async () => {
   const task = await createTask(mandate, 'claude', 'claude', { '.gitignore': '.env\n' });
   writeFiles(task.folder, { '.env': 'TOKEN=made-up-4711\n' });
