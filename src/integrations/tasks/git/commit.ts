@@ -63,7 +63,7 @@ export async function commitTree(work: Work, options: GitOptions): Promise<Commi
   const lost = await listSubmoduleEdits({ ...work, checkedOut: merged?.tree }, options);
   if (lost.length > 0) {
     throw refuse(
-      `Changes inside a submodule can't be committed: ${nameSome(lost)}. Undo them, and say in your last message what the submodule needs.`,
+      `Changes inside a submodule can't be committed: ${nameSome(lost)}. Undo them, and empty any submodule that you fetched yourself. Say in your last message what the submodule needs.`,
       work,
     );
   }

@@ -187,7 +187,9 @@ describe('commitTree', () => {
     git(folder, 'push');
     const { change } = await clone();
     git(tree, 'init', 'lib');
-    expect(await change({ 'cart.js': '2\n' })).toMatchObject({ files: 1 });
+    await expect(change({ 'cart.js': '2\n' })).rejects.toThrow(/lib\/\. .*empty any submodule/);
+    rmSync(path.join(tree, 'lib/.git'), { recursive: true });
+    expect(await change()).toMatchObject({ files: 1 });
   });
 
   it('leaves out what only the set-up changed', async () => {
