@@ -241,6 +241,15 @@ describe('a refund in cents', () => {
     expect(await edit(6000, 'y')).toContain('Refund 60.00 EUR');
   });
 
+  it('is not approved while another field quotes the old amount, unless the approver keeps that', async () => {
+    const id = await refund('A-31', { amount: 31500, note: 'We will refund 315.00 EUR.' }, { context: {} });
+    const approve = (...more: string[]) =>
+      cli.run(['approve', '--as', 'ana', '--edit', 'amount=6000', ...more, '--', id]);
+
+    expect((await approve()).stderr).toContain('note still has “315.00”');
+    expect((await approve('--keep-old-values')).stdout).toContain('Refund 60.00 EUR');
+  });
+
   it('needs no confirmation of unseen facts if its context is empty', async () => {
     const id = await refund('A-9', { amount: 24900 }, { context: {} });
 

@@ -7,7 +7,7 @@ import { judgeCall } from '../../../src/integrations/coding-judge/rule-set.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { createFolder } from './project.ts';
 
-const RULES = parseCodingAgentRules('rules.yaml', 'version: 2\ndeny: [git push origin main]');
+const RULES = parseCodingAgentRules('rules.yaml', 'version: 2\nextends: none\ndeny: [git push origin main]');
 
 // `main` and `cart` are ahead of both remotes. `cart` is checked out, and has no upstream.
 const SETUP = `

@@ -19,7 +19,7 @@ const LINES = `deny:
 allow:
   - { tool: refund, when: input.amount <= 100, budget: { sum: input.amount, max: 500, per: 24h } }
 `;
-const RULES = `approvers: [ana]\n${LINES}extends: none\n`;
+const RULES = `approvers: [ana]\n${LINES}`;
 const ZOE = { order: { user: 'zoe' } };
 
 const textOf = (html: string): string =>
@@ -85,7 +85,9 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
 
     expect(text).toMatch(/applied by ana, version \w{8}/);
     expect(text).toMatch(/Deny refund when .* Line 4 · not her &lt;i&gt;order&lt;\/i&gt; 1 call Allow refund/);
-    expect(text).toMatch(/399\.5 of 500 \(amount\) left .* 2 calls Ask All other calls 1 call 1 rejected/);
+    expect(text).toMatch(
+      /399\.5 of 500 \(amount\) left .* 2 calls \d+ built-in rules .* Ask All other calls 1 call 1 rejected/,
+    );
     expect(text).toMatch(/applied by ana: a comment .* applied by ana: first/);
     expect(html).toContain('<ins>+# moved</ins>');
     expect((await page.get('/rules/agent?id=stranger', cookie)).status).toBe(404);
@@ -188,7 +190,7 @@ allow:
 
       expect(text).toMatch(/credit Line 4 .* 3 calls 1 approved · 1 edited · 1 rejected · median wait \d+ s Ask gift/);
       expect(text).toMatch(
-        /1 call 1 expired Allow tip .* 0 calls 1 other call needed approval · 1 rejected · median wait \d+ s Ask All other/,
+        /1 call 1 expired Allow tip .* 0 calls 1 other call needed approval · 1 rejected · median wait \d+ s \d+ built-in rules/,
       );
     });
 
