@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import { describeLoadedKinds } from '../../config/warnings.ts';
@@ -35,12 +36,14 @@ export async function checkPipelineRules(pipeline: Pipeline, config: Config): Pr
   const kinds = sortImpliedKinds(configured, applied?.loaded ?? loadOwnRules(config.ruled, config.rulesFile));
   const name = basename(file ?? '');
   const raised = kinds.ruled.filter((kind) => !minimumRuleForRuledKind(config.approvalRules, kind).allowNone);
+  const findings = warnAboutActionRules(name, { ...loaded, faults: faults ?? undefined }, used, kinds);
+  const isInvalid = faults !== null && applied === undefined && existsSync(file ?? '');
   return {
     ruled: kinds.ruled,
     raised,
-    errors: listKindFaults(name, loaded, kinds, used),
+    errors: isInvalid ? findings : listKindFaults(name, loaded, kinds, used),
     warnings: [
-      ...warnAboutActionRules(name, { ...loaded, faults: faults ?? undefined }, used, kinds),
+      ...findings,
       ...(faults ? [] : warnOfMissingAllowRules(stages, loaded.rules.lines, { ruled: kinds.ruled, raised })),
     ],
   };

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -75,6 +75,22 @@ it('reports an action that approval rules do not allow without approval', async 
     stderr: expect.stringMatching(/:3:\d+: stages\[0\]\.actions\[0\]\.approval: must ask 1 person, .* mandate rules$/),
   });
   expect(await cli.run(['check', file], { env: { MANDATE_CONFIG: rules } })).toMatchObject({ exitCode: 0 });
+});
+
+it("fails if the project's rules are invalid, because each action would be refused", async () => {
+  const project = await mkdtemp(join(cli.folder, 'project-'));
+  const [file, rules] = [join(project, 'pipeline.yaml'), join(project, 'mandate.rules.yaml')];
+  const env = { MANDATE_CONFIG: join(project, 'mandate.yaml') };
+  await writeFile(env.MANDATE_CONFIG, 'kinds: [{ name: close, activity: close, taskQueue: desk, schema: { type: object } }]');
+  await writeFile(file, 'name: close\ncommand: [close]\nobjective: Close.\nactions: [close]\napprovers: [ana]\n');
+
+  await writeFile(rules, 'version: 2\ndenny: [{ tool: close }]');
+  expect(await cli.run(['check', file], { env })).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('denny'),
+  });
+  await writeFile(rules, 'version: 2\ndeny: [{ tool: close }]');
+  expect(await cli.run(['check', file], { env })).toMatchObject({ exitCode: 0 });
 });
 
 it('warns about an agent that is not restarted while people decide', async () => {
