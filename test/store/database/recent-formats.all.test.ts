@@ -20,6 +20,7 @@ const RECORDINGS = [
   { format: 9, version: '0.7.0', recordedAt: '2027-01-02T18:21:29Z' },
   { format: 10, version: '0.8.0', recordedAt: '2027-01-04T09:23:50Z' },
   { format: 11, version: '0.9.0', recordedAt: '2027-01-04T22:28:11Z' },
+  { format: 12, version: '0.10.0', recordedAt: '2027-01-09T14:57:30Z' },
 ];
 
 describe.each(RECORDINGS)('a database of version $version', ({ format, recordedAt }) => {
