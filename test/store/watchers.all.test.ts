@@ -121,7 +121,7 @@ describeOnEachDatabase('the records that a person sees', (fresh) => {
   });
 });
 
-it.each(['1', '3', '5', '9-plan', '11', '11-runs'])(
+it.each(['1', '3', '5', '9-plan', '11', '11-runs', '12-job'])(
   'lets the requesters and approvers in a database of format %s see their work, and nobody else',
   async (format) => {
     const folder = await mkdtemp(join(tmpdir(), 'mandate-watchers-'));

@@ -79,8 +79,8 @@ describeOnSqlite('the data of a released format', (fresh) => {
     expect(before).toMatchObject({ ok: true, erased: 0, report: { erasedRows: 0, differences: [] } });
     expect(before.report?.rows).toBeGreaterThan(0);
     expect(after).toMatchObject({ ok: true, report: { rows: before.report?.rows, differences: [] } });
-    // The recording of format 4 only has open requests, and two others only have open runs.
-    expect(after.report?.erasedRows === 0).toBe(['4', '10-replan', '11-runs'].includes(format));
+    // The recording of format 4 only has open requests, and the others here only have open runs.
+    expect(after.report?.erasedRows === 0).toBe(['4', '10-replan', '11-runs', '12-job'].includes(format));
   });
 
   it('has valid signatures in format 2, one of them for an edit', async () => {

@@ -20,3 +20,36 @@ ask:
 export const BALANCE_PIN = { inputSchema: { type: 'object', properties: { to: { type: 'string' } } } };
 
 export const READING_BANK_SETTINGS = { ...BANK_SETTINGS, read: ['balance'] };
+
+// `format-12-job.db.gz` was written with these. The tool has no key, which would prevent a second payment by itself.
+export const JOB_PIN = {
+  ...BANK_PIN,
+  inputSchema: {
+    ...BANK_PIN.inputSchema,
+    properties: { ...BANK_PIN.inputSchema.properties, error: { type: 'string' } },
+  },
+};
+
+export const JOB_SETTINGS = {
+  stateless: true,
+  read: ['balance'],
+  actions: ['pay'],
+  nothingHappened: ['The account is closed'],
+};
+
+export const JOB_RULES = `version: 2
+extends: built-in
+ask:
+  - { tool: bank/pay, approvers: [lea], editable: [amount] }
+  - { tool: bank/pay, when: input.amount > 10000, approvers: [fay] }
+`;
+
+export const JOB_PIPELINE = {
+  name: 'pay',
+  inputs: { month: { type: 'string' } },
+  objective: 'Pay the invoices of {{inputs.month}}.',
+  reads: ['bank'],
+  actions: ['bank/pay'],
+  item: 'supplier',
+  approvers: ['lea'],
+};

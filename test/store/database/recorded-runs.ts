@@ -12,7 +12,16 @@ import type { RoleOptions } from '../../../src/worker/roles/role-options.ts';
 import { openPaymentRuns } from '../../activities/plan/payment-run.ts';
 import { BANK_COMMAND, listBankCalls } from '../../integrations/mcp/runs/bank.ts';
 import type { describeOnSqlite } from '../../support/databases.ts';
-import { BALANCE_PIN, BANK_PIN, BANK_RULES, BANK_SETTINGS, READING_BANK_SETTINGS } from './recorded-bank.ts';
+import {
+  BALANCE_PIN,
+  BANK_PIN,
+  BANK_RULES,
+  BANK_SETTINGS,
+  JOB_PIN,
+  JOB_RULES,
+  JOB_SETTINGS,
+  READING_BANK_SETTINGS,
+} from './recorded-bank.ts';
 
 type Fresh = Parameters<Parameters<typeof describeOnSqlite>[1]>[0];
 
@@ -22,6 +31,13 @@ const RECORDED_AT = {
   '10-mcp': '2027-01-04T09:24:23Z',
   '11-halfway': '2027-01-08T21:08:35Z',
   '11-runs': '2027-01-04T22:28:56Z',
+  '12-job': '2027-01-09T14:51:40Z',
+};
+
+const BANKS = {
+  '10-mcp': { pin: BANK_PIN, settings: BANK_SETTINGS, rules: BANK_RULES },
+  '11-runs': { pin: BANK_PIN, settings: READING_BANK_SETTINGS, rules: BANK_RULES },
+  '12-job': { pin: JOB_PIN, settings: JOB_SETTINGS, rules: JOB_RULES },
 };
 
 export async function openRecorded(
@@ -39,8 +55,9 @@ export async function openRecorded(
 }
 
 /** Also starts the bank that the recorded steps call. */
-export async function openRecordedBank(fresh: Fresh, format: '10-mcp' | '11-runs', pin = BANK_PIN) {
-  const runs = await openRecorded(fresh, format, { rules: BANK_RULES });
+export async function openRecordedBank(fresh: Fresh, format: keyof typeof BANKS, pin: object = BANKS[format].pin) {
+  const { settings, rules } = BANKS[format];
+  const runs = await openRecorded(fresh, format, { rules });
   const { desk } = runs;
   const { folder, store } = desk;
   const write = (name: string, value: object) => writeFile(join(folder, name), JSON.stringify(value));
@@ -49,7 +66,6 @@ export async function openRecordedBank(fresh: Fresh, format: '10-mcp' | '11-runs
     { name: 'balance', ...BALANCE_PIN },
   ]);
   await write(PINS_FILE, { 'bank/pay': pin, 'bank/balance': BALANCE_PIN });
-  const settings = format === '10-mcp' ? BANK_SETTINGS : READING_BANK_SETTINGS;
   await write('mandate.yaml', { mcp: { bank: { command: BANK_COMMAND, ...settings } } });
 
   // A built-in rule denies every call to a server that runs in the data folder.
