@@ -1,3 +1,4 @@
+import { Socket } from 'node:net';
 import { createInterface, type Interface } from 'node:readline';
 import type { DecisionRequest } from '../../client.ts';
 import { toEscapedJson } from '../../values/plain-text.ts';
@@ -106,7 +107,9 @@ export class InputLines {
 
   closeStandardInput(): void {
     this.reader.close();
-    process.stdin.destroy();
+    // Only a pipe or a terminal keeps the process alive. For a file such as /dev/null, this would free descriptor 0, and
+    // Node aborts when it closes a socket that has taken it.
+    if (process.stdin instanceof Socket) process.stdin.destroy();
   }
 
   private discardUnfinishedLine(): void {
