@@ -19,7 +19,9 @@ const JUDGE = 'data/judge/hook-program.*';
 
 const { version } = JSON.parse(await readFile(path.join(ROOT, 'package.json'), 'utf8')) as { version: string };
 if (existsSync(path.join(RELEASES, `workflows-${version}.js.gz`))) {
-  console.error(`${version} is already in test/releases. Set the new version, or delete this one's files first.`);
+  process.stderr.write(
+    `${version} is already in test/releases. Set the new version, or delete this one's files first.\n`,
+  );
   process.exit(1);
 }
 
