@@ -81,8 +81,11 @@ it("fails if the project's rules are invalid, because each action would be refus
   const project = await mkdtemp(join(cli.folder, 'project-'));
   const [file, rules] = [join(project, 'pipeline.yaml'), join(project, 'mandate.rules.yaml')];
   const env = { MANDATE_CONFIG: join(project, 'mandate.yaml') };
-  await writeFile(env.MANDATE_CONFIG, 'kinds: [{ name: close, activity: close, taskQueue: desk, args: [ticket] }]');
-  await writeFile(file, 'name: close\ncommand: [close]\nobjective: Close.\nactions: [close]\napprovers: [ana]\n');
+  await writeFile(
+    env.MANDATE_CONFIG,
+    'kinds: [{ name: close, activity: close, taskQueue: desk, args: [ticket] }]\nworkflows: [{ name: closer, taskQueue: desk }]',
+  );
+  await writeFile(file, 'name: close\nworkflow: closer\nobjective: Close.\nactions: [close]\napprovers: [ana]\n');
 
   await writeFile(rules, 'version: 2\ndenny: [{ tool: close }]');
   expect(await cli.run(['check', file], { env })).toMatchObject({
