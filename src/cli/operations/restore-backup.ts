@@ -11,7 +11,7 @@ import type { Gap } from '../../contract/global-stop.ts';
 import { claimFolder, findDevServer, isFolderClaimed } from '../../dev/environment.ts';
 import { pollForLock } from '../../dev/lock.ts';
 import type { Database } from '../../store/database/database.ts';
-import { migrate } from '../../store/database/migrate.ts';
+import { migrate, requireOwnSchema } from '../../store/database/migrate.ts';
 import { readGap } from '../../store/gaps.ts';
 import { openDatabase } from '../../store/open.ts';
 import { holdOpenWork } from '../../store/operations/hold-open-work.ts';
@@ -147,6 +147,7 @@ function createRunningError({ mode }: Config, where: string): CommandError {
 
 async function requireUnused(config: Config, target: Database | undefined): Promise<void> {
   const { dataFolder } = config;
+  if (target !== undefined) await requireOwnSchema(target);
   const obstacle = target && (await findLoadObstacle(target));
   await requireStopped(config, obstacle);
   if (obstacle === 'filled') {

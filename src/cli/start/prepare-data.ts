@@ -10,7 +10,7 @@ import { removeUnfinishedDatabase } from '../../dev/temporal-database.ts';
 import { START_FILE } from '../../integrations/hook/start-in-background.ts';
 import { createSavedAccessSettings } from '../../store/approval/access-settings.ts';
 import type { Database } from '../../store/database/database.ts';
-import { migrate, listMigrations } from '../../store/database/migrate.ts';
+import { migrate, listMigrations, requireOwnSchema } from '../../store/database/migrate.ts';
 import { MIGRATIONS } from '../../store/database/migrations.ts';
 import { openDatabase } from '../../store/open.ts';
 import { readLedgerId } from '../../store/operations/snapshot.ts';
@@ -33,6 +33,7 @@ export async function prepareServerData(
   if (hadDatabase && findMissingStorePath(config) !== undefined) throw createLostDataError(config);
   const database = await openDatabase(getStoreLocation(config));
   try {
+    await requireOwnSchema(database);
     const applied = await database.read(listMigrations);
     const isNew = applied.length === 0;
     if ((hadDatabase && isNew) || (await isOtherDatabase(database, config, server))) throw createLostDataError(config);
