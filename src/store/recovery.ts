@@ -3,7 +3,7 @@ import { requestIdOf, runIdOf } from '../contract/ids.ts';
 import { GlobalStopStep } from '../contract/global-stop.ts';
 import type { RestrictionChange } from '../policy/restriction.ts';
 import { limitRememberedDevices } from './approval/login-sessions.ts';
-import type { Database } from './database/database.ts';
+import { withinTransaction, type Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
 import { saveDetectedLoss } from './gaps.ts';
 import { checkLastSeen } from './ledger.ts';
@@ -62,7 +62,7 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
         for (const change of lost) await saveChange(tx, change, true);
         const restrictions = lost.map(({ restriction }) => restriction).filter(({ isLifted }) => isLifted !== true);
         if (restrictions.length === 0) return;
-        const within: Database = { ...withoutCopies(database), read: (work) => work(tx), write: (work) => work(tx) };
+        const within = withinTransaction(withoutCopies(database), tx);
         await saveDetectedLoss(within, tx);
         await stopEverythingAfterRestore(within, notices);
         for (const restriction of restrictions) await restoreRestriction(within, tx, restriction, notices);
@@ -161,7 +161,7 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
   };
 }
 
-async function stopEverythingAfterRestore(database: Database, notices: Notifications): Promise<void> {
+export async function stopEverythingAfterRestore(database: Database, notices: Notifications): Promise<void> {
   const reason = `the database was restored from an older state. ${SEE}`;
   const nowMs = Date.now();
   const orderId = `restored/${randomUUID()}`;

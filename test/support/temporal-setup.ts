@@ -29,6 +29,10 @@ const KILLED = Array.from({ length: 11 }, (_, index) => `kill-${index + 1}`);
 const SPARE = [
   'bare',
   'unserved',
+  'before-dump',
+  'after-dump',
+  'right',
+  'wrong',
   'proven',
   'cli-mail',
   'cli-worker',

@@ -29,6 +29,7 @@ const NOT_FOUND = 5;
  * without a ledger is new.
  */
 export async function guardAgainstLoss(comparison: Comparison): Promise<void> {
+  await comparison.store.recovery.guardAgainstCopy();
   const unverifiedAt = await findLostResults(comparison);
   // This comes first, because a mark says that all restrictions before it have their copies.
   await copyRemainingRestrictions(comparison);

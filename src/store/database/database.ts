@@ -65,6 +65,11 @@ export interface Database {
   close(): Promise<void>;
 }
 
+/** Returns a database whose reads and writes all happen in a running transaction. */
+export function withinTransaction(database: Database, tx: Transaction<Tables>): Database {
+  return { ...database, read: (work) => work(tx), write: (work) => work(tx) };
+}
+
 export type LedgerPlace = Pick<LedgerEntry, 'position' | 'hash'>;
 
 /** Thrown in a transaction if the ledger lacks an entry that this process has seen. */
