@@ -21,13 +21,17 @@ import type { LimitTerms } from '../store/dispatch/permits.ts';
 import { readPages } from '../store/operations/pages.ts';
 import { SET_BACK_BY } from '../store/recovery.ts';
 import type { Store } from '../store/open.ts';
+import { joinNamespace } from './own-namespace.ts';
 import { runInBackground, type BackgroundTask } from './role-worker.ts';
 import { readRunActions } from '../activities/run/read-actions.ts';
 
 export interface SweepOptions {
   readonly workflows: WorkflowClient;
   readonly store: RecoveryDeps['store'] &
-    Pick<Store, 'gaps' | 'keptReads' | 'recovery' | 'globalStops' | 'toolCalls' | 'transcripts' | 'trust'>;
+    Pick<
+      Store,
+      'gaps' | 'keptReads' | 'namespaces' | 'recovery' | 'globalStops' | 'toolCalls' | 'transcripts' | 'trust'
+    >;
   /** The limits for which restored effects count. Default: none. */
   readonly limits?: LimitTerms;
   /** Default: 15 seconds. */
@@ -56,6 +60,7 @@ export function startEndingOrphanedWork({ everyMs = EVERY_MS, ...options }: Swee
   let dueAt: number | undefined;
   const sweep = async (stopping: AbortSignal): Promise<void> => {
     await guardAgainstLoss(options);
+    await joinNamespace(options);
     await sweepRecentFailures(options, stopping);
     const now = performance.now();
     const isSetBack = (await options.store.globalStops.getGlobalStop())?.by === SET_BACK_BY;
@@ -85,6 +90,7 @@ async function sweepAll(options: SweepOptions, stopping: AbortSignal): Promise<b
   for await (const info of listWorkflows(workflows, query)) running.set(info.workflowId, info);
   await cancelWorkflowsLostFromStore([...running.values()], before, options);
   let isComplete = true;
+  let isShared = false;
   for (const table of [store.requests, store.runs]) {
     const pages = readPages<{ id: string; workflowId: string }>((last) =>
       table.listOpen({ afterId: last?.id ?? '', createdBefore: before, limit: PAGE }),
@@ -92,11 +98,23 @@ async function sweepAll(options: SweepOptions, stopping: AbortSignal): Promise<b
     for await (const page of pages) {
       if (stopping.aborted) return isComplete;
       for (const { workflowId } of page) {
-        if (!running.has(workflowId) && (await sweepWorkflow(workflowId, options)) === 'changed') isComplete = false;
+        if (running.has(workflowId)) continue;
+        if (await mayBeElsewhere(workflowId, options)) isShared = true;
+        else if ((await sweepWorkflow(workflowId, options)) === 'changed') isComplete = false;
       }
     }
   }
+  if (isShared) options.onTrouble(new Error(SHARED));
   return isComplete;
+}
+
+const SHARED =
+  "Some open requests or runs aren't in this Temporal namespace. They weren't cancelled, because workers of another namespace or server have used this database. Check DATABASE_URL, TEMPORAL_ADDRESS and TEMPORAL_NAMESPACE on all workers.";
+
+/** Returns whether a workflow is missing here, and another namespace may have it. */
+async function mayBeElsewhere(workflowId: string, options: SweepOptions): Promise<boolean> {
+  if ((await joinNamespace(options)) === 'alone') return false;
+  return (await readWorkflowStatus(workflowId, options.workflows)) === undefined;
 }
 
 /** Cancels workflows that the database has lost. Their next activity then reports the loss to the requester. */

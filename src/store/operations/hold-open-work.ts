@@ -47,8 +47,9 @@ export async function markOpenWork(
   hasTemporalSurvived = false,
 ): Promise<HeldWork> {
   await database.lockLedger(tx);
-  // The restore is now on record, so the data may continue in other tables.
+  // The restore is now on record, so the data may continue in other tables, and with another Temporal.
   await replaceSightings(tx, 'ledger', []);
+  await replaceSightings(tx, 'namespace', []);
   await tx.deleteFrom('executors').execute();
   // A device may have been signed out after the backup, and Temporal's copy of that may be lost too.
   await limitRememberedDevices(tx, 0);
