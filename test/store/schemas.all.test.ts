@@ -41,6 +41,19 @@ describeOnPostgresql('a user who does not own the database', (fresh) => {
     expect(await inSchema('live', (store) => store.principals.list())).toMatchObject([ana]);
   });
 
+  it("is checked for a restore although it may not read the cluster's identifier", async () => {
+    const inSchema = await prepare(
+      'create schema live authorization ROLE; revoke execute on function pg_control_system() from public',
+    );
+
+    await inSchema('live', async (store) => {
+      await store.migrate();
+      await store.recovery.guardAgainstCopy();
+      await store.recovery.guardAgainstCopy();
+      expect(await store.globalStops.getGlobalStop()).toBeUndefined();
+    });
+  });
+
   it('reads which privilege is missing', async () => {
     const inSchema = await prepare('create schema shut; create schema shown; grant usage on schema shown to ROLE');
 
