@@ -22,7 +22,7 @@ describeOnPostgresql("an application's DATABASE_URL", (fresh) => {
 
   it.each([
     ['run', fileURLToPath(new URL('fixtures/failing.yaml', import.meta.url))],
-    ['start', '--url', 'https://mandate.example.org', '--operator', 'ada', '--listen', '127.0.0.1:24310'],
+    ['start', '--url', 'https://mandate.example.org', '--operator', 'ada', '--listen', '127.0.0.1:0'],
     ['people', 'list'],
   ])('is refused by mandate %s', async (...args) => {
     const { listTables, env } = await prepare();
@@ -47,7 +47,7 @@ describeOnPostgresql("an application's DATABASE_URL", (fresh) => {
 
     expect(await cli.run(['migrate'], { env })).toMatchObject({ exitCode: 0 });
 
-    await (await database.open()).requireOwnSchema();
+    await expect((await database.open()).requireOwnSchema()).resolves.toBeUndefined();
   });
 
   it.each([
@@ -57,6 +57,6 @@ describeOnPostgresql("an application's DATABASE_URL", (fresh) => {
   ])('is not suspected because of a table of %s', async (_owner, statements) => {
     const { database } = await prepare(statements);
 
-    await (await database.open()).requireOwnSchema();
+    await expect((await database.open()).requireOwnSchema()).resolves.toBeUndefined();
   });
 });

@@ -115,8 +115,8 @@ describeOnPostgresql('a restore with pg_restore', (fresh) => {
     ['a new cluster that gave the ledger the same OID', `split_part(namespace, '/', 3)`, 1],
     ['pg_upgrade', `'14'`, 0],
   ])('is told from %s', async (_change, version, stops) => {
-    const { store, execute } = await createUsed();
-    await execute(
+    const { store, ...database } = await createUsed();
+    await database.execute(
       `update comparisons set namespace = concat_ws('/', 'mandate:ledger', 'ledger'::regclass::oid, ${version}, 1)`,
     );
 
@@ -124,8 +124,8 @@ describeOnPostgresql('a restore with pg_restore', (fresh) => {
   });
 
   it('is not suspected after the tables were rewritten', async () => {
-    const { store, execute } = await createUsed();
-    await execute('vacuum full ledger, comparisons');
+    const { store, ...database } = await createUsed();
+    await database.execute('vacuum full ledger, comparisons');
 
     expect(await countStops(store)).toBe(0);
   });

@@ -25,7 +25,8 @@ describeOnPostgresql('two namespaces on one database', (fresh) => {
 
   /** Starts the workers of the right namespace, and none in the wrong one. */
   async function start() {
-    const { location, execute } = await fresh();
+    const database = await fresh();
+    const { location } = database;
     const env = { ...receiver.env, DATABASE_URL: (location as { url: string }).url };
     const right = await startMandate({ namespace: 'right', env, roles: ['worker'] });
     const wrong = await startMandate({ namespace: 'wrong', env, roles: [] });
@@ -34,7 +35,7 @@ describeOnPostgresql('two namespaces on one database', (fresh) => {
     const ask = async () => {
       const request = aDispatch(`${receiver.url}/ok`);
       await requestOf(await startDispatch(right.client, request));
-      await execute(`update requests set created_at = '${new Date(Date.now() - 60_000).toISOString()}'`);
+      await database.execute(`update requests set created_at = '${new Date(Date.now() - 60_000).toISOString()}'`);
       return async () => (await right.store.requests.get(request.draftId))?.state.draft?.status;
     };
     return { location, right, wrong, ask };
@@ -45,9 +46,11 @@ describeOnPostgresql('two namespaces on one database', (fresh) => {
     const troubles: unknown[] = [];
     const onTrouble = (trouble: unknown): void => void troubles.push(trouble);
     const sweeping = startEndingOrphanedWork({ workflows: client.workflow, store, everyMs: 50, onTrouble });
-    await until('the sweep', async () => troubles.length > 0 || (await readStatus()) !== 'pending').finally(() =>
-      sweeping.stop(),
-    );
+    try {
+      await until('the sweep', async () => troubles.length > 0 || (await readStatus()) !== 'pending');
+    } finally {
+      await sweeping.stop();
+    }
   }
 
   it('refuses the workers of the second while a request is open', async () => {
