@@ -30,7 +30,7 @@ export interface ListWaitingOptions extends Pick<GovernOptions, 'url' | 'agentKe
 
 export interface WithdrawOptions extends ListWaitingOptions {
   /** The call to withdraw. Leave it out to withdraw all of the session's calls. */
-  readonly actionId?: string | undefined;
+  readonly actionId?: string;
   /** Recorded in the ledger. */
   readonly reason?: string | undefined;
 }
@@ -62,7 +62,8 @@ export async function withdraw(options: WithdrawOptions): Promise<WithdrawResult
   const session = readSession('withdraw', options);
   requireKnownOptions('withdraw', options, WITHDRAW_OPTIONS);
   const { actionId, reason } = options;
-  if (actionId !== undefined && !isFilled(actionId))
+  // An ID that a lookup or a model failed to supply mustn't stand for all calls.
+  if ('actionId' in options && !isFilled(actionId))
     throw new TypeError(`withdraw: actionId is ${describeValue(actionId)}. Pass the id of a waiting call.`);
   if (reason !== undefined && typeof reason !== 'string')
     throw new TypeError(`withdraw: reason is ${describeValue(reason)}. Pass a string.`);

@@ -27,7 +27,8 @@ export async function withdrawRefund(
       const [call] = await listWaiting({ session, ...pickAccess() });
       if (call !== undefined && !isTimeToWithdraw(chat, call)) continue;
       sentAtMs ??= Date.now();
-      const answer = await withdraw({ session, actionId: namesCall ? call?.actionId : undefined, ...pickAccess() });
+      const named = namesCall && call !== undefined ? { actionId: call.actionId } : {};
+      const answer = await withdraw({ session, ...named, ...pickAccess() });
       return { chatId: session, reason, result: toResult(answer), sentAtMs, answeredAtMs: Date.now() };
     } catch (error) {
       if (!(error instanceof CallError) || error.status !== 'unreachable') throw error;

@@ -656,8 +656,9 @@ class WaitingCalls(Case):
         for session in [None, "", " ", True, lambda: self.session]:
             self.assertRaisesRegex(TypeError, "session is", withdraw, session=session)
             self.assertRaisesRegex(TypeError, "session is", list_waiting, session=session)
-        for bad in [{"action_id": ""}, {"action_id": 0}, {"action_id": []}, {"id": action_id}, {"reason": 1}]:
+        for bad in [*({"action_id": each} for each in (None, "", 0, [])), {"id": action_id}, {"reason": 1}]:
             self.assertRaises(TypeError, withdraw, session=self.session, **bad)
+            self.assertRaises(TypeError, asyncio.run, withdraw_async(session=self.session, **bad))
         self.assertEqual(self.error_of(lambda: withdraw(session="other", action_id=action_id)).status, "invalid")
         self.assertEqual([each.action_id for each in list_waiting(session=self.session)], [action_id])
 

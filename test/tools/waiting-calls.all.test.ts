@@ -89,6 +89,7 @@ describe('withdraw', () => {
     [{ session: undefined }, 'session is undefined'],
     [{ session: ' ' }, 'session is empty'],
     [{ session: () => 'chat' }, 'session is of type Function'],
+    [{ actionId: undefined }, 'actionId is undefined'],
     [{ actionId: null }, 'actionId is null'],
     [{ actionId: '' }, 'actionId is empty. Pass the id of a waiting call.'],
     [{ actionId: 0 }, 'actionId is 0'],

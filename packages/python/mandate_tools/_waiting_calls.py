@@ -1,6 +1,7 @@
 """Lists and withdraws the calls of a session that haven't ended."""
 
 import dataclasses
+import enum
 import uuid
 from collections.abc import Mapping
 from typing import Any, Literal, TypedDict, Unpack
@@ -11,6 +12,12 @@ from ._errors import CallError
 from ._options import Options
 from ._texts import NOT_CANCELLED
 from ._threads import in_thread
+
+
+class _Scope(enum.Enum):
+    """The default of `action_id`. It isn't None, which a failed lookup of one call's ID would return too."""
+
+    ALL_CALLS = enum.auto()
 
 
 class ConnectionOptions(TypedDict, total=False):
@@ -76,18 +83,18 @@ async def list_waiting_async(
 def withdraw(
     *,
     session: str | int | uuid.UUID,
-    action_id: str | None = None,
+    action_id: str | _Scope = _Scope.ALL_CALLS,
     reason: str | None = None,
     **options: Unpack[ConnectionOptions],
 ) -> WithdrawResult:
-    """Withdraws one of a session's calls, or all of them if `action_id` is None. It's safe to repeat.
+    """Withdraws one of a session's calls, or all of them if you leave out `action_id`. It's safe to repeat.
 
     The ledger records `reason`. Raises CallError if Mandate is unreachable, or if the session has no such call.
     """
     body = {"session": _read_session("withdraw", session), **_describe_withdrawal(action_id, reason)}
     answer = _connect("withdraw", options).post("/waiting/withdrawal", body, outage_message=NOT_CANCELLED)
     if answer["status"] == "refused":
-        raise CallError("invalid", answer["message"], action_id)
+        raise CallError("invalid", answer["message"], body.get("actionId"))
     return WithdrawResult(
         withdrawn=[_read_session_call(each) for each in answer["withdrawn"]],
         too_late=[_read_session_call(each) for each in answer["tooLate"]],
@@ -99,7 +106,7 @@ def withdraw(
 async def withdraw_async(
     *,
     session: str | int | uuid.UUID,
-    action_id: str | None = None,
+    action_id: str | _Scope = _Scope.ALL_CALLS,
     reason: str | None = None,
     **options: Unpack[ConnectionOptions],
 ) -> WithdrawResult:
@@ -126,7 +133,7 @@ def _read_session(function: str, session: object) -> str:
 
 def _describe_withdrawal(action_id: object, reason: object) -> Fields:
     fields: Fields = {}
-    if action_id is not None:
+    if action_id is not _Scope.ALL_CALLS:
         if not isinstance(action_id, str) or not action_id.strip():
             raise TypeError(f"withdraw: action_id is {action_id!r}. Pass the id of a waiting call.")
         fields["actionId"] = action_id
