@@ -9,7 +9,7 @@ export interface LoopTool {
   readonly description: string;
   /** The JSON Schema of its arguments. */
   readonly parameters: JsonObject;
-  /** A model wrote the input, and nothing has validated it. If an activity fails, the model gets its message. */
+  /** Only gets an input that matches `parameters`. If an activity fails, the model gets its message. */
   run(input: JsonObject): Promise<unknown>;
 }
 

@@ -60,10 +60,12 @@ function joinQuestions(calls: readonly ToolCall[]): ToolCall | undefined {
   return { ...first, input: { text: [...new Set(texts)].join('\n\n') } };
 }
 
-async function runCall({ name, input }: ToolCall, tools: readonly LoopTool[], isAlone: boolean): Promise<unknown> {
+async function runCall(call: ToolCall, tools: readonly LoopTool[], isAlone: boolean): Promise<unknown> {
+  const { name, input, problem } = call;
   const tool = tools.find((each) => each.name === name);
   if (tool === undefined) return refuse(`There is no tool named ${name}.`);
   if (input === undefined) return refuse('The arguments must be a valid JSON object.');
+  if (problem !== undefined) return refuse(`Not done, because the arguments are invalid: ${problem}`);
   if (ENDINGS.includes(name) && !isAlone)
     return refuse(
       `Not done. Read the results of your other calls first, and then call ${name} by itself if it's still right.`,

@@ -59,6 +59,8 @@ export const ModelRequest = z.strictObject({
   system: z.string(),
   messages: z.array(ModelMessage),
   tools: z.array(z.strictObject({ name: z.string(), description: z.string(), parameters: JsonObject })),
+  /** The tools that the workflow runs itself. Mandate checks their arguments in the reply. */
+  ownTools: z.array(z.string()).optional(),
 });
 export type ModelRequest = z.infer<typeof ModelRequest>;
 
@@ -66,8 +68,14 @@ export interface ModelReply {
   /** What to append to the conversation, with the model's reasoning and signatures. Empty if the reply was. */
   readonly messages: readonly unknown[];
   readonly text: string;
-  /** `input` is undefined if the arguments weren't a JSON object. */
-  readonly calls: readonly { readonly id: string; readonly name: string; readonly input: unknown }[];
+  readonly calls: readonly {
+    readonly id: string;
+    readonly name: string;
+    /** Undefined if the arguments weren't a JSON object. */
+    readonly input: unknown;
+    /** What is wrong with the arguments for one of `ownTools`. */
+    readonly problem?: string;
+  }[];
 }
 
 /** A reply that can't be used still has its tokens. */

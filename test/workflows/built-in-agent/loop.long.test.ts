@@ -266,6 +266,26 @@ describe.concurrent("the loop in a user's workflow", () => {
     expect(listed.map(({ warnings }) => warnings.some(({ code }) => code === 'unseen_id'))).toEqual([false, true]);
   });
 
+  it('only runs its own tools with arguments that match their schema, and tells the model what is wrong', async () => {
+    const inputs = [{}, { id: '7' }, { id: 7, fields: ['salary'] }, { id: 7, all: true }, { id: 2 ** 53 }, { id: 7 }];
+    const reads = inputs.map((input): Call => ['read_ticket', input]);
+    const { run, listResults } = await start([reads, [pay('ACC-7731')], 'It is due.'], { workflow: 'oncall' });
+    await run.request();
+
+    const refusal = (problem: string) => ({ outcome: 'refused', reason: expect.stringContaining(problem) });
+    expect(listResults(1).map((result) => JSON.parse(result))).toEqual([
+      ...["property 'id'", 'id: must be integer', 'fields', 'all: unknown', 'too large'].map(refusal),
+      'Ticket 7',
+    ]);
+  });
+
+  it('fails before any model call if the schema of its own tool is invalid', async () => {
+    const { run, job } = await start([], { workflow: 'oncall', inputs: { idType: 'whole number' } });
+
+    expect(await run.result()).toMatchObject({ status: 'failed', error: expect.stringContaining('read_ticket') });
+    expect(job.requests).toEqual([]);
+  });
+
   it.each([
     ['keep_plan', 'Mandate has its own tool named keep_plan'],
     ['bank__pay', 'two tools named bank__pay'],
