@@ -8,10 +8,17 @@ export interface Access {
 
 const KEY_FILE = 'MANDATE_AGENT_KEY_FILE';
 const PATH_OF_KEY = 'the path of a file that contains only the key, saved as UTF-8';
+const FAKE_KEY = /^fake-[\da-f-]{36}$/;
 
 /** Returns Mandate's address and the agent key, from the options or the environment. */
-export function readAccess(options: GovernOptions): Access {
+export function readAccess(given: GovernOptions): Access {
+  const options = bypassesFake(given) ? {} : given;
   return { url: readUrl(options), agentKey: readKey(options) };
+}
+
+/** While a test's fake has set the variables, the options can choose another fake, but not the real server. */
+function bypassesFake({ agentKey = '' }: GovernOptions): boolean {
+  return FAKE_KEY.test(readVariable('MANDATE_AGENT_KEY')) && !FAKE_KEY.test(agentKey);
 }
 
 function readUrl(options: GovernOptions): string {

@@ -8,11 +8,24 @@ from ._errors import AccessError, CallError, invalid
 from ._options import Options
 
 _KEY = re.compile(r"[!-~]+")
+_FAKE_KEY = re.compile(r"fake-[\da-f-]{36}")
 _KEY_FILE = "MANDATE_AGENT_KEY_FILE"
 _PATH_OF_KEY = "the path of a file that contains only the key, saved as UTF-8"
 
 
-def read_url(options: Options) -> str:
+def read_access(given: Options) -> tuple[str, str]:
+    """Returns the URL and the key."""
+    options = Options() if _bypasses_fake(given) else given
+    return _read_url(options), _read_key(options)
+
+
+def _bypasses_fake(options: Options) -> bool:
+    """While a test's fake has set the variables, the options can choose another fake, but not the real server."""
+    has_fake = _FAKE_KEY.fullmatch(os.environ.get("MANDATE_AGENT_KEY", "")) is not None
+    return has_fake and not _FAKE_KEY.fullmatch(options.agent_key or "")
+
+
+def _read_url(options: Options) -> str:
     url = (options.url or os.environ.get("MANDATE_URL", "")).strip().rstrip("/")
     if not url:
         raise _refuse("MANDATE_URL isn't set.")
@@ -21,7 +34,7 @@ def read_url(options: Options) -> str:
     return url
 
 
-def read_key(options: Options) -> str:
+def _read_key(options: Options) -> str:
     key = (options.agent_key or os.environ.get("MANDATE_AGENT_KEY", "")).strip()
     if _KEY.fullmatch(key):
         return key

@@ -1,3 +1,5 @@
+import { randomUUID } from 'node:crypto';
+import type { RequestListener } from 'node:http';
 import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import {
@@ -11,7 +13,7 @@ import {
 } from '../../../packages/tools/index.ts';
 import { startFakeMandate, type FakeMandate } from '../../../packages/tools/testing/index.ts';
 import { PYTHON_SOURCE } from '../../support/python.ts';
-import { catchWarnings, errorOf } from '../support.ts';
+import { catchWarnings, errorOf, startServer } from '../support.ts';
 
 // The table of situations has the fake's answers. These tests are about what only a fake has.
 
@@ -187,13 +189,38 @@ it('ends waiting calls when it stops, and restores the variables in any order', 
   expect(process.env).not.toHaveProperty('MANDATE_URL');
 });
 
-it('governs a child process, and refuses another key', async () => {
+it("gets the calls of an application that sets its server's URL and key", async () => {
+  const listener = vi.fn<RequestListener>((_, response) => response.writeHead(400).end());
+  const url = await startServer(listener);
+  mandate.allow();
+  const program = `from mandate_tools import govern
+print(govern(lambda: "paid", name="refund", session="job", url="${url}", agent_key="mdk_real")())`;
+
+  const inTypeScript = await aRefund({ url, agentKey: 'mdk_real' })(INPUT);
+  const inPython = await execa('python3', ['-B', '-c', program], { env: { PYTHONPATH: PYTHON_SOURCE } });
+
+  expect([inTypeScript, inPython.stdout]).toEqual(['paid 90', 'paid']);
+  expect(mandate.calls).toMatchObject([{ session: 'chat' }, { session: 'job' }]);
+  expect(listener).not.toHaveBeenCalled();
+});
+
+it('lets tests that overlap choose their own fake', async () => {
+  const later = await startFakeMandate();
+  onTestFinished(() => later.stop());
+  mandate.allow();
+
+  await aRefund({ url: mandate.url, agentKey: mandate.agentKey })(INPUT);
+
+  expect([mandate.calls.length, later.calls.length]).toEqual([1, 0]);
+});
+
+it('governs a child process, and refuses the key of another fake', async () => {
   mandate.allow();
   const program = 'from mandate_tools import govern\nprint(govern(lambda: "paid", name="refund", session="job")())';
 
   const { stdout } = await execa('python3', ['-B', '-c', program], { env: { PYTHONPATH: PYTHON_SOURCE } });
 
   expect(stdout).toBe('paid');
-  expect(await errorOf(aRefund({ agentKey: 'other' })(INPUT))).toMatchObject({ status: 'invalid' });
+  expect(await errorOf(aRefund({ agentKey: `fake-${randomUUID()}` })(INPUT))).toMatchObject({ status: 'invalid' });
   expect(mandate.calls).toMatchObject([{ session: 'job', status: 'done' }]);
 });

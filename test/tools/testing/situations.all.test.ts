@@ -16,11 +16,12 @@ afterAll(() => Promise.all([world.stop(), python.stop()]));
 beforeEach(() => world.clearTurns());
 
 it.each(Object.entries(SITUATIONS))('answers in both fakes as the server does if %s', async (_title, steps) => {
+  // While a fake runs, it gets the calls that are meant for the server.
+  const real = await play(steps, playReal(world));
   const fake = await startFakeMandate({ timeoutSeconds: 60 });
   onTestFinished(() => fake.stop());
 
-  const [real, inTypeScript, inPython] = await Promise.all([
-    play(steps, playReal(world)),
+  const [inTypeScript, inPython] = await Promise.all([
     play(steps, playFake(fake)),
     play(steps, await python.nextPlayer()),
   ]);
