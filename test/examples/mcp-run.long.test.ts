@@ -168,8 +168,9 @@ it('runs for a team with mandate start alone, which picks up a changed approver'
   await server.child;
 });
 
-it('still runs the template of 0.9.0, which has its own loop and worker', async () => {
-  const cwd = await extractReleased('0.9.0');
+// That of 0.9.0 has its own loop and worker.
+it.each(['0.9.0', '0.10.0'])('still runs the template of %s', async (version) => {
+  const cwd = await extractReleased(version);
 
   await approveBothPlans(launch('npm', ['start'], { cwd }));
 

@@ -147,6 +147,7 @@ it.each(
     { version: '0.7.0', turns: 2 },
     { version: '0.8.0', turns: 3 },
     { version: '0.9.0', turns: 3 },
+    { version: '0.10.0', turns: 3 },
   ]),
 )(
   "replays the runs of the template of $version, on that template's code and the current library",

@@ -595,7 +595,7 @@ it('runs the example', async () => {
 // Each result, and how often the tool has run by then.
 const RELEASED_RESULTS = ['40 1', '40 1', 'denied 1', '200 2', 'failed 3', 'failed 4', 'unknown 5', 'unknown 5'];
 
-describe.each(['0.9.0'])('the copies of version %s', (version) => {
+describe.each(['0.9.0', '0.10.0'])('the copies of version %s', (version) => {
   const read = (file: string): Buffer => gunzipSync(readFileSync(new URL(`../releases/${file}.gz`, import.meta.url)));
 
   it('allows, repeats, denies, waits, edits and fails in JavaScript', async () => {

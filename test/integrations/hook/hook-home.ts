@@ -66,9 +66,9 @@ export class HookHome {
 
   /**
    * Writes the files that `init` of a release has left, with a broken judge in place of its own. 0.3.0 ran in `shop`,
-   * and with `--shared` in `team`. 0.9.0 ran in `shop`, from `global/node_modules/mandate`.
+   * and with `--shared` in `team`. Later ones ran in `shop`, from `global/node_modules/mandate`.
    */
-  restoreRelease(version: '0.3.0' | '0.9.0'): void {
+  restoreRelease(version: '0.3.0' | '0.9.0' | '0.10.0'): void {
     const recorded = gunzipSync(
       readFileSync(new URL(`../../releases/hooks-${version}.json.gz`, import.meta.url)),
     ).toString();

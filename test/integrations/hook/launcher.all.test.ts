@@ -84,9 +84,9 @@ it('gives hooks without a launcher the current judge with the first command, and
   expect(home.read('data/judge/start.json')).toBeUndefined();
 });
 
-it('is found by a hook of 0.9.0 right after an upgrade', async () => {
+it.each(['0.9.0', '0.10.0'] as const)('is found by a hook of %s right after an upgrade', async (version) => {
   const home = new HookHome('.claude');
-  home.restoreRelease('0.9.0');
+  home.restoreRelease(version);
   const settings = home.read('home/.claude/settings.json');
 
   await install(home, 'global/node_modules/mandate', '9.0.0');
