@@ -107,7 +107,7 @@ it('asks about settings that git cannot restore', () => {
   expect(judgeIn(project, 'git clean -fdX node_modules .env').verdict).toBe('deny');
 
   // This rule was the only one for such files before `delete-unsaved-work` existed.
-  writeFiles(project, { 'mandate.rules.yaml': withVersion('extends: none\ndeny: [discard-uncommitted-work]\n') });
+  writeFiles(project, { 'mandate.rules.yaml': withVersion('deny: [discard-uncommitted-work]\nallow: [rm *]\n') });
   expect(judgeIn(project, 'rm .env')).toMatchObject({ verdict: 'deny', rule: 'discard-uncommitted-work' });
   const allowing = 'version: 2\nextends: built-in\nallow:\n  - { rule: delete-unsaved-work }\n';
   writeFiles(project, { 'mandate.rules.yaml': allowing });
