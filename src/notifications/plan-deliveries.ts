@@ -1,5 +1,11 @@
 import { isForApprovers, LOG_CHANNEL, type Delivery, type Notification } from '../contract/notification.ts';
-import { concernsOwners, concernsPipeline, needsOperator, outlineAlert } from '../policy/notification/concern.ts';
+import {
+  concernsOwners,
+  concernsPipeline,
+  needsOperator,
+  outlineAlert,
+  outlineForApprovers,
+} from '../policy/notification/concern.ts';
 import type { Store } from '../store/open.ts';
 import { isReserved, isSharedPlace, mayReceive, type PipelineAudience } from './audience.ts';
 import {
@@ -58,9 +64,14 @@ async function outlineDeliveries(sending: OutgoingNotice, general: NoticeRoute, 
 
   const { id, class: its, severity, run, agent, subject } = notification;
   const to = await listOperators(deps);
-  const outlined = { id, class: its, severity, run, agent, subject, to, ...outlineAlert(notification, pipeline?.name) };
-  const reported = concernsPipeline(notification) && haveFailed ? addFailure(outlined, sending) : outlined;
-  return channels.map((channel) => ({ notification: reported, channel, time, isOutline: true }));
+  return channels.flatMap((channel): Delivery[] => {
+    const isStandIn = !general.channels.includes(channel) && deps.channels.outlinesTo?.includes(channel) === true;
+    const outline = (isStandIn ? outlineForApprovers : outlineAlert)(notification, pipeline?.name);
+    if (outline === undefined) return [];
+    const outlined = { id, class: its, severity, run, agent, subject, to, ...outline };
+    const reported = concernsPipeline(notification) && haveFailed ? addFailure(outlined, sending) : outlined;
+    return [{ notification: reported, channel, time, isOutline: true }];
+  });
 }
 
 async function listOutlineChannels(sending: OutgoingNotice, general: NoticeRoute, deps: PlanDeps): Promise<string[]> {

@@ -50,6 +50,18 @@ const CONCERNS: Readonly<Record<AlertClass, Concern | typeof SERVER>> = {
   request_overdue: { of: 'owners', outline: 'A request is overdue' },
 };
 
+/** What approvers hear of the server's own alerts, whose messages can name an agent, a person or a reason. */
+const SERVER_OUTLINES: Readonly<Partial<Record<NotificationClass, string>>> = {
+  database_set_back: 'The database was restored from an older state',
+  everything_stopped: 'Everything is stopped',
+  executor_missing: "Actions can't run, because their worker is missing",
+  worker_refused: 'A worker lacks the payload key',
+  pipeline_invalid: "A pipeline's file is invalid",
+  breaker_opened: 'Actions are delayed after repeated failures',
+  thermal_tripped: 'Actions are delayed by a rate limit',
+};
+
+type Outline = Pick<NewNotification, 'message' | 'details'>;
 type Alert = Pick<NewNotification, 'class' | 'details'>;
 
 function findConcern({ class: its }: Pick<Alert, 'class'>): Concern | undefined {
@@ -80,7 +92,7 @@ export function findRefusedPipeline({ class: its, details }: Alert): string | un
 }
 
 /** Returns what an alert may say outside its job's own channels: the kind of problem, and where to look. */
-export function outlineAlert(alert: NewNotification, pipeline?: string): Pick<NewNotification, 'message' | 'details'> {
+export function outlineAlert(alert: NewNotification, pipeline?: string): Outline {
   const { run, message, details } = alert;
   const concern = findConcern(alert);
   if (concern === undefined) return { message, details };
@@ -93,5 +105,21 @@ export function outlineAlert(alert: NewNotification, pipeline?: string): Pick<Ne
   return {
     message: `Pipeline ${pipeline}, run ${run}: ${concern.outline}. See the details with: ${command}`,
     details: { pipeline, ...count },
+  };
+}
+
+/** Like {@link outlineAlert}, for readers who aren't operators. Returns undefined if the alert holds up no work. */
+export function outlineForApprovers(
+  alert: NewNotification,
+  pipeline?: string,
+): (Outline & Partial<Pick<NewNotification, 'agent' | 'subject'>>) | undefined {
+  if (findConcern(alert) !== undefined) return outlineAlert(alert, pipeline);
+  const outline = SERVER_OUTLINES[alert.class];
+  if (outline === undefined) return undefined;
+  return {
+    message: `${outline}. Operators see more with: mandate status`,
+    details: {},
+    agent: null,
+    subject: alert.class,
   };
 }

@@ -151,6 +151,23 @@ describeOnSqlite("a pipeline's own channels", (fresh) => {
     },
   );
 
+  it.each([
+    ['everything_stopped', 1],
+    ['token_recovered', 0],
+  ] as const)("keep the text of the server's alert %s from the approvers' channel", async (its, count) => {
+    const { store, startRun, send, listReaders, received } = await open({ alerts: ['log'], outlinesTo: ['ops'] });
+    await startRun('r1');
+    await note(
+      store,
+      aNotice({ class: its, run: 'r1', subject: SECRET, message: SECRET, details: { reason: SECRET } }),
+    );
+
+    await send();
+
+    expect(received['ops'] ?? []).toHaveLength(count);
+    expect(listReaders()).toEqual(['log']);
+  });
+
   it("don't tell the approvers' channel of a run that has simply completed", async () => {
     const { startRun, send, received } = await open({ alerts: ['log'], outlinesTo: ['ops'] });
     await (await startRun('r1')).end({ 'stages[0]': { status: 'completed' } });
