@@ -46,6 +46,15 @@ export function createNamespaces(database: Database) {
       });
     },
 
+    /** Returns when a worker of any namespace last used this database. In a restored one, that's before its backup. */
+    async findLastSeen(): Promise<string | undefined> {
+      const seen = await database.read((db) => readSightings(db, 'namespace'));
+      return seen
+        .map(({ seenAt }) => seenAt)
+        .toSorted()
+        .at(-1);
+    },
+
     /** Lets the next namespace take over the open work. */
     forgetAll: (): Promise<void> =>
       database.write(async (tx) => {

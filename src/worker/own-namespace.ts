@@ -17,11 +17,11 @@ export async function joinNamespace({ workflows, store }: Deps): Promise<Members
 export async function requireOwnNamespace({ workflows, store }: Deps): Promise<void> {
   // A restored database may continue in a new namespace.
   await store.recovery.guardAgainstCopy();
-  // Workers outlast an outage of Temporal, and the sweep checks again before it cancels anything.
-  const id = await readNamespaceId(workflows).catch(() => undefined);
-  if (id === undefined || (await store.namespaces.join(id)) !== 'refused') return;
+  if ((await joinNamespace({ workflows, store })) !== 'refused') return;
+  // If the database was restored too, the gap has to begin there and not now.
+  const since = (await store.namespaces.findLastSeen()) ?? 'TIME';
   throw new BadConfiguration(
-    `This database has open requests or runs in another Temporal namespace or server, and this worker would cancel them. Check DATABASE_URL, TEMPORAL_ADDRESS and TEMPORAL_NAMESPACE. If that Temporal is gone for good, stop Mandate and run: mandate restored --set-back-to ${new Date().toISOString()}`,
+    `This database has open requests or runs in another Temporal namespace or server, and this worker would cancel them. Check DATABASE_URL, TEMPORAL_ADDRESS and TEMPORAL_NAMESPACE. If that Temporal is gone for good, stop Mandate and run: mandate restored --set-back-to ${since}`,
   );
 }
 

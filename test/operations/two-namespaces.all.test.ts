@@ -63,6 +63,18 @@ describeOnPostgresql('two namespaces on one database', (fresh) => {
     await expect(wrong.work(['executor'])).rejects.toThrow('another Temporal namespace');
   });
 
+  it('suggests a gap from when the first was last seen, because the database may have been restored', async () => {
+    const { right, wrong, ask } = await start();
+    await ask();
+    await right.rest();
+    const stoppedAt = new Date().toISOString();
+
+    const refusal = await wrong.work(['executor']).then(String, String);
+
+    const [, since = ''] = /--set-back-to (\S+)/.exec(refusal) ?? [];
+    expect(Date.parse(since)).toBeLessThanOrEqual(Date.parse(stoppedAt));
+  });
+
   it('cancels nothing if the second started while nothing was open, even after the first has stopped', async () => {
     const { right, wrong, ask } = await start();
     await wrong.work(['executor']);

@@ -101,6 +101,6 @@ function warnAboutLostTemporal(config: Config): void {
   removeUnfinishedDatabase(file);
   if (hasTemporalDatabase(config)) return;
   printToStderr(
-    `Warning: ${file} is missing or empty, so Temporal starts from scratch. Open requests, runs and unused approvals will be cancelled, and schedules are lost. The ledger and duplicate protection aren't affected.`,
+    `Warning: ${file} is missing or empty, so Temporal starts from scratch. Open requests, runs and unused approvals can't continue, and schedules are lost. The ledger and duplicate protection aren't affected.`,
   );
 }
