@@ -43,13 +43,3 @@ ask:
   - { tool: bank/pay, approvers: [lea], editable: [amount] }
   - { tool: bank/pay, when: input.amount > 10000, approvers: [fay] }
 `;
-
-export const JOB_PIPELINE = {
-  name: 'pay',
-  inputs: { month: { type: 'string' } },
-  objective: 'Pay the invoices of {{inputs.month}}.',
-  reads: ['bank'],
-  actions: ['bank/pay'],
-  item: 'supplier',
-  approvers: ['lea'],
-};

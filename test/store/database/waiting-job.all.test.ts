@@ -7,7 +7,7 @@ import { openRecordedRun } from './continue-run.ts';
 
 const pay = (to: string, amount: number) => ({ kind: 'bank/pay', target: {}, payload: { to, amount } });
 
-// `mandate start` wrote this database, and Sam started both of its runs of `JOB_PIPELINE`. In `pay-open-turn`, the
+// `mandate start` wrote this database, and Sam started both of its runs of the job `pay`. In `pay-open-turn`, the
 // built-in agent has read a balance and listed 400 for hooli, and waits for the model's third reply.
 describeOnSqlite("the built-in agent's open turn of version 0.10.0", (fresh) => {
   const openTurn = () => openRecordedRun(fresh, '12-job', 'pay-open-turn');
