@@ -271,7 +271,7 @@ ask: [{ tool: bank/pay, when: input.amount > 100, editable: [amount], irreversib
     });
 
     it('replaces an open request that offers the session once its copy has run', async () => {
-      const [mcp, { wet, damaged }] = [new McpCalls(world, 'approvers: [ana]'), word()];
+      const [mcp, { wet, damaged }] = [new McpCalls(world, 'approvers: [ana]\nextends: none'), word()];
       const first = await findRequest(await mcp.ask('pay', wet));
       const copy = await findRequest(await mcp.ask('pay', damaged));
       await castVote(world.client, copy.requestId, { by: 'ana', verdict: 'approve' });
