@@ -29,7 +29,8 @@ const run = (command: string, { rules }: LoadedRules) =>
 const pay = (loaded: LoadedRules) => judgeTool({ tool: 'pay', input: { amount: 5 } }, loaded);
 
 function convert(text: string): LoadedRules {
-  const loaded = loadRulesText('rules', convertRules(text)?.text ?? 'unchanged');
+  // A built-in rule would hide what the converted ones decide.
+  const loaded = loadRulesText('rules', `${convertRules(text)?.text}extends: none`);
   expect(loaded.faults).toBeUndefined();
   return loaded;
 }
