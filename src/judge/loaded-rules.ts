@@ -4,7 +4,7 @@ import type { LineSet } from './matching.ts';
 export interface RuleSet extends LineSet {
   /** Whether calls are only recorded and never refused. */
   readonly isShadow: boolean;
-  /** Set if the built-in rules are on by default, so that a team's file leaves them to each laptop's project. */
+  /** Set if the built-in rules are only on by default. */
   readonly impliesBuiltIn?: true;
   /** The people who decide about calls. Default: the person who runs the agent. */
   readonly approvers?: readonly string[];

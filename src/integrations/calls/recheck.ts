@@ -3,6 +3,7 @@ import { errorMessage } from '../../contract/text.ts';
 import { readsFetchedFact } from '../../judge/facts/source.ts';
 import { createLocalContext, findProjectFolder } from '../coding-judge/local-context.ts';
 import { assumeGoodFacts } from '../../judge/rule-line.ts';
+import { toOverlay } from '../../judge/default-rules.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { judgeCall } from '../coding-judge/rule-set.ts';
 import { judgeOwnCall } from '../coding-judge/own-call.ts';
@@ -147,7 +148,8 @@ async function judgeAgain(
       { rules: { ...rules, lines } },
     );
   };
-  const byApplied = applied !== undefined && applied.faults === undefined ? judgeServerTool(applied) : undefined;
+  const byApplied =
+    applied !== undefined && applied.faults === undefined ? judgeServerTool(toOverlay(applied)) : undefined;
   if (byApplied?.verdict === 'deny') return byApplied;
   if (!existsSync(folder)) return undefined;
   const loaded = loadCodingAgentRules(findProjectFolder(folder));

@@ -14,6 +14,7 @@ import { withVersion } from '../../support/with-version.ts';
 const RULES = loadRulesText(
   'mandate.rules.yaml',
   withVersion(`
+extends: none
 approvers: [ana]
 deny: [{ tool: bank/pay, when: input.amount > 5000 }]
 ask:

@@ -88,7 +88,7 @@ describe('a suggested rule', () => {
     const [suggestion] = await read();
     writeFileSync(file, suggestion?.text ?? '');
 
-    expect(suggestion?.text).toMatch(/^version: 2\nextends: built-in\n/);
+    expect(suggestion?.text).toMatch(/^version: 2\nallow:\n/);
     expect((await restart(2)).status).toBe('ready');
     expect((await restart(3)).status).toBe('waiting');
     expect(await read()).toEqual([]);

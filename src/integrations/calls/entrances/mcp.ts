@@ -7,6 +7,7 @@ import { omitUndefined } from '../../../values/omit-undefined.ts';
 import type { Context } from '../../../judge/context.ts';
 import { createLocalContext, findProjectFolder } from '../../coding-judge/local-context.ts';
 import { isPlainMcpCall } from '../../coding-judge/mcp.ts';
+import { toOverlay } from '../../../judge/default-rules.ts';
 import type { LoadedRules } from '../../../judge/loaded-rules.ts';
 import { readsTime } from '../../coding-judge/rule-set.ts';
 import { judgeServerCall } from '../../coding-judge/server-call.ts';
@@ -95,10 +96,10 @@ export async function loadRestrictingRules(
   { loadRules, loadAppliedRules }: Pick<CallDeps, 'loadRules' | 'loadAppliedRules'>,
 ): Promise<LoadedRules | undefined> {
   const applied = await loadAppliedRules?.(agent);
-  if (applied !== undefined) return applied;
+  if (applied !== undefined) return toOverlay(applied);
   const own = await loadRules?.(agent);
   const isSame = own?.version === ofProject.version && own?.faults === ofProject.faults;
-  return own?.isMissing || isSame ? undefined : own;
+  return own === undefined || own.isMissing || isSame ? undefined : toOverlay(own);
 }
 
 /** Returns the entrance of Mandate's own tool, with which an agent asks about something that it does itself. */
