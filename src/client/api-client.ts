@@ -1,4 +1,5 @@
 import { EventSourceParserStream } from 'eventsource-parser/stream';
+import { describePublicHttp, isPublicHttp } from '../../packages/tools/shared/public-http.ts';
 import { ApiError, OPERATIONS, type AnswerOf, type InputOf, type OperationName, type PathOf } from '../contract/api.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { explainMismatch, PROTOCOL, PROTOCOL_HEADER } from '../contract/protocol.ts';
@@ -104,9 +105,7 @@ function createRequestSender({ url, token }: ApiAccess): Send {
   const send: Send = async (name, path, input, { headers, signal } = {}) => {
     const { method, path: template } = OPERATIONS[name];
     const place = template.replaceAll(/\{(\w+)\}/g, (_all, part: string) => encodeURIComponent(path[part] ?? ''));
-    if (!/^https?:\/\//.test(url) || !URL.canParse(url)) {
-      throw new MandateError('InvalidInput', `url: must be an http:// or https:// address, given ${url}`);
-    }
+    await requireSafeUrl(url);
     const target = new URL(`api${place}`, url.endsWith('/') ? url : `${url}/`);
     if (method === 'get') {
       for (const [key, value] of Object.entries(input ?? {})) {
@@ -137,6 +136,16 @@ function createRequestSender({ url, token }: ApiAccess): Send {
     return response;
   };
   return send;
+}
+
+async function requireSafeUrl(url: string): Promise<void> {
+  if (!/^https?:\/\//.test(url) || !URL.canParse(url)) {
+    throw new MandateError('InvalidInput', `url: must be an http:// or https:// address, given ${url}`);
+  }
+  const isExposed = await isPublicHttp(url).catch((cause: unknown) => {
+    throw createUnavailableError(url, cause);
+  });
+  if (isExposed) throw new MandateError('InvalidInput', describePublicHttp(url, 'your requests and access to the API'));
 }
 
 /** Only for an answer that is Mandate's, because the error page of a proxy has no version either. */

@@ -1,6 +1,4 @@
-import { AccessError } from './errors.ts';
-import { OutageError } from './outage.ts';
-import { settlesWithin } from './values.ts';
+import { settlesWithin } from '../values.ts';
 
 // A name without a dot is a service of Compose or Kubernetes, and none of these endings exists on the internet.
 const LOCAL_NAME = /^[a-z][\w-]*$|\.(?:localhost|local|internal|svc)\.?$/;
@@ -20,23 +18,20 @@ const PRIVATE_IPV4 = [
   ['240.0.0.0', 4],
 ] as const;
 
-/** Throws if a request to this URL would carry the agent key over the internet without encryption. */
-export async function refusePublicHttp(url: string, timeoutMs: number): Promise<void> {
+/** Returns whether a request to this URL would cross the internet without encryption. Throws if the lookup fails. */
+export async function isPublicHttp(url: string, timeoutMs = 10_000): Promise<boolean> {
   const { protocol, hostname } = new URL(url);
   const host = hostname.replaceAll(/[[\]]/g, '');
-  if (protocol === 'https:' || LOCAL_NAME.test(host)) return;
+  if (protocol === 'https:' || LOCAL_NAME.test(host)) return false;
 
   // Only its addresses tell `mandate.prod` in a cluster, or `mandate.corp.example.org` in a VPN, from a public host.
-  const addresses = IP_ADDRESS.test(host)
-    ? [host]
-    : await lookUpHost(host, timeoutMs).catch((cause: unknown) => {
-        throw new OutageError(url, cause, undefined, false);
-      });
+  const addresses = IP_ADDRESS.test(host) ? [host] : await lookUpHost(host, timeoutMs);
   // A host in a private network may also have a global IPv6 address.
-  if (addresses.some(isPrivate)) return;
-  throw new AccessError(
-    `${hostname} isn't on a private network, so http:// would expose the agent key. Use https:// in MANDATE_URL.`,
-  );
+  return !addresses.some(isPrivate);
+}
+
+export function describePublicHttp(url: string, exposed: string): string {
+  return `${new URL(url).hostname} isn't on a private network, so http:// would expose ${exposed}. Use https:// in MANDATE_URL.`;
 }
 
 /** Finds nothing in a runtime without a resolver. An import would break its bundle. */
