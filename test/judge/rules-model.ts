@@ -146,7 +146,7 @@ export function writeFile({ isExtending, lines }: File): string {
         return `- ${JSON.stringify(fields)}`;
       }),
   ]);
-  return [...lists, 'version: 2', ...(isExtending ? ['extends: built-in'] : []), ''].join('\n');
+  return [...lists, 'version: 2', ...(isExtending ? [] : ['extends: none']), ''].join('\n');
 }
 
 export function matchesPattern(

@@ -21,7 +21,7 @@ it('saves a report once the database is back', async () => {
   const log = vi.fn<(event: object) => void>();
   const save = vi.fn<() => Promise<void>>(async () => undefined).mockRejectedValueOnce(new StoreUnavailable('down'));
   await new OutcomeRecorder(log).record({ id: 'a1', report: {}, save });
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(60_000);
 
   expect(save).toHaveBeenCalledTimes(2);
   expect(log.mock.calls).toMatchObject([[{ level: 'WARN', id: 'a1' }]]);

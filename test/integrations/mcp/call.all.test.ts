@@ -42,7 +42,7 @@ it('needs approval for a second correction of a call', async () => {
 });
 
 it('executes an approved call with its edits, and not a rejected one', async () => {
-  const project = world.addProject('ask:\n  - { tool: bank/pay, editable: [amount] }\n');
+  const project = world.addProject('extends: none\nask:\n  - { tool: bank/pay, editable: [amount] }\n');
   const session = await project.connect();
 
   const [approved] = await Promise.all([
@@ -54,7 +54,7 @@ it('executes an approved call with its edits, and not a rejected one', async () 
 
   expect(approved).toEqual(saying('pay ada 9 done\nMandate: an approver has changed these arguments: {"amount":9}'));
   expect(rejected).toEqual(saying('because I say so', true));
-  project.write('mandate.rules.yaml', withVersion('wait: 1s\n'));
+  project.write('mandate.rules.yaml', withVersion('extends: none\nwait: 1s\n'));
   expect(await session.call('delete_account', { to: 'bob' })).toEqual(saying('because I say so', true));
   expect(await world.listRequests('bob')).toEqual([]);
   expect(project.calls()).toEqual(['pay ada 9']);

@@ -201,7 +201,8 @@ describe.concurrent('the loop', () => {
     );
 
     expect(await run.result()).toMatchObject({ status: 'failed' });
-    expect((await run.turn().describe()).status.name).toBe('CANCELLED');
+    // A retry that arrives before the cancellation is refused, which fails the turn.
+    expect((await run.turn().describe()).status.name).toBeOneOf(['CANCELLED', 'FAILED']);
   });
 
   it.each([128_000, 32_000])('plans after 60 reads of 50,000 characters, with %d tokens', async (contextTokens) => {

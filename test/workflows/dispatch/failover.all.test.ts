@@ -19,6 +19,9 @@ import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
 import { until } from '../../support/until.ts';
 
+// If the worker's sweep happens to notice the failover first, it holds the action before its claim.
+const NEEDS_OPERATOR = ['needs_reconciliation', 'held'];
+
 let mandate: Mandate;
 let receiver: Receiver;
 const getDeps = () => ({
@@ -92,7 +95,7 @@ describe.each(['request', 'claim'])('an action without a key whose %s a failover
       await failOver(backup);
       await resetToStart(handle, runId);
 
-      expect(await readEnding(handle)).toBe('needs_reconciliation');
+      expect(await readEnding(handle)).toBeOneOf(NEEDS_OPERATOR);
       expect(receiver.count(request.draftId)).toBe(1);
     }
   });
@@ -107,7 +110,7 @@ it("doesn't repeat a lost action whose workflow a client starts again", async ()
   await failOver(backup);
   const again = await dispatchApproved(mandate.client, request);
 
-  expect(await readEnding(again)).toBe('needs_reconciliation');
+  expect(await readEnding(again)).toBeOneOf(NEEDS_OPERATOR);
   expect(receiver.count(request.draftId)).toBe(1);
 });
 

@@ -176,7 +176,7 @@ describe('a rules file', () => {
   });
 
   it('is replayed with the built-in rules', async () => {
-    write('mandate.rules.yaml', RULES.replace('extends: built-in\n', ''));
+    write('mandate.rules.yaml', RULES.replace('extends: built-in', 'extends: none'));
     const started = await start('bank/note', DROP);
     await started.decide('approve');
     await started.action('completed');
