@@ -4,6 +4,7 @@ import { saveWrappedFile } from '../../../src/config/mcp/wrapped.ts';
 import { GATEWAY_CHECK } from '../../../src/contract/mcp.ts';
 import type { CallRequest } from '../../../src/policy/call/call-request.ts';
 import { getCallStatus, type CallStatus } from '../../../src/policy/call/call-status.ts';
+import { issueProjectKey } from '../../support/agent-key.ts';
 import { startCutProxy, type CutProxy } from '../../support/cut-proxy.ts';
 import { describeOnPostgresql } from '../../support/databases.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
@@ -51,7 +52,7 @@ describeOnPostgresql('MCP calls during an outage', (fresh) => {
     const servers = [{ name: 'bank', launch: { command: process.execPath, args: [BANK], env: {} } }];
     const wrapped = { file: join(project.folder, '.mcp.json'), project: project.folder, client: 'claude' } as const;
     saveWrappedFile(world.cli.folder, { ...wrapped, servers, entries: {}, before: '', after: '' });
-    key = await project.createKey('clerk');
+    key = await issueProjectKey(store, 'clerk', project.folder);
     sessions = { pipe: await project.connect(), http: await project.connectOverHttp('/mcp/bank', key) };
     // Mandate checks for a restore at its first call, which needs Temporal.
     await sessions.pipe.call('note', { error: 'Nothing to note' });
