@@ -81,12 +81,12 @@ function createBlankImage(root: string): Image {
   return { root, env: [PATH], workdir: '/', user: '0:0', entrypoint: [] };
 }
 
-/** Imitates Node's slim image. It also has tini, which Docker mounts for `--init`. */
+/** Imitates Node's slim image, with the libraries that Node needs. It also has tini, which Docker mounts for `--init`. */
 async function createBase(root: string, dockerfile: string): Promise<void> {
   const [, version, suite] = /^FROM node:([\d.]+)-(\w+)-slim/m.exec(dockerfile) ?? [];
   if (suite === undefined) throw new Error("The Dockerfile doesn't start from Node's slim image.");
   // In a mount namespace, an interrupted debootstrap can't leave anything mounted.
-  await execa('unshare', ['--mount', 'debootstrap', '--variant=minbase', '--include=tini', suite, root]);
+  await execa('unshare', ['--mount', 'debootstrap', '--variant=minbase', '--include=libatomic1,tini', suite, root]);
   await execa('useradd', ['--root', root, '--uid', '1000', '--user-group', '--create-home', 'node']);
   const packages = [`node-linux-${process.arch}@${version}`, 'npm@11'];
   await execa('npm', ['install', '--global', '--prefix', path.join(root, 'usr/local'), ...packages], { env: ONLINE });
