@@ -1,6 +1,6 @@
 // Temporal never migrates temporal.db, so this shows whether today's pin can still use a file from an earlier one.
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -13,7 +13,7 @@ import { startProcess } from '../cli/support/running.ts';
 import { until } from '../support/until.ts';
 import { installRelease } from './support/earlier-release.ts';
 import { buildPinnedTemporal } from './support/pinned-temporal.ts';
-import { createRefundAgent } from './support/refund-agent.ts';
+import { createRefundAgent, REFUND_PROGRAM } from './support/refund-agent.ts';
 
 // The first release with each pin of Temporal. They run live, because a recorded request would expire.
 const RELEASES = [{ version: '0.5.0', commit: '0375367667db705e618d627f2af18caff7fd781b' }];
@@ -26,7 +26,11 @@ it.each(RELEASES)(
   'adopts a folder of $version, and pays its waiting request once',
   { timeout: TIMEOUT_MS },
   async ({ commit }) => {
-    const release = await installRelease(commit, await createFolder());
+    const releaseFolder = await createFolder();
+    const release = await installRelease(commit, releaseFolder);
+    // There, the agent imports that release's library. Today's would refuse the old server.
+    const oldAgent = path.join(releaseFolder, 'refund.mjs');
+    await copyFile(REFUND_PROGRAM, oldAgent);
     const home = await createFolder();
     const old = useProgram(release.mandate, home, { TEMPORAL_CLI_PATH: release.temporal });
     const dev = old.start('dev');
@@ -35,8 +39,11 @@ it.each(RELEASES)(
     await old.json('people add ada');
     const { token } = await old.json<{ token: string }>('tokens create ada');
     const { key, url: devUrl } = await old.json<{ key: string; url: string }>('keys create support');
-    const connectAgent = (url: string) => createRefundAgent(home, { MANDATE_URL: url, MANDATE_AGENT_KEY: key });
-    expect(await connectAgent(devUrl).refund('A-1', 249, { waitSeconds: 1 })).toMatchObject({ status: 'waiting' });
+    const connectAgent = (url: string, program?: string) =>
+      createRefundAgent(home, { MANDATE_URL: url, MANDATE_AGENT_KEY: key }, program);
+    expect(await connectAgent(devUrl, oldAgent).refund('A-1', 249, { waitSeconds: 1 })).toMatchObject({
+      status: 'waiting',
+    });
     const { requestId } = await until('the request', async () => (await old.json<{ requestId: string }[]>('inbox'))[0]);
     dev.kill('SIGTERM');
     await dev.ended();

@@ -101,7 +101,6 @@ async function deployProject(): Promise<void> {
   await machine.getService('mandate').waitFor(READY);
   await machine.write('root', '/etc/systemd/system/oncall.service', quoteGuide('User=oncall'));
   await machine.run('root', await quoteWithKeys('systemctl enable --now oncall'));
-  await machine.getService('oncall').waitFor(/scripted model/);
   tokens.lea = await signIn(await operate(quoteGuide('mandate people invite lea')));
 }
 

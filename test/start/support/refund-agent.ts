@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 
-const PROGRAM = fileURLToPath(new URL('../agents/refund.mjs', import.meta.url));
+export const REFUND_PROGRAM = fileURLToPath(new URL('../agents/refund.mjs', import.meta.url));
 
 export interface RefundAgent {
   /** Calls the tool in a new process. Returns `{ paid }`, or the `status` and `message` of the error. */
@@ -13,13 +13,13 @@ export interface RefundAgent {
 }
 
 /** An agent whose bank pays every refund that reaches it, so only Mandate can prevent a second payment. */
-export function createRefundAgent(folder: string, env: NodeJS.ProcessEnv): RefundAgent {
+export function createRefundAgent(folder: string, env: NodeJS.ProcessEnv, program = REFUND_PROGRAM): RefundAgent {
   const bank = path.join(folder, 'bank.txt');
   writeFileSync(bank, '', { flag: 'a' });
   return {
     async refund(order, amount, options) {
       const call = JSON.stringify({ bank, input: { order, amount }, ...options });
-      const child = execa(process.execPath, [PROGRAM, call], { env, extendEnv: false, reject: false });
+      const child = execa(process.execPath, [program, call], { env, extendEnv: false, reject: false });
       onTestFinished(() => void child.kill());
       const { failed, stdout, stderr } = await child;
       return failed ? { crashed: stderr } : JSON.parse(stdout);
