@@ -76,7 +76,7 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
     );
     expect(results[0]).not.toMatch(/schema/i);
     expect(read('d.txt')).toBe('late');
-    expect(read('mandate.rules.yaml')).toEqual(rules);
+    expect(read('mandate.rules.yaml')).toEqual(withVersion(rules));
   });
 
   it('reaches a wrapped server through its proxy, with a login that may still only read', async () => {

@@ -72,6 +72,7 @@ const BUN = `@oven/bun-${process.platform}-${process.arch.replace('arm64', 'aarc
 const INSTALLERS: Record<string, () => Promise<string>> = {
   pnpm: async () => path.join(await installNpmPackages({ pnpm: '10.34.10' }), '.bin/pnpm'),
   yarn: async () => path.join(await installNpmPackages({ yarn: '1.22.22' }), '.bin/yarn'),
+  corepack: async () => path.join(await installNpmPackages({ corepack: '0.36.0' }), '.bin/corepack'),
   bun: async () => path.join(await installNpmPackages({ [BUN]: '1.5.0' }), BUN, 'bin/bun'),
   uv: async () => path.join(await installPythonPackages(['uv==0.13.15']), '../uv'),
   poetry: async () => path.join(await installPythonPackages(['poetry==2.5.3']), '../poetry'),
