@@ -2,7 +2,8 @@ import type { Access } from './access.ts';
 import { NoRouteError } from './errors.ts';
 import { explain, OutageError } from './outage.ts';
 import { DEFAULT_RETRY_MS, sendOnce } from './request.ts';
-import { settlesWithin, unref } from './values.ts';
+import { settlesWithin } from './shared/settles-within.ts';
+import { unref } from './values.ts';
 import { warn, warnOfCall } from './warnings.ts';
 
 export interface Report {

@@ -74,18 +74,6 @@ export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => void setTimeout(resolve, ms));
 }
 
-/** Waits for a promise, but no longer than `ms`. The process stays alive during the wait. */
-export function settlesWithin(work: Promise<unknown>, ms: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(false), ms);
-    const onSettled = (): void => {
-      clearTimeout(timer);
-      resolve(true);
-    };
-    work.then(onSettled, onSettled);
-  });
-}
-
 /** A timeout for `AbortSignal.any`. Without a listener, Node 20 can collect it as garbage before it fires. */
 export function abortAfter(ms: number): AbortSignal {
   const timeout = AbortSignal.timeout(ms);

@@ -1,4 +1,4 @@
-import { settlesWithin } from '../values.ts';
+import { settlesWithin } from './settles-within.ts';
 
 // A name without a dot is a service of Compose or Kubernetes, and none of these endings exists on the internet.
 const LOCAL_NAME = /^[a-z][\w-]*$|\.(?:localhost|local|internal|svc)\.?$/;
