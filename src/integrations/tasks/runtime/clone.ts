@@ -74,9 +74,11 @@ export async function setUp(
   const { setup: command } = spec.stage.repository ?? {};
   if (command === undefined) return undefined;
   const title = toValidTitle((command[1] === '-c' ? command.slice(2) : command).join(' '));
+  // Without this, Corepack ignores the sandbox's proxy. With it, a test couldn't reach its own server at 0.0.0.0.
+  const variables = { ...place.confinement.variables, NODE_USE_ENV_PROXY: '1' };
   const result = await runCheck(
     { name: 'setup', title, command, timeoutSeconds: SETUP_SECONDS },
-    place,
+    { ...place, confinement: { ...place.confinement, variables } },
     spec,
     deps,
     signal,
