@@ -59,21 +59,25 @@ describe("the README's one command", () => {
     expect({ exitCode, steps, isRebuilt }).toEqual({ exitCode: 0, ...expected });
   });
 
-  // After a release of Temporal's SDK, update the lock file.
-  it("installs the version of Temporal's SDK for which the workflows are bundled", () => {
-    const sdk = readVersion(path.join(installed, 'node_modules', '@temporalio', 'worker'));
+  it("has the workflows bundled for the lock file's version of Temporal's SDK", () => {
+    const sdk = readVersion(path.join(clone, 'node_modules', '@temporalio', 'worker'));
 
     expect(readdirSync(path.join(installed, 'dist'))).toContain(`workflows-${sdk}.bundle.js`);
   });
+});
 
-  it("installs each package of Temporal's SDK once", () => {
-    const names = readdirSync(installed, { recursive: true, encoding: 'utf8' }).flatMap(
-      (file) => /node_modules\/@temporalio\/([\w-]+)$/.exec(file)?.[1] ?? [],
-    );
+it("shares each package of Temporal's SDK with a project that has that version", async () => {
+  const project = path.join(folder, 'shared-sdk');
+  mkdirSync(project);
+  const sdk = readVersion(path.join(clone, 'node_modules', '@temporalio', 'worker'));
+  const own = ['testing', 'worker'].map((name) => `@temporalio/${name}@${sdk}`).join(' ');
 
-    expect(names).toContain('proto');
-    expect(names).toEqual([...new Set(names)]);
-  });
+  const script = `npm init --yes && npm install --package-lock-only --save-exact ${own} && npm install --package-lock-only '${tarball}'`;
+  expect(await runShell(script, project)).toMatchObject({ exitCode: 0 });
+
+  const names = read(project, 'package-lock.json').match(/(?<=node_modules\/@temporalio\/)[\w-]+(?=":)/g) ?? [];
+  expect(names).toContain('proto');
+  expect(names).toEqual([...new Set(names)]);
 });
 
 it('names that command when npm cannot install globally from a git address', async () => {
