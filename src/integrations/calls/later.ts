@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import type { CallAnswer, ToolCall } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { NOT_DUE } from '../../policy/call/answer.ts';
@@ -8,13 +9,16 @@ import { isShared } from '../../policy/call/waiters.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import type { Store } from '../../store/open.ts';
-import { hasArguments, type Call } from './call.ts';
+import { hasArguments, type Call, type CallerLink } from './call.ts';
 import { changeCall, yieldToDuplicate } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawRequest } from './end.ts';
 import type { CallStep } from './step.ts';
 
 // What the gate does for calls with `later`. `due.ts` has what pollers ask besides the gate.
+
+// Node 26 takes three turns of its event loop to read the end of a socket, shut it down and close it.
+const TURNS_TO_CLOSE = 10;
 
 const OTHER_CALL = {
   status: 'conflict',
@@ -70,16 +74,23 @@ export async function recordForPollers(
   if (answer.status === 'waiting') {
     if (forPollers === undefined || answer.waitsFor === 'call' || answer.id === savedActionId) return;
     // The call has joined an action that was already waiting.
-    return store.laterCalls.add({ ...forPollers, actionId: answer.id });
+    return store.laterCalls.join({ ...forPollers, actionId: answer.id });
   }
   // The call didn't have to wait after all, for example because a standing approval covers it.
-  if (forPollers !== undefined && savedActionId !== undefined) await store.laterCalls.remove(forPollers.id);
-  const reachesModel = attemptDigest !== undefined && connection.signal?.aborted !== true;
-  if (!reachesModel) return;
-  for (const action of await listToldActions(call, step, store)) {
+  if (forPollers !== undefined && savedActionId !== undefined) await store.laterCalls.removeUnlessJoined(forPollers.id);
+  if (attemptDigest === undefined) return;
+  const told = await listToldActions(call, step, store);
+  if (told.length === 0 || (await hasCallerLeft(connection))) return;
+  for (const action of told) {
     if (answer.status === 'denied') await dropKeptApproval(action, call.sessionId, store);
     await store.laterCalls.markRead(action.state.requestId, session, answer.status === 'unknown');
   }
+}
+
+/** After a server has stalled, it can answer a request before it notices that the client has timed out. */
+async function hasCallerLeft({ signal }: CallerLink): Promise<boolean> {
+  for (let turn = 0; turn < TURNS_TO_CLOSE; turn += 1) await setImmediate();
+  return signal?.aborted === true;
 }
 
 /** Returns the actions whose end a step has told its caller. */

@@ -35,6 +35,8 @@ export interface LaterContent {
   readonly firstActionId?: string;
   readonly input: JsonObject;
   readonly hints?: JsonObject | undefined;
+  /** Set once a repeat was told to wait. The first request may still be running then, if its client has timed out. */
+  readonly isJoined?: true;
   /** Explains `endedAs`. */
   readonly reason?: string | undefined;
 }

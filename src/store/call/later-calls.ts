@@ -32,17 +32,8 @@ export function createLaterCalls(database: Database) {
   const remove = async (id: string): Promise<void> => {
     await database.write((tx) => tx.deleteFrom('later_calls').where('id', '=', id).execute());
   };
-  const findOfSession = async (actionId: string, session: string): Promise<LaterCall | undefined> => {
-    const row = await database.read((db) =>
-      db
-        .selectFrom('later_calls')
-        .selectAll()
-        .where('actionId', '=', actionId)
-        .where('session', '=', session)
-        .executeTakeFirst(),
-    );
-    return row && toLaterCall(row);
-  };
+  const findOfSession = (actionId: string, session: string): Promise<LaterCall | undefined> =>
+    database.read((db) => selectOfSession(db, actionId, session));
 
   /** Records that the application knows an outcome. After an unknown one, its settlement is still due. */
   const markDelivered = (id: string, isUnknown: boolean): Promise<void> =>
@@ -51,9 +42,24 @@ export function createLaterCalls(database: Database) {
   return {
     markDelivered,
 
-    remove,
+    /** Stores a call that was told to wait for an existing action. If its session already does, the two become one. */
+    join: (call: NewLaterCall): Promise<void> =>
+      database.write(async (tx) => {
+        await replaceLaterCall(tx, call);
+        const { id, content } = (await selectOfSession(tx, call.actionId, call.session)) ?? {};
+        if (id === undefined || content === undefined || content.isJoined === true) return;
+        const joined = JSON.stringify({ ...content, isJoined: true } satisfies LaterContent);
+        await send(tx, tx.updateTable('later_calls').set({ content: joined }).where('id', '=', id));
+      }),
 
-    add: (call: NewLaterCall): Promise<void> => database.write((tx) => replaceLaterCall(tx, call)),
+    /** Removes a call that didn't have to wait after all, unless a repeat of it was told to wait. */
+    removeUnlessJoined: (id: string): Promise<void> =>
+      database.write(async (tx) => {
+        const row = await tx.selectFrom('later_calls').selectAll().where('id', '=', id).executeTakeFirst();
+        if (row === undefined || toLaterCall(row).content?.isJoined === true) return;
+        // On PostgreSQL, a repeat may have joined since the row was read.
+        await send(tx, tx.deleteFrom('later_calls').where('id', '=', id).where('content', '=', row.content));
+      }),
 
     async get(agent: string, id: string): Promise<LaterCallWithAction | undefined> {
       const row = await database.read((db) =>
@@ -230,6 +236,16 @@ async function isHeldUp(db: Kysely<Tables>, own: LaterCall, poller: string, nowM
 
 function isLeasedByOther(row: Row, poller: string, nowMs: number): boolean {
   return row.poller !== poller && row.leasedUntil > new Date(nowMs).toISOString();
+}
+
+async function selectOfSession(db: Kysely<Tables>, actionId: string, session: string): Promise<LaterCall | undefined> {
+  const row = await db
+    .selectFrom('later_calls')
+    .selectAll()
+    .where('actionId', '=', actionId)
+    .where('session', '=', session)
+    .executeTakeFirst();
+  return row && toLaterCall(row);
 }
 
 function selectOfAgent(db: Kysely<Tables>, agent: string) {
