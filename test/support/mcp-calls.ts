@@ -14,6 +14,7 @@ import { withVersion } from './with-version.ts';
 
 type AskOptions = Partial<Record<'id' | 'exactInput' | 'key' | 'attempt', string>> & {
   readonly inputSchema?: JsonObject;
+  readonly signal?: AbortSignal;
 };
 
 /** Mandate's side of the MCP server `bank`, without relays. A new one is like a restart of Mandate. */
@@ -43,7 +44,14 @@ export class McpCalls {
   ask(
     name: string,
     input: JsonObject,
-    { id = 'one', exactInput, key, attempt = randomUUID(), inputSchema }: AskOptions = {},
+    {
+      id = 'one',
+      exactInput,
+      key,
+      attempt = randomUUID(),
+      inputSchema,
+      signal = new AbortController().signal,
+    }: AskOptions = {},
   ) {
     const session = this.createSession(id);
     const { folder } = session;
@@ -57,7 +65,7 @@ export class McpCalls {
         definition: '',
         hasSchema: false,
       },
-      { session, agent: 'mcp', attempt, patienceSeconds: 0, signal: new AbortController().signal },
+      { session, agent: 'mcp', attempt, patienceSeconds: 0, signal },
       key === undefined ? undefined : { key, waits: false },
     );
   }

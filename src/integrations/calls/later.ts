@@ -1,6 +1,6 @@
-import { setImmediate } from 'node:timers/promises';
 import type { CallAnswer, ToolCall } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import { hasLeft } from '../../lib/has-left.ts';
 import { NOT_DUE } from '../../policy/call/answer.ts';
 import { isUnclaimed } from '../../policy/call/call-request.ts';
 import { getCallStatus, isReplaceable, STATUS_MARKS } from '../../policy/call/call-status.ts';
@@ -9,16 +9,13 @@ import { isShared } from '../../policy/call/waiters.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import type { StoredCall } from '../../store/call/tool-calls.ts';
 import type { Store } from '../../store/open.ts';
-import { hasArguments, type Call, type CallerLink } from './call.ts';
+import { hasArguments, type Call } from './call.ts';
 import { changeCall, yieldToDuplicate } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawRequest } from './end.ts';
 import type { CallStep } from './step.ts';
 
 // What the gate does for calls with `later`. `due.ts` has what pollers ask besides the gate.
-
-// Node 26 takes three turns of its event loop to read the end of a socket, shut it down and close it.
-const TURNS_TO_CLOSE = 10;
 
 const OTHER_CALL = {
   status: 'conflict',
@@ -73,24 +70,19 @@ export async function recordForPollers(
   if (dueId !== undefined) return endDueCall({ ...call, dueId }, step, answer, store);
   if (answer.status === 'waiting') {
     if (forPollers === undefined || answer.waitsFor === 'call' || answer.id === savedActionId) return;
+    if (await hasLeft(connection.signal)) return;
     // The call has joined an action that was already waiting.
-    return store.laterCalls.join({ ...forPollers, actionId: answer.id });
+    return store.laterCalls.add({ ...forPollers, actionId: answer.id });
   }
   // The call didn't have to wait after all, for example because a standing approval covers it.
   if (forPollers !== undefined && savedActionId !== undefined) await store.laterCalls.removeUnlessJoined(forPollers.id);
   if (attemptDigest === undefined) return;
   const told = await listToldActions(call, step, store);
-  if (told.length === 0 || (await hasCallerLeft(connection))) return;
+  if (told.length === 0 || (await hasLeft(connection.signal))) return;
   for (const action of told) {
     if (answer.status === 'denied') await dropKeptApproval(action, call.sessionId, store);
     await store.laterCalls.markRead(action.state.requestId, session, answer.status === 'unknown');
   }
-}
-
-/** After a server has stalled, it can answer a request before it notices that the client has timed out. */
-async function hasCallerLeft({ signal }: CallerLink): Promise<boolean> {
-  for (let turn = 0; turn < TURNS_TO_CLOSE; turn += 1) await setImmediate();
-  return signal?.aborted === true;
 }
 
 /** Returns the actions whose end a step has told its caller. */

@@ -42,21 +42,13 @@ export function createLaterCalls(database: Database) {
   return {
     markDelivered,
 
-    /** Stores a call that was told to wait for an existing action. If its session already does, the two become one. */
-    join: (call: NewLaterCall): Promise<void> =>
-      database.write(async (tx) => {
-        await replaceLaterCall(tx, call);
-        const { id, content } = (await selectOfSession(tx, call.actionId, call.session)) ?? {};
-        if (id === undefined || content === undefined || content.isJoined === true) return;
-        const joined = JSON.stringify({ ...content, isJoined: true } satisfies LaterContent);
-        await send(tx, tx.updateTable('later_calls').set({ content: joined }).where('id', '=', id));
-      }),
+    add: (call: NewLaterCall): Promise<void> => database.write((tx) => replaceLaterCall(tx, call)),
 
-    /** Removes a call that didn't have to wait after all, unless a repeat of it was told to wait. */
+    /** Removes a call that didn't have to wait after all, unless a repeat was told to wait, or a poller has ended it. */
     removeUnlessJoined: (id: string): Promise<void> =>
       database.write(async (tx) => {
         const row = await tx.selectFrom('later_calls').selectAll().where('id', '=', id).executeTakeFirst();
-        if (row === undefined || toLaterCall(row).content?.isJoined === true) return;
+        if (row === undefined || row.endedAs !== null || toLaterCall(row).content?.isJoined === true) return;
         // On PostgreSQL, a repeat may have joined since the row was read.
         await send(tx, tx.deleteFrom('later_calls').where('id', '=', id).where('content', '=', row.content));
       }),
@@ -202,10 +194,19 @@ export async function addLaterCall(tx: Transaction<Tables>, { content, ...call }
   );
 }
 
-/** Stores a call that the gate may already have stored with another action. */
+/**
+ * Stores a call that the gate may already have stored with another action. If its session already waits for the action,
+ * the call joins that one.
+ */
 export async function replaceLaterCall(tx: Transaction<Tables>, call: NewLaterCall): Promise<void> {
-  await send(tx, tx.deleteFrom('later_calls').where('id', '=', call.id));
+  const replaced = await tx.deleteFrom('later_calls').where('id', '=', call.id).returningAll().executeTakeFirst();
+  const wasJoined = replaced !== undefined && toLaterCall(replaced).content?.isJoined === true;
   await addLaterCall(tx, call);
+
+  const stored = await selectOfSession(tx, call.actionId, call.session);
+  if (stored?.content === undefined || (stored.id === call.id && !wasJoined)) return;
+  const content = JSON.stringify({ ...stored.content, isJoined: true } satisfies LaterContent);
+  await send(tx, tx.updateTable('later_calls').set({ content }).where('id', '=', stored.id));
 }
 
 /** Ends a session's wait for an action that goes on for other sessions. */

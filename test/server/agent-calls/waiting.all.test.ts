@@ -3,6 +3,7 @@ import { askAboutCall } from '../../../src/integrations/calls/hook/ask-people.ts
 import { createCallsOn } from '../../support/call-world.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
+import { leaveUnnoticed } from '../../support/leave-unnoticed.ts';
 import { until } from '../../support/until.ts';
 
 let world: HookWorld;
@@ -83,6 +84,24 @@ it('uses the approval of a run in no other run', async () => {
 
   expect(await askIn('two', 1)).toMatchObject({ verdict: 'waiting' });
   expect(await askIn('one', 300)).toEqual({ verdict: 'allow' });
+});
+
+it('still reports a rejection to an agent whose hook has timed out while the server stalled', async () => {
+  const input = { command: 'make stalled' };
+  const call = { client: 'claude', session: 'stalled', folder: world.project, tool: 'Bash', input } as const;
+  const decision = { verdict: 'ask', rule: 'publish', because: 'it publishes' } as const;
+  const { store } = world.mandate;
+  const deps = { calls: createCallsOn(world.mandate), store };
+  const ask = (signal: AbortSignal) =>
+    askAboutCall(call, decision, { approvers: [{ id: 'ana' }], waitSeconds: 0 }, deps, signal);
+  await ask(new AbortController().signal);
+  const { requestId } = await world.requestAbout(input.command);
+  await castVote(world.client, requestId, { by: 'ana', verdict: 'reject', reason: 'not today' });
+  await until('the rejection', async () => (await world.client.draft(requestId)).status === 'rejected');
+
+  expect(await ask(leaveUnnoticed())).toMatchObject({ verdict: 'deny' });
+
+  expect(await store.agentSessions.takeRequestsToReport('claude/stalled', [requestId])).toHaveLength(1);
 });
 
 it('keeps an approval for the real call when Codex only reviews it', async () => {

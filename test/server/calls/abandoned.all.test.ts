@@ -7,6 +7,7 @@ import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import { CallWorld, createCallsOn } from '../../support/call-world.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
+import { leaveUnnoticed } from '../../support/leave-unnoticed.ts';
 import { until } from '../../support/until.ts';
 import { createChatApi } from './chat-api.ts';
 
@@ -53,8 +54,25 @@ describeOnSharedDatabases('an abandoned request', (useDatabase) => {
     expect(await (await lease()).run()).toMatchObject({ status: 'run', id });
   });
 
-  it('leaves nothing to the pollers if no request was told to wait', async () => {
+  it('leaves an approved call to the pollers if a pause has made its repeat wait', async () => {
+    const { pauses } = world.mandate.store;
+    const order = { by: 'ana', reason: 'audit', time: new Date().toISOString() };
     const { id, resume } = await stallCall();
+    await decide(id);
+    await pauses.pause({ scope: 'agent', agent: 'support' }, order);
+    expect(await send('refund', INPUT, { later: true })).toMatchObject({ status: 'waiting', id });
+    await pauses.resume({ scope: 'agent', agent: 'support' }, order);
+    await until('the end of the delay', async () => (await listDue()).length > 0);
+
+    expect(await resume()).toMatchObject({ status: 'ready' });
+
+    expect(await (await lease()).run()).toMatchObject({ status: 'run', id });
+  });
+
+  it('leaves nothing to the pollers if no client has heard that it must wait', async () => {
+    const { id, resume } = await stallCall();
+    const unheard = await world.calls.govern('support', ToolCall.parse(aCall()), { signal: leaveUnnoticed() });
+    expect(unheard).toMatchObject({ status: 'waiting', id });
     await decide(id);
 
     expect(await resume()).toMatchObject({ status: 'ready' });

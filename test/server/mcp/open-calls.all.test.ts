@@ -8,11 +8,13 @@ import { getMcpPath, saveJson } from '../../../src/config/mcp/files.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { RelayStep, RunOutcome } from '../../../src/integrations/mcp/gate.ts';
+import { recordRun } from '../../../src/server/mcp/governed.ts';
 import { openDatabase } from '../../../src/store/open.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { findFiles } from '../../support/erasure.ts';
+import { leaveUnnoticed } from '../../support/leave-unnoticed.ts';
 import { McpCalls } from '../../support/mcp-calls.ts';
 import { until } from '../../support/until.ts';
 
@@ -66,6 +68,18 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
     const step = await mcp.ask('pay', input);
     expect(step.do).toBe('run');
     await mcp.end(step, HAPPENED);
+  });
+
+  it("doesn't repeat a call whose client has timed out while the server stalled", async () => {
+    const [mcp, input] = [start(), anInput()];
+    const { permit } = (await mcp.ask('pay', input)) as Extract<RelayStep, { do: 'run' }>;
+
+    await recordRun({ ...HAPPENED, permit, isDelivered: true }, mcp.shared, leaveUnnoticed());
+    await mcp.shared.openCalls.flush();
+    expect(await mcp.ask('pay', input, { signal: leaveUnnoticed() })).toMatchObject({ do: 'answer' });
+    await mcp.shared.openCalls.flush();
+
+    expect(await mcp.ask('pay', input)).toMatchObject({ do: 'answer', result: { content: expect.any(Array) } });
   });
 
   it('keeps the claim of a call that was sent before a restore', async () => {
