@@ -45,6 +45,7 @@ def adapt_langchain(tool: Any, options: Options) -> Any:
         options = dataclasses.replace(options, pause=import_module("langgraph.types").interrupt)
     kind: Any = type(tool)
     tools = import_module("langchain_core.tools")
+    current_config = import_module("langchain_core.runnables.config").var_child_runnable_config
 
     def run(self: Any, tool_input: Any, *args: Any, **kwargs: Any) -> Any:
         token = _tool_call.set((tool_input, kwargs.get("tool_call_id")))
@@ -55,9 +56,12 @@ def adapt_langchain(tool: Any, options: Options) -> Any:
 
     async def arun(self: Any, tool_input: Any, *args: Any, **kwargs: Any) -> Any:
         token = _tool_call.set((tool_input, kwargs.get("tool_call_id")))
+        # Older versions don't recognize Python's `create_task`, and then hide the config from an async tool.
+        config_token = current_config.set(kwargs.get("config") or current_config.get())
         try:
             return await kind.arun(self, tool_input, *args, **kwargs)
         finally:
+            current_config.reset(config_token)
             _tool_call.reset(token)
 
     def _to_args_and_kwargs(self: Any, *args: Any, **kwargs: Any) -> tuple[tuple[Any, ...], Arguments]:
