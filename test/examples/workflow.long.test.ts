@@ -331,9 +331,9 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
 
     expect(await child).toMatchObject({ exitCode: 0 });
     expect(results).toMatchObject([
-      'There is no tool named reboot.',
-      'The arguments must be a valid JSON object.',
-      'The arguments must be a valid JSON object.',
+      { outcome: 'refused', reason: 'There is no tool named reboot.' },
+      { outcome: 'refused', reason: 'The arguments must be a valid JSON object.' },
+      { outcome: 'refused', reason: 'The arguments must be a valid JSON object.' },
       { service: 'checkout' },
       { outcome: 'refused', reason: expect.stringContaining('at most five servers') },
       // A warning about an invented ID would name it.
