@@ -1,6 +1,6 @@
 import type { CallAnswer, ToolCall } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
-import { hasLeft } from '../../lib/has-left.ts';
+import { hasClientLeft } from '../../lib/has-client-left.ts';
 import { NOT_DUE } from '../../policy/call/answer.ts';
 import { isUnclaimed } from '../../policy/call/call-request.ts';
 import { getCallStatus, isReplaceable, STATUS_MARKS } from '../../policy/call/call-status.ts';
@@ -70,7 +70,7 @@ export async function recordForPollers(
   if (dueId !== undefined) return endDueCall({ ...call, dueId }, step, answer, store);
   if (answer.status === 'waiting') {
     if (forPollers === undefined || answer.waitsFor === 'call' || answer.id === savedActionId) return;
-    if (await hasLeft(connection.signal)) return;
+    if (await hasClientLeft(connection.signal)) return;
     // The call has joined an action that was already waiting.
     return store.laterCalls.add({ ...forPollers, actionId: answer.id });
   }
@@ -78,7 +78,7 @@ export async function recordForPollers(
   if (forPollers !== undefined && savedActionId !== undefined) await store.laterCalls.removeUnlessJoined(forPollers.id);
   if (attemptDigest === undefined) return;
   const told = await listToldActions(call, step, store);
-  if (told.length === 0 || (await hasLeft(connection.signal))) return;
+  if (told.length === 0 || (await hasClientLeft(connection.signal))) return;
   for (const action of told) {
     if (answer.status === 'denied') await dropKeptApproval(action, call.sessionId, store);
     await store.laterCalls.markRead(action.state.requestId, session, answer.status === 'unknown');
