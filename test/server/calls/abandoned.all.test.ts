@@ -23,7 +23,7 @@ async function stallCall(): Promise<{ id: string; resume: () => Promise<unknown>
   const { store, folder } = world.mandate;
   let release = (): void => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));
-  const waitForChange = vi.fn((_call: { id: string }) => released);
+  const waitForChange = vi.fn<(call: { id: string }) => Promise<void>>(() => released);
   const stalling = { ...store, toolCalls: { ...store.toolCalls, waitForChange } };
   const calls = createCallsOn({ ...world.mandate, store: stalling }, join(folder, 'mandate.rules.yaml'));
   const answer = calls.govern('support', ToolCall.parse(aCall()));
