@@ -240,6 +240,26 @@ export function checkActivities(shop: Shop): void {
       expect(await shop.finish(handle)).toEqual([250, ['250']]);
     });
 
+    it('keeps an approval that arrives before the next run of the workflow has asked', async () => {
+      const handle = await shop.startWorkflow('leaves');
+      await shop.polled(handle, 2);
+      await shop.continueSlowly(handle);
+      await shop.approve(handle);
+
+      await until('the payment', async () => shop.paidBy(handle).length > 0);
+      expect(await shop.finish(handle)).toEqual([250, ['250']]);
+    });
+
+    it("loses its request once it's clear that the next run of the workflow doesn't wait for it", async () => {
+      const handle = await shop.startWorkflow('leaves');
+      const id = await shop.askedBy(handle);
+      await shop.polled(handle, 2);
+      await shop.continueSlowly(handle, { asks: false });
+
+      await shop.withdrawn(id);
+      expect((await handle.describe()).status.name).toBe('RUNNING');
+    });
+
     it('is not repeated after a reset', async () => {
       const handle = await shop.start([refund(5), refund(250)]);
       await shop.approve(handle);

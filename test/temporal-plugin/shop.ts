@@ -140,6 +140,13 @@ export class Shop {
     });
   }
 
+  /** Continues the workflow `leaves` with a run whose first task lasts until after the plugin has looked at it. */
+  async continueSlowly(handle: WorkflowHandle, options = {}): Promise<void> {
+    const { runId } = await handle.describe();
+    await handle.signal('leave', 'continue', { ...options, isSlow: true });
+    await until('the next run', async () => (await handle.describe()).runId !== runId);
+  }
+
   /** Replays a history with the plugin, in the application's worker. */
   async replay({ workflowId }: Caller): Promise<unknown> {
     return (await this.start([['replay', workflowId]], { attempts: 1 })).result();

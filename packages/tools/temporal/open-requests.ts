@@ -9,9 +9,12 @@ const MARGIN_SECONDS = 2;
 const SHUTDOWN_MS = 5_000;
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
+/** `unclear` if the workflow's next run may be about to ask for the same request. */
+type Finding = 'abandoned' | 'kept' | 'unclear';
+
 interface OpenRequest {
   readonly timer: NodeJS.Timeout;
-  readonly check: () => Promise<void>;
+  readonly check: () => Promise<Finding>;
 }
 
 /**
@@ -32,16 +35,12 @@ export class OpenRequests {
   add({ callId, call, options }: PluginCall, requestId: string): void {
     const context = Context.current();
     const session = String(evaluate(options.session));
-    const check = async (): Promise<void> => {
-      if (!(await isAbandoned(context, call.tool).catch(() => false))) return;
-      await withdrawQuietly(options, requestId, { session, reason: 'The workflow has ended.' });
-    };
-    this.delete(callId);
-    const timer = setTimeout(() => {
-      this.delete(callId);
-      void check();
-    }, this.delayMs);
-    this.requests.set(callId, { timer: timer.unref(), check });
+    this.checkLater(callId, async () => {
+      const finding = await inspectCaller(context, call.tool).catch((): Finding => 'kept');
+      if (finding === 'abandoned')
+        await withdrawQuietly(options, requestId, { session, reason: 'The workflow has ended.' });
+      return finding;
+    });
   }
 
   /** Notes that the workflow still waits, although Mandate has not answered. */
@@ -63,18 +62,31 @@ export class OpenRequests {
       await Promise.race([check(), timedOut]);
     }
   }
+
+  private checkLater(callId: string, check: OpenRequest['check']): void {
+    const checkNow = async (): Promise<void> => {
+      this.delete(callId);
+      const finding = await check();
+      if (finding === 'unclear' && !this.requests.has(callId)) this.checkLater(callId, check);
+    };
+    this.delete(callId);
+    const timer = setTimeout(() => void checkNow(), this.delayMs);
+    this.requests.set(callId, { timer: timer.unref(), check });
+  }
 }
 
-async function isAbandoned({ info, client }: Context, tool: string): Promise<boolean> {
+async function inspectCaller({ info, client }: Context, tool: string): Promise<Finding> {
   const workflow = info.workflowExecution;
   if (!workflow?.workflowId) {
     const { closeTime } = await client.activity.getHandle(info.activityId).describe();
-    return closeTime !== undefined;
+    return closeTime === undefined ? 'kept' : 'abandoned';
   }
   const { runId, closeTime, raw } = await client.workflow.getHandle(workflow.workflowId).describe();
-  if (closeTime !== undefined) return true;
-  if (runId === workflow.runId) return false;
+  if (closeTime !== undefined) return 'abandoned';
+  if (runId === workflow.runId) return 'kept';
   // After a reset or a continue-as-new, the next run may wait for the same request.
   const names = (raw.pendingActivities ?? []).map(({ activityType }) => activityType?.name);
-  return !names.includes(tool) && !names.includes(tool + WAIT_SUFFIX);
+  if (names.includes(tool) || names.includes(tool + WAIT_SUFFIX)) return 'kept';
+  // It has neither activity during its first workflow task, and during the one between the two.
+  return raw.pendingWorkflowTask ? 'unclear' : 'abandoned';
 }

@@ -7,6 +7,7 @@ withdrawal, it would lose the signals that arrive in between.
 import asyncio
 import contextlib
 import dataclasses
+from typing import Literal
 
 from temporalio import activity
 from temporalio.client import Client
@@ -19,6 +20,9 @@ from ._protocol import WAIT_SUFFIX
 # The next question of a workflow that still waits needs some time on its way.
 _MARGIN_SECONDS = 2
 _SHUTDOWN_SECONDS = 5
+
+# "unclear" if the workflow's next run may be about to ask for the same request.
+_Finding = Literal["abandoned", "kept", "unclear"]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,9 +44,14 @@ class OpenRequests:
         self._checks: set[asyncio.Task[None]] = set()
 
     def add(self, call_id: str, client: Client, request: OpenRequest) -> None:
+        async def check_now() -> None:
+            finding = await _check(client, request)
+            if finding == "unclear" and call_id not in self._requests:
+                self.add(call_id, client, request)
+
         def start_check() -> None:
             self.delete(call_id)
-            check = asyncio.create_task(_check(client, request))
+            check = asyncio.create_task(check_now())
             self._checks.add(check)
             check.add_done_callback(self._checks.discard)
 
@@ -72,23 +81,31 @@ class OpenRequests:
             await asyncio.wait_for(check_all(), _SHUTDOWN_SECONDS)
 
 
-async def _check(client: Client, request: OpenRequest) -> None:
-    # A request that stays open executes nothing.
-    with contextlib.suppress(Exception):
-        if await _is_abandoned(client, request):
+async def _check(client: Client, request: OpenRequest) -> _Finding:
+    try:
+        finding = await _inspect_caller(client, request)
+        if finding == "abandoned":
             reason = "The workflow has ended."
             await in_thread(withdraw_abandoned, request.options, request.id, request.session, reason)
+    except Exception:
+        # A request that stays open executes nothing.
+        return "kept"
+    return finding
 
 
-async def _is_abandoned(client: Client, request: OpenRequest) -> bool:
+async def _inspect_caller(client: Client, request: OpenRequest) -> _Finding:
     info = request.info
     if not info.workflow_id:
-        return (await client.get_activity_handle(info.activity_id).describe()).close_time is not None
+        standalone = await client.get_activity_handle(info.activity_id).describe()
+        return "kept" if standalone.close_time is None else "abandoned"
     latest = await client.get_workflow_handle(info.workflow_id).describe()
     if latest.close_time is not None:
-        return True
+        return "abandoned"
     if latest.run_id == info.workflow_run_id:
-        return False
+        return "kept"
     # After a reset or a continue-as-new, the next run may wait for the same request.
     names = [each.activity_type.name for each in latest.raw_description.pending_activities]
-    return request.tool not in names and request.tool + WAIT_SUFFIX not in names
+    if request.tool in names or request.tool + WAIT_SUFFIX in names:
+        return "kept"
+    # It has neither activity during its first workflow task, and during the one between the two.
+    return "unclear" if latest.raw_description.HasField("pending_workflow_task") else "abandoned"
