@@ -190,12 +190,14 @@ export async function sweepApi(
 
 // A stream of events stays open, and sends what has already happened at once.
 const QUIET_MS = 700;
+// A busy server needs longer for the first event, and a stream that was closed before it would hide a leak.
+const FIRST_EVENT_MS = 10_000;
 
 async function readEvents({ body }: Response): Promise<string> {
   const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
   let text = '';
   for (;;) {
-    const quiet = setTimeout(() => void reader.cancel(), QUIET_MS);
+    const quiet = setTimeout(() => void reader.cancel(), text === '' ? FIRST_EVENT_MS : QUIET_MS);
     const { done, value } = await reader.read();
     clearTimeout(quiet);
     if (done) return text;
