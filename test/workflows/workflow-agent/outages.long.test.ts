@@ -36,13 +36,16 @@ async function timeOut(run: Run) {
 describe.concurrent('the timeout of a turn', () => {
   it('stops while a proposal is open, and continues afterwards', () =>
     withEnoughTime(async (seconds) => {
+      const earliestDeadline = Date.now() + 2 * seconds * 1_000;
       const run = await world.start({ approval: ANA, agent: { timeoutSeconds: 2 * seconds } });
       (await firstPrompt(run))?.call(scale());
       const agent = await until('the deadline', async () => {
         const found = await readAgent(run);
         return (found?.error ?? found?.workflowTurn?.isParked) && found;
       });
-      if ((await run.entries('proposal.accepted')).length === 0) return false;
+      // A proposal that arrives after the deadline can still be accepted before the turn is closed.
+      const [accepted] = await world.mandate.store.ledger.listEntries({ run: run.id, type: 'proposal.accepted' });
+      if (accepted === undefined || Date.parse(accepted.time) >= earliestDeadline) return false;
       expect(agent).not.toHaveProperty('error');
       await run.decide('approve');
 
